@@ -2,6 +2,7 @@
 import { Command, CommanderError } from 'commander';
 import { packageVersion } from '../harness/package-root.js';
 import { PlantNeeded, runPlanted } from '../harness/processes/planted-process.js';
+import { ImpureStep } from '../protocol/purity/pure.js';
 import { ModuleFault } from '../system/modules.js';
 import { exitCodes, UsageError } from '../system/tools/outcome.js';
 import { printable } from '../text/printable.js';
@@ -93,7 +94,7 @@ const internal = (error: unknown): void => {
 /** The caller's mistakes, a sentence each; `undefined` where it is not one of theirs. */
 const mistakesIn = (error: unknown): readonly string[] | undefined => {
   if (error instanceof UsageError) return error.sentences;
-  return error instanceof ModuleFault ? [`${error.message}.`] : undefined;
+  return error instanceof ModuleFault || error instanceof ImpureStep ? [`${error.message}.`] : undefined;
 };
 
 /**

@@ -3,11 +3,7 @@
  */
 import type { StepIo } from './step/step-io.js';
 
-/**
- * Thrown by a host that nobody may replace, or the cause of what it throws: what is wrong is not its code, but its
- * state or its application, which an understudy shares.
- */
-export class StopNode extends Error {}
+export { StopNode } from '../spec/stop-node.js';
 
 /**
  * A time to wake at which has always passed: the host has put work off so that its packets leave sooner. Where their

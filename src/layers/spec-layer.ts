@@ -5,7 +5,7 @@
 import { bootSchema } from '../network/codec/boot-schema.js';
 import { joinSchemas } from '../network/codec/join.js';
 import { schema, type TypeOf } from '../network/codec/schema.js';
-import { actionsOf, protocolOf } from '../protocol/actions.js';
+import { actionsOf, uncheckedProtocolOf } from '../protocol/actions.js';
 import { PersistentMap } from '../protocol/maps/persistent-map.js';
 import { networks } from '../protocol/network.js';
 import type { Successor } from '../protocol/protocol.js';
@@ -127,7 +127,7 @@ const protocolFor = (object: AtomicObject) => {
     seed: 0,
   });
   const request = (s: Node, id: number, call: unknown) => packet(s, s.holder, { tag: 'request', id, call });
-  return protocolOf(`${object.name}-spec`, init, {
+  return uncheckedProtocolOf(`${object.name}-spec`, init, {
     // A restart forgets the open calls, as an implementation may.
     boot: onBoot((s, { seed }) => ({ state: { ...s, seed, calls: PersistentMap.empty() }, sends: [] })),
     call: onAt(object.callTag as 'call', (s, { source, message: { id, call } }, nowMs) => {

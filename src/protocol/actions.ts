@@ -9,6 +9,8 @@ import type { Packet } from '../spec/packet.js';
 import { O } from '../spec/prelude.js';
 import type { EnabledSteps } from './behavior.js';
 import type { ProtocolHost, Successor } from './protocol.js';
+import { pureInit } from './purity/initial-state.js';
+import { pureStep, type StepWords } from './purity/pure.js';
 
 interface Tagged {
   readonly tag: string;
@@ -279,11 +281,10 @@ type Table<S> = Readonly<Record<string, Action<S, Tagged>>>;
 type MessageIn<S, T extends Table<S>> = NonNullable<T[keyof T]['types']>['message'];
 
 /**
- * Defines a protocol from a node's initial state and a table of named actions. A node that runs the protocol directly
- * tries the actions in table order. A packet is delivered only to its target, so actions need not check that. If no
- * action can consume a packet, the built-in action `ignore` does. Throws if the table has an action of that name.
+ * `protocolOf` without the checks that actions are pure and that states can be stored, which run each action twice.
+ * A node whose protocol breaks those rules may acknowledge requests that it cannot recover.
  */
-export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageIn<S, T>>(
+export const uncheckedProtocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageIn<S, T>>(
   name: string,
   init: (constants: C, me: EndPoint) => S,
   table: T,
@@ -311,4 +312,34 @@ export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageI
     ...(Object.values(table).some(({ boots }) => boots) && { boot: (seed) => ({ tag: 'boot', seed }) as Boot & M }),
   };
   return protocol as unknown as ActionProtocol<C, S, M, StepsIn<T, M>>;
+};
+
+/** `action`, which throws if a restart could not replay it. */
+export const pureAction = <S>(words: StepWords, action: Action<S, Tagged>): Action<S, Tagged> => ({
+  ...action,
+  act: pureStep(words, action.act.bind(action), (args) => (args[1] as Packet<Tagged> | undefined)?.message),
+});
+
+const advice = {
+  clock: 'Use the nowMs that onAt and at pass to an action',
+  random: 'Use drawInt with the seed of an onBoot action',
+};
+
+/**
+ * Defines a protocol from a node's initial state and a table of named actions. A node that runs the protocol directly
+ * tries the actions in table order. A packet is delivered only to its target, so actions need not check that. If no
+ * action can consume a packet, the built-in action `ignore` does. Throws if the table has an action of that name.
+ *
+ * A step throws if its action is not pure, or if its state cannot be stored (docs/pure-steps.md).
+ */
+export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageIn<S, T>>(
+  name: string,
+  init: (constants: C, me: EndPoint) => S,
+  table: T,
+): ActionProtocol<C, S, M, StepsIn<T, M>> => {
+  const checked = Object.entries(table).map(([tag, action]) => [
+    tag,
+    pureAction({ name: `the action ${tag}`, ...advice }, action),
+  ]);
+  return uncheckedProtocolOf<C, S, T, M>(name, pureInit(init), Object.fromEntries(checked));
 };

@@ -12,6 +12,7 @@ export {
   type Next,
   protocolOf,
   type StepOf,
+  uncheckedProtocolOf,
 } from './actions.js';
 export type { EnabledSteps, Surroundings } from './behavior.js';
 export type { SystemState } from './global-state.js';

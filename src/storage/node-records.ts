@@ -14,6 +14,7 @@ import {
   readJournalHeader,
 } from '../host/journal/index.js';
 import { BytePool } from '../network/codec/byte-pool.js';
+import { ImpureStep } from '../protocol/purity/pure.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import { actionIn } from '../refinement/host/action-text.js';
 import { refineStep } from '../refinement/host/macro-step.js';
@@ -218,7 +219,15 @@ const runThrough = <T extends HostTypes>(
     }
     if (item.tag !== 'step') continue;
     const { record } = item;
-    const verdict = refineStep(replay.refinement, me, state, record);
+    let verdict: ReturnType<typeof refineStep<HostTypes>>;
+    try {
+      verdict = refineStep(replay.refinement, me, state, record);
+    } catch (error) {
+      if (!(error instanceof ImpureStep)) throw error;
+      return E.left(
+        `step ${record.step} in ${reader.path} cannot be replayed until the code is fixed: ${error.message}`,
+      );
+    }
     if (E.isLeft(verdict))
       return E.left(
         `step ${record.step} in ${reader.path} is not allowed by this build's protocol (${verdict.left.code} under version ${replay.version} of ${definition.name}): if the protocol has changed, declare the earlier rules in versions.earlier, or start the build that wrote the WAL and stop it with SIGTERM`,

@@ -17,6 +17,7 @@ import { tagsOf } from '../network/codec/join.js';
 import { codecOf } from '../network/codec/message-codec.js';
 import { guardOf, type Schema } from '../network/codec/schema.js';
 import { ignoring } from '../protocol/actions.js';
+import { declareStoredForm } from '../protocol/purity/initial-state.js';
 import type { Tagged } from '../refinement/cluster/cluster.js';
 import type { ProvedModule, SystemProof } from '../refinement/cluster/proved-module.js';
 import {
@@ -28,6 +29,7 @@ import {
   letsForgottenIn,
   type NodeDefinition,
   type SystemDefinition,
+  storedWithout,
   type WrittenCluster,
 } from '../refinement/definition.js';
 import { type NodeTrace, type OnReplayedStep, type Replayed, replayNodeTrace } from '../refinement/host/node-trace.js';
@@ -346,6 +348,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
         `${name} has an onBoot action, but no boot message: use joinSchemas(yourSchema, bootSchema)`,
       );
     assertObjectMessages(parts);
+    declareStoredForm(parts.protocol.init, (parts.stored ?? storedWithout<T>(parts.fixed)).strip);
     this.parts = withOwnProofs(parts);
     this.#nodes = { ...parts, codec: codecOf(parts.schema) };
     this.name = parts.protocol.name;

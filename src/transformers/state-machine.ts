@@ -12,6 +12,8 @@ export interface StateMachine<A> {
    * node. `timeMs` is the same on every replica, and never decreases.
    */
   apply(state: A, request: Uint8Array, timeMs: number): { readonly state: A; readonly reply: Uint8Array };
+  /** Skips the checks that `apply` is pure and that states can be stored (docs/pure-steps.md). */
+  readonly unchecked?: boolean;
   /** The requests of simulated clients. A string stands for its UTF-8 bytes. */
   readonly requests?: readonly (string | Uint8Array)[];
   /** Invariants of the state, by name. Each returns `undefined` if it holds, and evidence otherwise. */

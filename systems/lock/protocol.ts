@@ -2,7 +2,7 @@
  * The protocol of one node of the lock, after IronFleet (SOSP 2015, section 3.2), with retransmission: a granter sends
  * its grant again until it knows that it arrived, so that a lost packet does not end the service.
  */
-import { actionsOf, protocolOf, type StepOf } from '../../src/protocol/actions.js';
+import { actionsOf, type StepOf, uncheckedProtocolOf } from '../../src/protocol/actions.js';
 import type { Successor } from '../../src/protocol/protocol.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { add, successor } from '../../src/spec/nat.js';
@@ -70,7 +70,7 @@ const isNewGrant = (s: Node, { source, message }: Packet<Message<'transfer'>>): 
 const { on, onAt, at } = actionsOf<Node, LockMessage>();
 
 /** The protocol that judges every node. */
-export const lockProtocol = protocolOf('lock', initNode, {
+export const lockProtocol = uncheckedProtocolOf('lock', initNode, {
   // To accept ends this node's own wait for an answer as well: the lock came round, so its grant arrived.
   accept: onAt('transfer', (s, packet, nowMs) => {
     if (!isNewGrant(s, packet)) return undefined;

@@ -1,5 +1,5 @@
 /** The protocol of a node of LockServ: server or agent (Verdi, `LockServ.v`). */
-import { actionsOf, protocolOf } from '../../src/protocol/actions.js';
+import { actionsOf, uncheckedProtocolOf } from '../../src/protocol/actions.js';
 import type { Successor } from '../../src/protocol/protocol.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { add } from '../../src/spec/nat.js';
@@ -33,7 +33,7 @@ const isAgent = ({ place: { nodes } }: Node, source: EndPoint): boolean => nodes
 
 const { on, onAt, at } = actionsOf<Node, LockServMessage>();
 
-export const lockServProtocol = protocolOf('lockserv', initNode, {
+export const lockServProtocol = uncheckedProtocolOf('lockserv', initNode, {
   enqueue: on('lock', (s, { source }) => {
     if (s.role.tag !== 'serving' || !isAgent(s, source)) return undefined;
     const queue = [...s.role.queue, source];

@@ -2,7 +2,7 @@
  * The protocol of one node, primary or backup (README.md, "Actions"), after Verdi's primary-backup transformer (PLDI
  * 2015).
  */
-import { actionsOf, protocolOf } from '../../src/protocol/actions.js';
+import { actionsOf, uncheckedProtocolOf } from '../../src/protocol/actions.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import type { Successor } from '../../src/protocol/protocol.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
@@ -41,7 +41,7 @@ const replicating = (s: Node, client: EndPoint, seqno: number, nowMs: number): S
 
 const { on, onAt, at } = actionsOf<Node, CounterMessage>();
 
-export const counterProtocol = protocolOf(
+export const counterProtocol = uncheckedProtocolOf(
   'primary-backup',
   (constants: Configuration, me: EndPoint): Node => ({
     me,

@@ -3,8 +3,10 @@ import { raft } from '../raft/public/transformer.js';
 import { encodeJson, vardArguments, vardMachine, wordsIn } from './machine.js';
 import { vardModel } from './model.js';
 
+const machine = { ...vardMachine, unchecked: true };
+
 /** Verdi's key-value store. */
-export const vard = raft(vardMachine, {
+export const vard = raft(machine, {
   name: 'vard',
   clients: {
     askArguments: vardArguments,

@@ -9,8 +9,8 @@ import {
   libraryCaller,
   type Next,
   PersistentMap,
-  protocolOf,
   type Successor,
+  uncheckedProtocolOf,
 } from '../../src/protocol/index.js';
 import { type Call, covers, handOver, type Result, type Token } from '../wormspace/public/shared.js';
 import {
@@ -175,7 +175,7 @@ const init = (constants: Configuration, me: EndPoint): Node => ({
     : null,
 });
 
-export const logProtocol = protocolOf('wormlog', init, {
+export const logProtocol = uncheckedProtocolOf('wormlog', init, {
   boot: onBoot((s, { nowMs, seed }) => {
     const q = s.sequencer;
     if (q === null) return quiet({ ...s, nonce: seed });

@@ -13,9 +13,9 @@ import {
   equalBytes,
   type Packet,
   PersistentMap,
-  protocolOf,
   type Successor,
   successor,
+  uncheckedProtocolOf,
 } from '../../src/protocol/index.js';
 import * as service from '../../src/replication/protocol/index.js';
 import {
@@ -390,7 +390,7 @@ const booted = (s: Replica, nowMs: number): Step => {
 
 const { when, at, onAt, onBoot, choosing } = actionsOf<Replica, PaxosMessage>();
 
-export const paxosProtocol = protocolOf('wormpaxos', init, {
+export const paxosProtocol = uncheckedProtocolOf('wormpaxos', init, {
   boot: onBoot((s, { nowMs }) => booted(s, nowMs)),
   // A replica that skipped `boot` would wait forever for calls that the layer below has forgotten.
   process: onAt(anyKind, (s, packet, nowMs) =>

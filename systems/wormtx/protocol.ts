@@ -7,8 +7,8 @@ import {
   type EndPoint,
   equalBytes,
   PersistentMap,
-  protocolOf,
   type Successor,
+  uncheckedProtocolOf,
 } from '../../src/protocol/index.js';
 import { type Call, type Result, type Token, unsafeToken } from '../wormspace/public/shared.js';
 import {
@@ -263,7 +263,7 @@ const init = (constants: Configuration, me: EndPoint): Node => ({
   tickAtMs: 0,
 });
 
-export const txProtocol = protocolOf('wormtx', init, {
+export const txProtocol = uncheckedProtocolOf('wormtx', init, {
   boot: onBoot((s) => quiet(s.calls.size === 0 ? s : { ...s, calls: PersistentMap.empty() })),
   begin: on('begin', (s, { source, message: { nonce } }) =>
     storeOf(s) === 0 && isInWindow(s, s.top) && s.top < s.allocated * s.constants.parameters.segmentLength

@@ -26,15 +26,14 @@ const threw = (mistake: RegExp) => ['HOST_THREW', mistake] as const;
 type Mistake = readonly [string, (n: number) => string | undefined, readonly [string, RegExp]];
 
 const mistakes: readonly Mistake[] = [
-  ['oneBuffer', numbers, threw(/modified the bytes of a reply that it had already returned/)],
-  ['inPlace', list, threw(/modified its state in place/)],
+  ['inPlace', list, threw(/modified its state or another argument in place/)],
   ['drawsAtLoad', () => undefined, differs],
   ['wipesRequest', list, threw(/modified the bytes of the request/)],
   ['answersLater', numbers, threw(/must not be asynchronous/)],
   ...campaignOnly<Mistake>(
-    ['countsBeside', numbers, differs],
-    ['drawsIds', () => undefined, differs],
-    ['bytesInPlace', (n) => String.fromCharCode(n), differs],
+    ['countsBeside', () => undefined, threw(/two calls with the same arguments/)],
+    ['drawsIds', () => undefined, threw(/depends on crypto.randomUUID/)],
+    ['bytesInPlace', () => undefined, threw(/wrote to a Uint8Array/)],
   ),
 ];
 
@@ -72,6 +71,7 @@ describe('an application that breaks its contract', () => {
 describe('an application with a faster way through many operations', () => {
   it.each([
     ['manyRight', []],
+    ['oneBuffer', []],
     ['manyForgets', ['STATE_MISMATCH']],
     ...campaignOnly<[string, string[]]>(['manyRepliesAlike', ['SENDS_MISMATCH']], ['manyLater', ['HOST_THREW']]),
     ['manySpoils', ['HOST_THREW']],
@@ -111,7 +111,7 @@ describe('an application that keeps its contract', () => {
 
   it('is refused at the start where it is none, in one sentence', async () => {
     for (const [name, why] of [
-      ['nativeMap', /has an invalid initial state: a value of type Map .* Use PersistentMap\.\n/],
+      ['nativeMap', /has an invalid initial state: state is a Map.* Use PersistentMap\.\n/],
       ['nothing', /is not an application: expected an object with name, initial and apply\.\n/],
     ] as const) {
       const config = await bench.cluster(1, `system: ironrsm\napplication: ${broken}#${name}\n`);
@@ -140,9 +140,7 @@ describe('an application of the user under simulation', () => {
   it('is caught, saved and replayed where it keeps something beside its state', async () => {
     const file = join(bench.folder, 'found.json');
     const { code, stdout } = await simulate(bench.file('beside.ts', counting('++calls')), '--out', file);
-    expect(stdout).toMatch(
-      /VIOLATION \(host failure\) .*its reply to "[ab]" depends on something other than its arguments/,
-    );
+    expect(stdout).toMatch(/VIOLATION \(host failure\) .*apply is not deterministic/);
     expect(code).toBe(1);
     expect(await bench.run('replay', file)).toMatchObject({ code: 1, stdout: expect.stringContaining('reproduced') });
   });

@@ -3,6 +3,7 @@
  * stop the thread that runs. Nothing in that thread could.
  */
 import { createContext, Script } from 'node:vm';
+import { abandonProbe } from '../../protocol/purity/ambient.js';
 import { backToOwnClock } from '../../refinement/host/other-clock.js';
 
 /**
@@ -33,6 +34,7 @@ export const endsWithin = (msMax: number, work: () => void): boolean => {
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    abandonProbe();
     backToOwnClock();
     return false;
   }

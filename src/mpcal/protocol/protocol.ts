@@ -5,7 +5,7 @@ import {
   type ActionStep,
   actionsOf,
   anytime,
-  protocolOf,
+  uncheckedProtocolOf,
 } from '../../protocol/actions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Instance } from '../program/tree.js';
@@ -142,5 +142,5 @@ export const nodeProtocol = (
     ...resourceActions(machineOf),
     ...Object.fromEntries(labels),
   };
-  return protocolOf(name, init, table) as unknown as NodeProtocol;
+  return uncheckedProtocolOf(name, init, table) as unknown as NodeProtocol;
 };

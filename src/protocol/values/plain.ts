@@ -23,7 +23,8 @@ export const toPlain = (value: unknown): unknown => {
     case 'bytes':
       return { '#bytes': base64Of(v.value) };
     case 'array':
-      return v.value.map(toPlain);
+      // `map` would keep the holes of a sparse array, which JSON turns into null.
+      return (v.value.includes(undefined) ? [...v.value] : v.value).map(toPlain);
     case 'map':
       return {
         [v.value instanceof OrderedMap ? '#ordered' : '#map']: Array.from(v.value, ([key, item]) => [

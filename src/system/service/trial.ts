@@ -3,6 +3,8 @@
  * reported with the few requests that cause it.
  */
 import { Random } from '../../checks/simulator/random.js';
+import { applyWords } from '../../protocol/purity/machine.js';
+import { ImpureStep, pureStep } from '../../protocol/purity/pure.js';
 import { equalValues, showValue } from '../../refinement/values/index.js';
 import { type Check, holds, type Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
@@ -51,11 +53,15 @@ const run = (service: Definition, requests: readonly Request[], onStep?: OnStep)
     const violation = violationIn(service, last);
     if (violation !== undefined) return violation;
     const { state } = last;
-    last = execute(service, state, request);
+    try {
+      const words = applyWords(request.tag);
+      last = pureStep(words, (before: unknown) => execute(service, before, request))(state);
+    } catch (error) {
+      if (!(error instanceof ImpureStep)) throw error;
+      const rule = `${request.tag} depends only on the state and its arguments, and its state can be stored`;
+      return { code: 'INVARIANT', rule, evidence: { message: error.message } };
+    }
     onStep?.(request, state, last);
-    const again = execute(service, state, request);
-    if (!equalValues([last.state, last.reply], [again.state, again.reply]))
-      return { code: 'INVARIANT', rule: `${request.tag} depends only on the state and its arguments`, evidence: {} };
   }
   return violationIn(service, last);
 };

@@ -1,7 +1,15 @@
 /** Runs event handlers as the actions of a protocol. A handler's effects are collected, so each action stays pure. */
-import { type ActionProtocol, type ActionStep, actionsOf, protocolOf } from '../../protocol/actions.js';
+import {
+  type ActionProtocol,
+  type ActionStep,
+  actionsOf,
+  pureAction,
+  uncheckedProtocolOf,
+} from '../../protocol/actions.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
+import { pureInit } from '../../protocol/purity/initial-state.js';
+import type { StepWords } from '../../protocol/purity/pure.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import { type Boot, drawInt } from '../../spec/boot.js';
 import type { Members, ParameterTable } from '../../spec/constants.js';
@@ -124,6 +132,12 @@ const forgetting = <Out>(
   seqno: number,
 ): typeof requests => (seqno === 0 ? requests.delete(client) : requests.set(client, { seqno: seqno - 1, reply: null }));
 
+const wordsFor = (name: string): StepWords => ({
+  name,
+  clock: 'Use context.nowMs',
+  random: 'Use context.random(min, max)',
+});
+
 /** The protocol of `handlers`. `peerTags` are the tags of `M`. It has an action only for each handler that exists. */
 export const handlerProtocol = <S, M extends Tagged, In, Out, P extends ParameterTable>(
   name: string,
@@ -178,10 +192,10 @@ export const handlerProtocol = <S, M extends Tagged, In, Out, P extends Paramete
       ),
   );
   const table = {
-    start,
-    ...(onInput && { input, replyAgain }),
-    ...(onMessage && { message }),
-    ...(onTimeout && { timeout }),
+    start: pureAction(wordsFor(reboot ? 'reboot or onStart' : 'onStart'), start),
+    ...(onInput && { input: pureAction(wordsFor('onInput'), input), replyAgain }),
+    ...(onMessage && { message: pureAction(wordsFor('onMessage'), message) }),
+    ...(onTimeout && { timeout: pureAction(wordsFor('onTimeout'), timeout) }),
   };
-  return protocolOf(name, first, table as never) as never;
+  return uncheckedProtocolOf(name, pureInit(first), table as never) as never;
 };

@@ -1,5 +1,5 @@
 /** The protocol of a primary or a backup (README.md, "Actions"). */
-import { type ActionProtocol, type ActionStep, actionsOf, protocolOf } from '../../protocol/actions.js';
+import { type ActionProtocol, type ActionStep, actionsOf, uncheckedProtocolOf } from '../../protocol/actions.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -65,7 +65,7 @@ export const pairProtocol = <A>(
     state,
     sends: [to(state, primaryOf(state), { tag: 'replicated', index: state.count })],
   });
-  return protocolOf(`${machine.name}-primary-backup`, init, {
+  return uncheckedProtocolOf(`${machine.name}-primary-backup`, init, {
     enqueue: onAt('request', (s, { source: client, message: { seqno, body } }, nowMs) => {
       const newest = s.queue.findLast((entry) => entry.client === client) ?? s.last.get(client);
       if (s.me !== primaryOf(s) || seqno <= (newest?.seqno ?? -1)) return undefined;

@@ -1,7 +1,13 @@
 /** The protocol of a node with acknowledged streams to its peers (README.md), around that of its inner system. */
 
 import type { ProtocolLayer } from '../../compose/protocol.js';
-import { type ActionProtocol, type ActionStep, actionsOf, anyKind, protocolOf } from '../../protocol/actions.js';
+import {
+  type ActionProtocol,
+  type ActionStep,
+  actionsOf,
+  anyKind,
+  uncheckedProtocolOf,
+} from '../../protocol/actions.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
 import { bootSource } from '../../spec/boot.js';
@@ -129,7 +135,7 @@ export const streamedProtocol = <C, S, M, Step>(
     };
   };
   return {
-    own: protocolOf(`${inner.name}-reliable`, init, ownActions<S, M>(resendMs)) as never,
+    own: uncheckedProtocolOf(`${inner.name}-reliable`, init, ownActions<S, M>(resendMs)) as never,
     wrap: (message) => ({ tag: 'direct', message }),
     unwrap: (message) => (message.tag === 'ack' ? undefined : message.message),
     delivers,

@@ -1,7 +1,13 @@
 /** The protocol of a node that takes no packet twice (README.md), around that of its inner system. */
 
 import type { ProtocolLayer } from '../../compose/protocol.js';
-import { type ActionProtocol, type ActionStep, actionsOf, anyKind, protocolOf } from '../../protocol/actions.js';
+import {
+  type ActionProtocol,
+  type ActionStep,
+  actionsOf,
+  anyKind,
+  uncheckedProtocolOf,
+} from '../../protocol/actions.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
 import { bootSource } from '../../spec/boot.js';
@@ -84,7 +90,7 @@ export const numberedProtocol = <C, S, M, Step>(
   });
   const repeat = on(anyKind, (s, packet) => (isNew(s, packet) ? undefined : { state: s, sends: [] }));
   return {
-    own: protocolOf(`${inner.name}-seqnum`, init, { repeat }) as never,
+    own: uncheckedProtocolOf(`${inner.name}-seqnum`, init, { repeat }) as never,
     wrap,
     unwrap: ({ message }) => message,
     delivers: isNew,

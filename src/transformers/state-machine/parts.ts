@@ -2,6 +2,8 @@
 
 import { isUtf8 } from 'node:buffer';
 import { checkedBy } from '../../checks/simulator/asking-users.js';
+import { pureApply } from '../../protocol/purity/machine.js';
+import { storageMistake } from '../../protocol/purity/storable.js';
 import type { ClusterModel, Tagged } from '../../refinement/cluster/cluster.js';
 import { E } from '../../spec/prelude.js';
 import { type AskArguments, askedOf, wordsOf } from '../../system/ask-words.js';
@@ -69,6 +71,14 @@ const assertMachine = (transformer: string, machine: Partial<StateMachine<unknow
     throw new ModuleFault(`${transformer} needs a state machine: pass an object with name, initial and apply`);
 };
 
+/** `machine`, whose `apply` throws if a restart could not replay it. */
+const checkedMachine = <A>(machine: StateMachine<A>): StateMachine<A> => {
+  const { name, initial } = machine;
+  const mistake = storageMistake(undefined, initial);
+  if (mistake !== undefined) throw new ModuleFault(`${name} has an invalid initial state: ${mistake}`);
+  return { ...machine, name, initial, apply: pureApply(machine) };
+};
+
 /** `raw`, with the requests and the checks of a service. */
 const withService = <A, M extends Tagged>(
   raw: MachineParts<A, M | MachineRequest>,
@@ -125,7 +135,7 @@ export const stateMachineParts = <A, M extends { readonly tag: string }>(
       return reply?.seqno === seqno ? read(reply) : undefined;
     };
   return {
-    machine,
+    machine: machine.unchecked === true ? machine : checkedMachine(machine),
     checked: (model) => model,
     agreed: () => ({ 'version of the state machine': String(machine.version ?? 1) }),
     asks: (machine.requests?.length ? machine.requests : ['']).map(askFor),

@@ -2,7 +2,7 @@
  * The protocol of an IronKV host: a hash table spread over hosts, whose ranges move between them by single delivery
  * (README.md; IronFleet, SOSP 2015, section 5.2).
  */
-import { actionsOf, anytime, protocolOf, type StepOf } from '../../../src/protocol/actions.js';
+import { actionsOf, anytime, type StepOf, uncheckedProtocolOf } from '../../../src/protocol/actions.js';
 import type { KvMessage } from '../shared/messages.js';
 import { processOpen } from './announcements.js';
 import { buried, perhapsOver } from './contents.js';
@@ -43,7 +43,7 @@ const peers = (s: HostState): readonly number[] => [...s.peers.keys()];
  * The protocol that judges every host. Each action that consumes a packet takes every one of its kind, if only without
  * effect, so that none is ignored of which a host has a use, except between a leap of its clock and the next `tick`.
  */
-export const ironkvProtocol = protocolOf('ironkv', initHost, {
+export const ironkvProtocol = uncheckedProtocolOf('ironkv', initHost, {
   request: onAt('request', (s, packet, now) => (hasLeaped(s, now) ? undefined : processRequest(s, packet, now))),
   open: onAt('open', processOpen),
   shard: on('shard', processShard),

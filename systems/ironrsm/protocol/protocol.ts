@@ -3,7 +3,7 @@
  * changes and catch-up (README.md; IronFleet, SOSP 2015, section 5.1). One function for each action; `undefined` where
  * it is not enabled.
  */
-import { actionsOf, anyKind, anytime, protocolOf, type StepOf } from '../../../src/protocol/actions.js';
+import { actionsOf, anyKind, anytime, type StepOf, uncheckedProtocolOf } from '../../../src/protocol/actions.js';
 import { statusOf } from '../../../src/replication/protocol/answers.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Packet } from '../../../src/spec/packet.js';
@@ -108,7 +108,7 @@ const process = (s: Replica, packet: Packet<RsmMessage>, now: number): Effect =>
 const { when, at, onAt, choosing } = actionsOf<Replica, RsmMessage>();
 
 /** The protocol that judges every replica. */
-export const ironrsmProtocol = protocolOf('ironrsm', initReplica, {
+export const ironrsmProtocol = uncheckedProtocolOf('ironrsm', initReplica, {
   process: onAt(anyKind, process),
   enterNewView: at(anytime, newViewEntered),
   enterPhase2: when(phase2Entered),

@@ -6,7 +6,7 @@ import {
   anytime,
   type EndPoint,
   type Packet,
-  protocolOf,
+  uncheckedProtocolOf,
 } from '../../../src/protocol/index.js';
 import {
   appended,
@@ -122,7 +122,7 @@ const { on, onAt, when, choosing } = actionsOf<Replica, RaftMessage>();
 const { deciding, sending } = coreActions<Replica, RaftMessage>(serviceFront);
 
 /** The protocol that judges every replica. */
-export const raftProtocol = protocolOf('raft', initReplica, {
+export const raftProtocol = uncheckedProtocolOf('raft', initReplica, {
   ...deciding,
   admit: onAt(['request', 'open', 'close', 'upgrade', 'change'], admitted),
   dropRetry: on(['request', 'open', 'close', 'upgrade'], retryDropped),

@@ -10,7 +10,7 @@ import {
   type Next,
   type Packet,
   PersistentMap,
-  protocolOf,
+  uncheckedProtocolOf,
 } from '../../../src/protocol/index.js';
 import type { MemberChange } from '../shared/core.js';
 import {
@@ -144,7 +144,7 @@ export const machineProtocol = <A>(
     raft: initRaft(constants.nodes),
     machine: { app: executable.initial, time: 0, count: 0, replies: PersistentMap.empty() },
   });
-  const protocol = protocolOf(name, init, {
+  const protocol = uncheckedProtocolOf(name, init, {
     ...deciding,
     admit: onAt('request', admitted),
     execute: when((s) => executed(s, executable)),

@@ -1,5 +1,5 @@
 /** The protocol of a WormSpace node, as a table of actions (README.md, "Actions"). */
-import { actionsOf, anytime, protocolOf } from '../../../src/protocol/index.js';
+import { actionsOf, anytime, uncheckedProtocolOf } from '../../../src/protocol/index.js';
 import { usesChain } from '../shared/configuration.js';
 import { type Message, paxosRequests, type WormMessage } from '../shared/messages.js';
 import { acceptor } from './acceptor.js';
@@ -43,7 +43,7 @@ const statusOf = (s: Node, nonce: number): Message<'status'> => ({
 
 const { on, onAt, at, choosing, onBoot } = actionsOf<Node, WormMessage>();
 
-export const wormProtocol = protocolOf('wormspace', initialNode, {
+export const wormProtocol = uncheckedProtocolOf('wormspace', initialNode, {
   boot: onBoot((s, { nowMs, seed }) =>
     silently({ ...s, library: bootedLibrary(seed), link: bootedLink(s.link, nowMs) }),
   ),

@@ -6,7 +6,7 @@ import {
   E,
   type EndPoint,
   type Packet,
-  protocolOf,
+  uncheckedProtocolOf,
 } from '../../../../src/protocol/index.js';
 import { type GroupConstants, groupOf } from '../../shared/groups/constants.js';
 import { clockEntry, collecting, headCodec } from '../../shared/groups/entries.js';
@@ -122,5 +122,5 @@ export const groupProtocol = (
     replicate: sendingTime(sending.replicate as MemberAction),
     heartbeat: sendingTime(sending.heartbeat as MemberAction),
   };
-  return protocolOf(name, init, table) as unknown as ReturnType<typeof groupProtocol>;
+  return uncheckedProtocolOf(name, init, table) as unknown as ReturnType<typeof groupProtocol>;
 };

@@ -1,0 +1,167 @@
+/**
+ * Replaces the process's clocks and random sources while a user's step runs. The replacements give the same readings
+ * in every call, so a WAL replay reaches the same result and the same verdict as the original step.
+ */
+import crypto from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
+
+/** A clock or a random source. `secret` is cryptographic randomness, which is observed but never replaced. */
+export interface Source {
+  readonly name: string;
+  readonly kind: 'clock' | 'random' | 'secret';
+}
+
+/** A Saturday in 2200. Neither it nor its seconds have a factor below 100, so remainders differ from those of 0. */
+const latestMs = 7_274_155_067_009;
+
+/** The readings of one run. */
+export class Probe {
+  /** The least predictable source that the run has read, if any. */
+  source: Source | undefined;
+  readonly #level: number;
+  #ticks = 0;
+  #draws = 0;
+
+  /** `level` is from 0 to 1. These two lie on opposite sides of any realistic deadline or probability. */
+  constructor(level: number) {
+    this.#level = level;
+  }
+
+  /** Milliseconds since 1970, or since the process started. */
+  nowMs(): number {
+    return Math.floor(this.#level * (latestMs + 1_000_002 * this.#ticks)) + this.#ticks++;
+  }
+
+  /** The numbers vary, so that a loop that rejects some of them ends. */
+  random(): number {
+    const offset = this.#draws++ * (0.618_033_988_749_895 + this.#level / Math.PI);
+    return (1e-12 + this.#level * (1 - 2e-12) + offset) % 1;
+  }
+}
+
+const ranks = { clock: 0, random: 1, secret: 2 };
+
+type Reader = (...args: unknown[]) => unknown;
+type Fake = (probe: Probe) => unknown;
+
+let active: Probe | undefined;
+/** Chooses the probe for a reading outside any step, while a module loads. */
+let probeOfModule: (() => Probe | undefined) | undefined;
+
+const probeFor = (source: Source): Probe | undefined => {
+  const probe = active ?? probeOfModule?.();
+  if (probe !== undefined && ranks[source.kind] >= ranks[probe.source?.kind ?? 'clock']) probe.source = source;
+  return probe;
+};
+
+const watched = <F>(real: F, source: Source, fake?: Fake): F =>
+  new Proxy(real as Reader, {
+    apply: (target, self, args) => {
+      const probe = probeFor(source);
+      return probe === undefined || fake === undefined ? Reflect.apply(target, self, args) : fake(probe);
+    },
+  }) as F;
+
+const clock = (name: string): Source => ({ name, kind: 'clock' });
+const nowMs: Fake = (probe) => probe.nowMs();
+
+const performanceMethods = Object.getPrototypeOf(performance) as { now: () => number };
+
+type Globals = readonly [date: DateConstructor, random: () => number, now: () => number];
+
+const currentGlobals = (): Globals => [Date, Math.random, performanceMethods.now];
+
+const install = (globals: Globals): void => {
+  globalThis.Date = globals[0];
+  Math.random = globals[1];
+  performanceMethods.now = globals[2];
+};
+
+const watchedGlobals = ([date, random, now]: Globals): Globals => {
+  const dateNow = watched(date.now, clock('Date.now()'), nowMs);
+  const callable = watched(date, clock('Date()'), (probe) => new date(probe.nowMs()).toString());
+  const watchedDate = new Proxy(callable, {
+    get: (_, key) => (key === 'now' ? dateNow : Reflect.get(date, key)),
+    construct: (_, args, target) => {
+      const probe = args.length === 0 ? probeFor(clock('new Date()')) : undefined;
+      return Reflect.construct(date, probe === undefined ? args : [probe.nowMs()], target);
+    },
+  });
+  return [
+    watchedDate,
+    watched(random, { name: 'Math.random()', kind: 'random' }, (probe) => probe.random()),
+    watched(now, clock('performance.now()'), nowMs),
+  ];
+};
+
+const globalsInStep = watchedGlobals(currentGlobals());
+
+/** Watches the sources in Node's modules, including their named imports. Returns the function that undoes it. */
+const watchBuiltIns = (): (() => void) => {
+  const undo: (() => void)[] = [];
+  const watch = (owner: object, key: string, source: Source, fake?: Fake): void => {
+    const real: unknown = Reflect.get(owner, key);
+    Reflect.set(owner, key, watched(real, source, fake));
+    undo.push(() => Reflect.set(owner, key, real));
+  };
+  for (const key of ['randomBytes', 'randomFillSync', 'randomInt', 'randomUUID'])
+    watch(crypto, key, { name: `crypto.${key}()`, kind: 'secret' });
+  for (const key of ['getRandomValues', 'randomUUID'])
+    watch(Object.getPrototypeOf(crypto.webcrypto), key, { name: `crypto.${key}()`, kind: 'secret' });
+  watch(process.hrtime, 'bigint', clock('process.hrtime.bigint()'), (probe) => BigInt(probe.nowMs()) * 1_000_001n);
+  watch(process, 'hrtime', clock('process.hrtime()'), (probe) => [probe.nowMs(), probe.nowMs() % 1e9]);
+  watch(process, 'uptime', clock('process.uptime()'), nowMs);
+  syncBuiltinESMExports();
+  return () => {
+    for (const restore of undo) restore();
+    syncBuiltinESMExports();
+  };
+};
+
+let hasRunStep = false;
+let unwatchBuiltIns: (() => void) | undefined;
+
+/** Runs the synchronous function `run` with the readings of `probe`. */
+export const underProbe = <A extends readonly unknown[], R>(probe: Probe, run: (...args: A) => R, args: A): R => {
+  // Updating named imports is too slow for every step, so these stay. Outside a step they only forward the call.
+  unwatchBuiltIns ??= watchBuiltIns();
+  hasRunStep = true;
+  const outer = active;
+  const globals = currentGlobals();
+  active = probe;
+  install(globalsInStep);
+  try {
+    return run(...args);
+  } finally {
+    active = outer;
+    install(globals);
+  }
+};
+
+/** For a watchdog that has terminated a step, which skips the `finally` above. The caller restores the globals. */
+export const abandonProbe = (): void => {
+  active = undefined;
+};
+
+/**
+ * Loads a module while the sources are watched, so that a reference such as `const now = Date.now` is watched too.
+ * `onRead` is called at each reading, and may return a probe to replace it. Of loads that overlap, the first decides.
+ */
+export const loadWatched = async <A>(load: () => Promise<A>, onRead: () => Probe | undefined): Promise<A> => {
+  if (probeOfModule !== undefined) return load();
+  const globals = currentGlobals();
+  unwatchBuiltIns ??= watchBuiltIns();
+  install(watchedGlobals(globals));
+  probeOfModule = onRead;
+  try {
+    return await load();
+  } finally {
+    probeOfModule = undefined;
+    install(globals);
+    // A client program loads a system but never runs it, and gets its modules back as they were.
+    if (!hasRunStep) {
+      unwatchBuiltIns();
+      unwatchBuiltIns = undefined;
+    }
+  }
+};

@@ -1,0 +1,25 @@
+/** The checks of a protocol's initial state. */
+import { assertStorable, deterministic } from './pure.js';
+import { freeze } from './storable.js';
+
+type Strip = (state: never) => unknown;
+
+const storedForms = new WeakMap<object, Strip>();
+
+/** Only a system knows which fields of its protocol's state are stored. The fixed ones may hold anything. */
+export const declareStoredForm = (init: object, strip: Strip): void => {
+  storedForms.set(init, strip);
+};
+
+/** `init`, which throws an `ImpureStep` unless it is deterministic and its result can be stored. */
+export const pureInit = <A extends readonly unknown[], S>(init: (...args: A) => S): ((...args: A) => S) => {
+  const advice = 'Start from a constant, and set the field in onStart or in an onBoot action';
+  const run = deterministic({ name: 'init', clock: advice, random: advice }, init);
+  const checked = (...args: A): S =>
+    run(args, (state) => {
+      const stored = storedForms.get(checked)?.(state as never);
+      freeze(state);
+      assertStorable('init', undefined, stored);
+    });
+  return checked;
+};

@@ -1,0 +1,45 @@
+/** The checks of a replicated state machine's `apply`. */
+import { equalBytes } from '../../spec/bytes.js';
+import { deterministic, ImpureStep, pureStep, type StepWords } from './pure.js';
+
+interface Applied<S> {
+  readonly state: S;
+  readonly reply: Uint8Array;
+}
+
+type Apply<S, R> = (state: S, request: Uint8Array, timeMs: number) => R;
+
+/** The advice for a function that replicas execute. */
+export const applyWords = (name: string): StepWords => ({
+  name,
+  clock: "Let the client send the time in its request, or use the timeMs argument of a state machine's apply",
+  random: 'Let the client send the random value in its request',
+});
+
+/**
+ * The machine's `apply`, which throws an `ImpureStep` if a restart could not replay it. It works on a copy of the
+ * request, and the caller gets a copy of the reply.
+ */
+export const pureApply = <S, R extends Applied<S>>(
+  machine: { readonly initial: S; readonly apply: Apply<S, R> },
+  copy: (bytes: Uint8Array, of: 'request' | 'reply') => Uint8Array = (bytes) => new Uint8Array(bytes),
+): Apply<S, R> => {
+  const apply = pureStep(applyWords('apply'), (state: S, request: Uint8Array, timeMs: number): R => {
+    const own = copy(request, 'request');
+    const applied = machine.apply(state, own, timeMs);
+    if (applied instanceof Promise) throw new ImpureStep('apply must not be asynchronous');
+    if (typeof applied !== 'object' || applied === null || !('reply' in applied && 'state' in applied))
+      throw new ImpureStep('apply did not return an object with state and reply');
+    if (!(applied.reply instanceof Uint8Array)) throw new ImpureStep('the reply is not a Uint8Array');
+    if (!equalBytes(own, request)) throw new ImpureStep('apply modified the bytes of the request');
+    return { ...applied, reply: copy(applied.reply, 'reply') };
+  });
+  // Only a second copy of the module can show that this differs between processes, and that copy is loaded later.
+  const checkInitial = deterministic(applyWords('the initial state'), () => machine.initial);
+  let isChecked = false;
+  return (state, request, timeMs) => {
+    if (!isChecked) checkInitial([]);
+    isChecked = true;
+    return apply(state, request, timeMs);
+  };
+};

@@ -1,0 +1,133 @@
+/** Checks that a checkpoint can hold a state, and freezes the state. The cost follows the size of the change. */
+import { MapValue } from '../maps/map-value.js';
+import { isPlainObject, type PlainObject } from '../values/kind.js';
+
+/** A checkpoint is read to a depth of 200, which includes the layers around a user's state. */
+const depthMax = 180;
+
+/** A part of a value, and what is wrong with it. */
+interface Finding {
+  readonly path: (string | number)[];
+  readonly what: string;
+}
+
+/** `finding`, seen from the parent of the part in which it was made. */
+const within = (key: string | number, finding: Finding): Finding => {
+  finding.path.unshift(key);
+  return finding;
+};
+
+/** A path as code would write it, such as `state.users["a b"][0]`. A long one is cut off. */
+export const pathText = (path: Finding['path']): string => {
+  const steps = path.map((key) => (/^[a-z_$][\w$]*$/i.test(`${key}`) ? `.${key}` : `[${JSON.stringify(key)}]`));
+  // The state of `handlers` is the field `state` of its protocol's state.
+  return `${steps
+    .slice(0, 8)
+    .join('')
+    .replace(/^\.(state\.(?=state\b))?/, '')}${path.length > 8 ? '...' : ''}`;
+};
+
+const advice: Readonly<Record<string, string>> = {
+  Map: 'Use PersistentMap',
+  Set: 'Use PersistentMap or an array',
+  Date: 'Store a number of milliseconds',
+  Promise: 'The function must not be asynchronous',
+};
+
+const unstorable = (value: unknown): Finding => {
+  const name = typeof value === 'object' ? value?.constructor?.name || 'class instance' : typeof value;
+  const instead = advice[name] ?? 'Use primitives, Uint8Array, arrays, plain objects, PersistentMap or OrderedMap';
+  return { path: [], what: `is ${/^[AEIO]/.test(name) ? 'an' : 'a'} ${name}, which cannot be stored. ${instead}` };
+};
+
+/** Maps whose values are frozen. A map itself cannot be, because it completes deferred writes when it is read. */
+const frozenMaps = new WeakSet<object>();
+
+let hasSeenBytes = false;
+
+/** Whether any value so far held bytes, which cannot be frozen. */
+export const mayHoldBytes = (): boolean => hasSeenBytes;
+
+/** Freezes an argument, such as a recovered state. It skips frozen parts, and parts that cannot be stored. */
+export const freeze = (value: unknown): void => {
+  if (typeof value !== 'object' || value === null) return;
+  if (value instanceof Uint8Array) hasSeenBytes = true;
+  else if (value instanceof MapValue) {
+    if (frozenMaps.has(value)) return;
+    frozenMaps.add(value);
+    for (const part of value.values()) freeze(part);
+  } else if (Object.isExtensible(value) && (Array.isArray(value) || isPlainObject(value))) {
+    for (const part of Object.values(Object.freeze(value))) freeze(part);
+  }
+};
+
+const settleMap = (before: unknown, after: MapValue<string | number, unknown>, depth: number): Finding | undefined => {
+  // A difference from a much larger map, as after clearing one, would cost more than the new map itself.
+  const was = before instanceof MapValue && before.size <= 2 * after.size ? before : undefined;
+  for (const key of was === undefined ? after.keys() : after.diff(was)) {
+    const finding = settle(was?.get(key), after.get(key), depth);
+    if (finding !== undefined) return within(key, finding);
+  }
+  frozenMaps.add(after);
+  return undefined;
+};
+
+/** How often an array's old items are searched for. After that, each moved item is checked again. */
+const searchesMax = 4;
+
+const settleArray = (before: unknown, after: readonly unknown[], depth: number): Finding | undefined => {
+  const was: readonly unknown[] = Array.isArray(before) ? before : [];
+  for (let i = 0, shift = 0, searches = 0; i < after.length; i++) {
+    const item = after[i];
+    if (item === was[i + shift]) continue;
+    // Removing the head of a queue moves all other items.
+    const found = typeof item === 'object' && searches++ < searchesMax ? was.indexOf(item) : -1;
+    if (found >= 0) shift = found - i;
+    const finding = settle(was[i + shift], item, depth);
+    if (finding !== undefined) return within(i, finding);
+  }
+  Object.freeze(after);
+  return undefined;
+};
+
+const settleObject = (before: unknown, after: PlainObject, depth: number): Finding | undefined => {
+  const was = typeof before === 'object' && before !== null ? (before as PlainObject) : undefined;
+  for (const key in after) {
+    const old = was?.[key];
+    // A lookup such as `table[key]` may have put an inherited function, such as `constructor`, under that same key.
+    const isInherited = typeof old === 'function' && !Object.hasOwn(was as PlainObject, key);
+    const finding = settle(isInherited ? undefined : old, after[key], depth);
+    if (finding !== undefined) return within(key, finding);
+  }
+  if (Object.getOwnPropertySymbols(after).length > 0)
+    return { path: [], what: 'has a symbol as a key, which cannot be stored. Use a string' };
+  Object.freeze(after);
+  return undefined;
+};
+
+/** Freezes the parts of `after` that `before` does not have, and returns the first that cannot be stored. */
+const settle = (before: unknown, after: unknown, depth = 0): Finding | undefined => {
+  if (after === before || after === null) return undefined;
+  if (typeof after !== 'object')
+    return typeof after === 'function' || typeof after === 'symbol' ? unstorable(after) : undefined;
+  if (depth >= depthMax)
+    return {
+      path: [],
+      what: `is circular or more than ${depthMax} levels deep, which cannot be stored. Use an array or a map`,
+    };
+  const prototype: unknown = Object.getPrototypeOf(after);
+  // `table['__proto__']` yields the prototype of all objects, which must never be frozen.
+  if (prototype === Object.prototype || (prototype === null && after !== Object.prototype))
+    return settleObject(before, after as PlainObject, depth + 1);
+  if (prototype === Array.prototype) return settleArray(before, after as unknown[], depth + 1);
+  if (after instanceof MapValue) return settleMap(before, after, depth + 1);
+  if (!(after instanceof Uint8Array)) return unstorable(after);
+  hasSeenBytes = true;
+  return undefined;
+};
+
+/** `settle` for a whole state. Returns the mistake as a sentence without its full stop. */
+export const storageMistake = (before: unknown, state: unknown): string | undefined => {
+  const finding = settle(before, state);
+  return finding && `${pathText(['state', ...finding.path])} ${finding.what}`;
+};

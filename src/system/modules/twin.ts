@@ -1,0 +1,44 @@
+/**
+ * A module may read a clock or a random source while it loads, as in `const startedAt = Date.now()`. A step that uses
+ * the value looks deterministic until the process restarts. Such a module is therefore loaded a second time, with other
+ * readings, and each step must have the same result in both copies.
+ */
+import { fileURLToPath } from 'node:url';
+import { loadWatched, Probe } from '../../protocol/purity/ambient.js';
+import { collectChecked } from '../../protocol/purity/pure.js';
+import { ownFolder } from './hooks.js';
+
+/** Whether the top level of a user's module is among the callers. Node, Ironkeel and libraries read clocks too. */
+const isUserLoading = (): boolean => {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 50;
+  const frames = (new Error().stack ?? '').split('\n');
+  Error.stackTraceLimit = stackTraceLimit;
+  const others = ['/node_modules/', 'node:', 'at async ', ownFolder, fileURLToPath(ownFolder)];
+  const evaluation = frames.findIndex((frame) => frame.includes('ModuleJob.run'));
+  return frames
+    .slice(0, Math.max(0, evaluation))
+    .some((frame) => /:\d+:\d+/.test(frame) && !others.some((other) => frame.includes(other)));
+};
+
+/** Imports a user's module. */
+export const importChecked = async (href: string): Promise<unknown> => {
+  let hasRead = false;
+  const noteReading = (): undefined => {
+    hasRead ||= isUserLoading();
+  };
+  const [exports, functions] = await collectChecked(() => loadWatched(() => import(href), noteReading));
+  if (!hasRead || functions.length === 0) return exports;
+  const late = new Probe(1);
+  const twinHref = href.includes('?') ? `${href}-twin` : `${href}?apart=twin`;
+  const [, twins] = await collectChecked(() =>
+    loadWatched(
+      () => import(twinHref),
+      () => (isUserLoading() ? late : undefined),
+    ),
+  );
+  // The lists differ if the process had loaded a part of the module before. Nothing can be paired then.
+  if (twins.length === functions.length && twins.every(({ name }, i) => name === functions[i]?.name))
+    for (const [i, checked] of functions.entries()) checked.twin = twins[i]?.run;
+  return exports;
+};

@@ -1,0 +1,79 @@
+/** A real node acknowledges nothing that it could not recover, and the simulator reports the same mistakes. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { connect } from '../../src/index.js';
+import { campaignOnly } from '../campaign-size.js';
+import { Bench } from './command-line.js';
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const systems = {
+  handlers: `handlers({ name: 'sample', nodes: [1, 1], api: apiOf(() => 0), init: () => ({ n: 0 }),
+    onInput: ({ n }, _, request, { reply }) => (reply(request, n + 1), { n: n + 1, extra: extra(n) }) })`,
+  raft: 'raft(apiOf(extra))',
+};
+
+/** A counter whose second increment also stores `value`. */
+const moduleOf = (system: keyof typeof systems, prelude: string, value: string): string => `
+  import { S, service } from 'ironkeel';
+  import { ${system} } from 'ironkeel/${system === 'raft' ? 'systems/raft' : 'transformers'}';
+  ${prelude}
+  const extra = (n) => (n === 0 ? null : ${value});
+  const apiOf = (extra) => service({ name: 'sample', init: { n: 0 },
+    requests: { inc: { returns: S.nat, apply: ({ n }) => [{ n: n + 1, extra: extra(n) }, n + 1] } } });
+  export default ${systems[system]};`;
+
+type Case = readonly [system: keyof typeof systems, words: string, prelude: string, value: string];
+
+it.each<Case>([
+  ['handlers', 'that its module read while loading', 'const day = new Date().toDateString();', 'day'],
+  ...campaignOnly<Case>(
+    ['handlers', 'depends on Date.now()', 'const { now } = Date;', 'now()'],
+    ['handlers', 'depends on crypto.randomInt()', "import { randomInt } from 'node:crypto';", 'randomInt(2)'],
+    ['raft', 'state.extra[0] is a Map', '', '[new Map()]'],
+  ),
+])('%s: a node and the simulator say "%s", and the fixed code recovers', async (system, words, prelude, value) => {
+  const module = bench.file('system.mjs', moduleOf(system, prelude, value));
+  const config = await bench.cluster(1, `system: ${module}\n`);
+  const serve = (...flags: string[]) =>
+    bench.start(
+      'serve',
+      '--config',
+      config,
+      '--node',
+      'a',
+      '--data-dir',
+      `${bench.folder}/data`,
+      '--trace-dir',
+      bench.folder,
+      ...flags,
+    );
+  const node = serve('--check', 'off');
+  const client = await connect(config, { timeoutMs: 120_000 });
+  try {
+    expect(await client.call('inc')).toBe(1);
+    const second = client.call('inc');
+    expect(await Promise.race([second, node.ended])).toMatchObject({ code: 1, stderr: expect.stringContaining(words) });
+    const simulated = await bench.run(
+      'simulate',
+      module,
+      '--seed',
+      '1',
+      '--runs',
+      '5',
+      '--jobs',
+      '1',
+      '--out',
+      `${bench.folder}/found.json`,
+    );
+    expect(simulated).toMatchObject({ code: 1, stdout: expect.stringContaining(words) });
+    bench.file('system.mjs', moduleOf(system, prelude, '0'));
+    serve();
+    expect(await second).toBe(2);
+  } finally {
+    await client.close();
+  }
+});

@@ -1,0 +1,184 @@
+/** Steps that a node could not recover are refused at their first execution, however the system is written. */
+import { describe, expect, it } from 'vitest';
+import { actionsOf, protocolOf, uncheckedProtocolOf } from '../../src/protocol/actions.js';
+import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { declareStoredForm } from '../../src/protocol/purity/initial-state.js';
+import { fromPlain, toPlain } from '../../src/protocol/values/plain.js';
+import { underOtherClock } from '../../src/refinement/host/other-clock.js';
+import { heldToContract } from '../../src/replication/shared/contract.js';
+import { endPoint } from '../../src/spec/endpoint.js';
+import { E, type O } from '../../src/spec/prelude.js';
+import { handlerProtocol } from '../../src/transformers/handlers/protocol.js';
+import { stateMachineParts } from '../../src/transformers/state-machine/parts.js';
+
+const me = endPoint('127.0.0.1:1');
+
+const initial = () => ({
+  n: 0,
+  list: [2, 1],
+  bytes: new Uint8Array(1),
+  table: PersistentMap.of<string, { value: unknown }>([['a', { value: 0 }]]),
+});
+
+type State = ReturnType<typeof initial>;
+type Change = (state: State) => State;
+
+const machineOf = (change: Change) => ({
+  name: 'sample',
+  initial: initial(),
+  apply: (state: unknown) => ({ state: change(state as State), reply: new Uint8Array() }),
+});
+
+const tableOf = (change: Change) => ({
+  act: actionsOf<State, { tag: 'none' }>().when((state) => ({ state: change(state), sends: [] })),
+});
+
+const stateIn = <S>(next: O.Option<{ readonly state: S }>): S => (next as O.Some<{ state: S }>).value.state;
+
+const inputOf = <In>(input: In) => ({
+  tag: 'input',
+  timeMs: 0,
+  packet: { source: me, target: me, message: { tag: 'input', seqno: 1, input } as const },
+});
+
+const members = { nodes: [me], parameters: {} };
+
+/** Each way to write a step, with the name that messages give it. */
+const forms: readonly (readonly [string, string, (change: Change) => Change])[] = [
+  [
+    'a protocol',
+    'the action act',
+    (change) => (state) => stateIn(protocolOf('p', initial, tableOf(change)).step(state, { tag: 'act' })),
+  ],
+  [
+    'handlers',
+    'onInput',
+    (change) => (state) => {
+      const { init, step } = handlerProtocol('p', [], { init: initial, onInput: change });
+      return stateIn(step({ ...init(members, me), state }, inputOf(0))).state;
+    },
+  ],
+  [
+    'a state machine',
+    'apply',
+    (change) => (state) =>
+      stateMachineParts<State, never>('raft', machineOf(change), () => undefined).machine.apply(
+        state,
+        new Uint8Array(),
+        0,
+      ).state,
+  ],
+  [
+    'an application',
+    'apply',
+    (change) => (state) =>
+      heldToContract({ ...machineOf(change), piece: () => undefined, join: E.right }).apply(state, new Uint8Array(), 0)
+        .state as State,
+  ],
+];
+
+const storing =
+  (make: (state: State) => unknown): Change =>
+  (state) => ({ ...state, table: state.table.set('a', { value: make(state) }) });
+
+let counter = 0;
+
+const circular = (): unknown => {
+  const ring: unknown[] = [];
+  ring.push(ring, ring);
+  return ring;
+};
+
+const mistakes: readonly (readonly [string, (state: State) => unknown])[] = [
+  [', state.table.a.value is a Map', () => new Map()],
+  ['value[1].inner is a Set', () => Object.freeze([0, Object.freeze({ inner: new Set() })])],
+  ['is a Date', () => new Date(5)],
+  ['is an Account', () => new (class Account {})()],
+  ['is a Float64Array', () => new Float64Array(1)],
+  ['is a function', () => () => 1],
+  ['is a symbol', () => Symbol.iterator],
+  ['has a symbol as a key', () => ({ [Symbol.iterator]: 1 })],
+  ['must not be asynchronous', async () => 1],
+  ['is circular', circular],
+  ["property 'n'", (state) => state.n++],
+  ['in place', ({ list }) => list.push(1)],
+  ['in place', ({ list }) => list.sort()],
+  ['in place', ({ list }) => list.pop()],
+  ["property 'value'", ({ table }) => Object.assign(table.get('a') ?? {}, { value: 1 })],
+  ['wrote to a Uint8Array', ({ bytes }) => bytes.fill(1)],
+  ['Date.now()', () => Date.now() > Date.UTC(2100, 0)],
+  ['new Date()', () => new Date().getUTCDay()],
+  ['Date()', () => Date()],
+  ['performance.now()', () => performance.now() > 1000],
+  ['process.hrtime()', () => process.hrtime()[0]],
+  ['process.hrtime.bigint()', () => process.hrtime.bigint()],
+  ['process.uptime()', () => Math.floor(process.uptime() / 3600)],
+  ['Math.random()', () => Math.random() < 1e-6],
+  ['Math.random()', () => Math.floor(Math.random() * 6) === 3],
+  ['crypto.randomUUID()', () => crypto.randomUUID()],
+  ['crypto.getRandomValues()', () => crypto.getRandomValues(new Uint8Array(1))[0] === 0],
+  ['different results at state.table.a.value', () => counter++],
+  ['Keep counters', () => counter++ + 0 * Date.now()],
+];
+
+describe.each(forms)('a step of %s', (_, name, checked) => {
+  it.each(mistakes)('is refused with the words "%s"', (words, make) => {
+    const step = (): State => checked(storing(make))(initial());
+    expect(step).toThrow(words);
+    expect(() => underOtherClock(step)).toThrow(name);
+  });
+
+  it('may read the clock if its result does not depend on it, and leaves the real one in place', () => {
+    const before = [Date, Math.random, performance.now];
+    const log: unknown[] = [];
+    const next = checked(storing(() => log.push(new Date(), Math.random()) && new Date(5).getTime()))(initial());
+    expect(next.table.get('a')).toEqual({ value: 5 });
+    expect([Date, Math.random, performance.now]).toEqual(before);
+  });
+
+  it('cannot nest its state deeper than a checkpoint can be read', () => {
+    const step = checked(storing(({ table }) => table.get('a')));
+    let state = initial();
+    expect(() => {
+      for (let i = 0; i < 200; i++) state = step(state);
+    }).toThrow('levels deep');
+    expect(E.isRight(fromPlain(toPlain(state)))).toBe(true);
+  });
+
+  it('does not visit the entries that it leaves alone', () => {
+    let visits = 0;
+    const counted = () => Object.defineProperty({ value: 0 }, 'value', { get: () => 0 * visits++ });
+    const table = PersistentMap.of(Array.from({ length: 2000 }, (_, i) => [`${i}`, counted()] as const));
+    const step = checked(storing(() => 1));
+    const state = step({ ...initial(), table });
+    visits = 0;
+    step(state);
+    expect(visits).toBeLessThan(64);
+  });
+});
+
+it('refuses a handler that changes its input', () => {
+  const { init, step } = handlerProtocol('p', [], { init: () => 0, onInput: (_, input: number[]) => input.pop() });
+  expect(() => step(init(members, me), inputOf([1]))).toThrow('onInput modified');
+});
+
+it('refuses an initial state that is random or cannot be stored, but allows anything in a fixed field', () => {
+  expect(() => protocolOf('p', () => Math.random(), {}).init(null, me)).toThrow('init is not deterministic');
+  const { init } = protocolOf('p', () => ({ index: new Map(), n: 0 }), {});
+  declareStoredForm(init, ({ n }) => ({ n }));
+  expect(init(null, me).n).toBe(0);
+  declareStoredForm(init, (state) => state);
+  expect(() => init(null, me)).toThrow('after init, state.index is a Map');
+  const machine = { ...machineOf((state) => state), initial: new Set() };
+  expect(() => stateMachineParts<unknown, never>('raft', machine, () => undefined)).toThrow('state is a Set');
+});
+
+it('runs an unchecked action once', () => {
+  let runs = 0;
+  uncheckedProtocolOf('p', initial, tableOf(storing(() => runs++))).step(initial(), { tag: 'act' });
+  expect(runs).toBe(1);
+});
+
+it('stores the holes of an array as undefined', () => {
+  expect(fromPlain(JSON.parse(JSON.stringify(toPlain(new Array(1)))))).toEqual(E.right([undefined]));
+});
