@@ -9,6 +9,7 @@ import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.
 import { isCampaign } from '../campaign-size.js';
 import { type Ended, Outside } from './outside.js';
 import { applyDiff, type Block, blocksIn } from './read-document.js';
+import { createBeside, expectAnswers, otherTemplates } from './templates.js';
 
 let outside: Outside;
 let ports: readonly number[] = [];
@@ -19,7 +20,7 @@ const project = (): string => join(outside.folder, 'queue');
 beforeAll(async () => {
   outside = await Outside.make();
   const { packageFile } = outside;
-  created = await outside.run(`npx --package=${packageFile} ironkeel new queue --from ${packageFile}`);
+  created = await outside.run(`npx --package=${packageFile} ironkeel new queue`);
   blocks = blocksIn(readFileSync(join(project(), 'README.md'), 'utf8'));
   ports = await freePorts(3);
   outside.usePorts(join(project(), 'cluster.yaml'), ports);
@@ -47,9 +48,19 @@ describe('a new project', () => {
     expect(created).toMatchObject({ code: 0, said: expect.stringContaining('cd queue && npm install && npm test') });
   });
 
+  it('depends on the package file that created it', () => {
+    const { dependencies } = JSON.parse(readFileSync(join(project(), 'package.json'), 'utf8'));
+    expect(join(project(), dependencies.ironkeel.replace('file:', ''))).toBe(outside.packageFile);
+  });
+
+  it.each(otherTemplates)('can have the template %s, whose three nodes answer through connect', async (template) => {
+    await createBeside(outside, 'queue', template);
+    await expectAnswers(outside, template);
+  });
+
   it('runs on three processes by its protocol alone, and answers a client', async () => {
     const [first, status, explored] = await follow('Run the protocol alone', async () => {
-      expect(await take()).toEqual({ code: 0, said: '2\n' });
+      expect(await outside.run('node client.js', 'queue')).toEqual({ code: 0, said: '2\n' });
     });
     expect(first).toEqual({ code: 0, said: '1\n' });
     expect(status?.code).toBe(0);

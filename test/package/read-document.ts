@@ -40,7 +40,7 @@ export const applyDiff = (folder: string, diff: string): (() => void) => {
       .join('\n');
   const [from, to] = [side('+'), side('-')];
   const places = readdirSync(folder)
-    .filter((name) => name.endsWith('.ts') && name !== 'plants.ts')
+    .filter((name) => /\.(ts|tla)$/.test(name) && name !== 'plants.ts')
     .map((name) => join(folder, name))
     .filter((path) => readFileSync(path, 'utf8').includes(from));
   const [path] = places;

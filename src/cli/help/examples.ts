@@ -131,11 +131,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   'ironkeel compile': ['ironkeel compile examples/mpcal/locksvc/locksvc.tla --out generated'],
   'ironkeel config check': ['ironkeel config check examples/three-replicas.yaml'],
   'ironkeel config parameters': ['ironkeel config parameters raft'],
-  'ironkeel new': [
-    'ironkeel new tickets',
-    '# In a source checkout of Ironkeel',
-    'ironkeel new tickets --from "$(npm pack --silent | tail -1)"',
-  ],
+  'ironkeel new': ['ironkeel new tickets', 'ironkeel new bank --template replicated'],
   'ironkeel maelstrom': [
     '# Put this line in the script that you pass to Maelstrom with --bin',
     'ironkeel maelstrom ironrsm',

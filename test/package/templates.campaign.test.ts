@@ -1,0 +1,66 @@
+/** Every template of `ironkeel new`, from every way to install Ironkeel. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { binFile, packageRoot } from '../../src/harness/package-root.js';
+import { Outside } from './outside.js';
+import { applyDiff, blocksIn } from './read-document.js';
+import { createBeside, dependenciesOf, expectAnswers, expectSuccess, otherTemplates } from './templates.js';
+
+/** A repository of the last commit. The lockfile stays out: the local registry's packages have other checksums. */
+const gitUrl = async (outside: Outside): Promise<string> => {
+  await expectSuccess(outside, `mkdir repository && git -C '${packageRoot}' archive HEAD | tar -xC repository`);
+  const commit = 'git -c user.name=test -c user.email=test@example.com commit -qm test';
+  await expectSuccess(outside, `rm package-lock.json && git init -q && git add . && ${commit}`, 'repository');
+  return `git+file://${outside.folder}/repository`;
+};
+
+describe.each([
+  ['a tarball', async ({ packageFile }: Outside) => packageFile, /^file:\.\.\/ironkeel-.*\.tgz$/],
+  ['a git URL', gitUrl, /^git\+file:.*\/repository#[0-9a-f]{40}$/],
+])('from %s', (source, packageOf, dependency) => {
+  let outside: Outside;
+  beforeAll(async () => {
+    outside = await Outside.make();
+    await expectSuccess(outside, `npx --package=${await packageOf(outside)} ironkeel new layers --template layers`);
+    expect(dependenciesOf(outside, 'layers').ironkeel).toMatch(dependency);
+    await expectSuccess(outside, 'npm install', 'layers');
+    for (const template of otherTemplates) await createBeside(outside, 'layers', template);
+  });
+  afterAll(() => outside.clean());
+
+  it.each([...otherTemplates, 'layers'] as const)(
+    '%s passes its tests, and answers on three nodes',
+    async (template) => {
+      await expectSuccess(outside, 'npm test', template);
+      await expectAnswers(outside, template);
+    },
+  );
+
+  it.runIf(source === 'a tarball').each(otherTemplates)(
+    '%s fails its check with the bug in its README',
+    async (template) => {
+      const project = join(outside.folder, template);
+      await expectSuccess(outside, 'npm run check -- --seconds 1', template);
+      const diff = blocksIn(readFileSync(join(project, 'README.md'), 'utf8')).find(
+        ({ language }) => language === 'diff',
+      );
+      applyDiff(project, diff?.text ?? '');
+      expect(await outside.run('npm run -s check', template)).toEqual({
+        code: 1,
+        said: expect.stringMatching(/^FAILED/),
+      });
+    },
+  );
+});
+
+it('a project from a checkout contains its own package of Ironkeel', async ({ onTestFinished }) => {
+  const outside = await Outside.make();
+  onTestFinished(() => outside.clean());
+  await expectSuccess(outside, `node '${binFile}' new handlers --template handlers`);
+  expect(dependenciesOf(outside, 'handlers').ironkeel).toMatch(/^file:vendor\//);
+  const filesOf = async (tarball: string): Promise<unknown> => (await outside.run(`tar -tf ${tarball} | sort`)).said;
+  expect(await filesOf('handlers/vendor/*.tgz')).toEqual(await filesOf(outside.packageFile));
+  await expectSuccess(outside, 'npm install --omit=dev', 'handlers');
+  await expectAnswers(outside, 'handlers');
+});
