@@ -3,6 +3,7 @@
  * steps is judged on the way; that nothing was found says how far was looked, and no more.
  */
 
+import type { Violation } from '../../spec/check.js';
 import { Random } from '../simulator/random.js';
 import type { FoundViolation, ShownStep } from './exploration.js';
 import { ModelFault } from './fault.js';
@@ -205,9 +206,12 @@ class Walks<S, A extends ActionValue> {
   *#shortest(taken: readonly A[]): Generator<void, FoundViolation<S, A>> {
     const [first] = this.#judge.found;
     let kept = taken;
+    let { violation } = first as NonNullable<typeof first>;
     for (let at = kept.length - 1; at >= 0; ) {
       const fewer = kept.toSpliced(at, 1);
-      if (this.#breaks(fewer, first?.property)) {
+      const again = this.#violationAfter(fewer, first?.property);
+      if (again !== undefined) {
+        violation = again;
         kept = fewer;
         at = Math.min(at, kept.length - 1);
       } else at--;
@@ -219,21 +223,21 @@ class Walks<S, A extends ActionValue> {
       const shown = action === undefined ? undefined : shownAction(this.#model, action);
       return { action: shown, state: shownState(this.#model, state, stateMax), taken: action, value: state };
     });
-    return { ...(first as NonNullable<typeof first>).violation, trace, loopFrom: undefined };
+    return { ...violation, trace, loopFrom: undefined };
   }
 
-  /** Whether `actions` are possible one after the other, and the last of them breaks the same property. */
-  #breaks(actions: readonly A[], property: string | undefined): boolean {
+  /** The violation of `property`, if `actions` are possible in this order and the last one breaks it. */
+  #violationAfter(actions: readonly A[], property: string | undefined): Violation | undefined {
     const states = follow(this.#model, actions, [this.#first]);
-    if (states === undefined) return false;
-    if (!states.slice(0, -1).every((state) => isWithin(this.#model, state))) return false;
+    if (states === undefined) return undefined;
+    if (!states.slice(0, -1).every((state) => isWithin(this.#model, state))) return undefined;
     const judge = new Judge(this.#model);
     const last = states.at(-1) as S;
     const isInside = judge.enter(0, last);
     const [before, action] = [states.at(-2), actions.at(-1)];
     if (before !== undefined && action !== undefined) judge.step(0, before, action, last);
     if (isInside && this.#isEnd(last, this.#stepsFrom(last))) judge.end(0, last);
-    return judge.found.some((found) => found.property === property);
+    return judge.found.find((found) => found.property === property)?.violation;
   }
 }
 

@@ -12,7 +12,7 @@ export const evidenceParts = (evidence: Violation['evidence']): readonly string[
     const place = where === undefined || where === '' ? '' : ` at ${shown(where)}`;
     parts.push(`in ${shown(component)}${place} the host has ${shown(host)} and the protocol ${shown(protocol)}`);
   }
-  for (const [name, value] of Object.entries(rest)) parts.push(`${name}: ${shown(value)}`);
+  for (const [name, value] of Object.entries(rest)) if (value !== undefined) parts.push(`${name}: ${shown(value)}`);
   return parts;
 };
 

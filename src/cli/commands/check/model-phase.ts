@@ -54,6 +54,7 @@ const findingOf = (found: FoundViolation, model: Showing, replay: string): Findi
 
 /** Enough for a few operations of two round trips each. */
 const walkSteps = 40;
+const walksMax = 10_000_000;
 
 /** Checks random behaviors of the model `name`, which go far deeper than a breadth-first search does in seconds. */
 export const randomPhase = async (
@@ -64,20 +65,26 @@ export const randomPhase = async (
 ): Promise<Phase> => {
   const request = await requestOf(name, entry, entry.sampled ?? {});
   const model = await modelOf(name, request);
-  const options = { seed, walks: Infinity, steps: walkSteps, priorities: true, timeLimitMs, nowMs: workClock() };
+  const options = { seed, walks: walksMax, steps: walkSteps, priorities: true, timeLimitMs, nowMs: workClock() };
+  const replayOf = (walks: number): string =>
+    `${again(name, request, entry, {})} --random ${walks} --seed ${seed} --steps ${walkSteps} --priorities`;
   try {
     const { walks, steps, found } = await randomWalks(model, options);
-    const replay = `${again(name, request, entry, {})} --random ${walks} --seed ${seed} --steps ${walkSteps} --priorities`;
     return {
       name: 'random search',
       extent: counted(walks, 'random behavior'),
       details: [`${model.name}, ${counted(steps, 'step')}`],
       fields: { model: model.name, walks, steps },
-      ...(found[0] && { finding: findingOf(found[0], model, replay) }),
+      ...(found[0] && { finding: findingOf(found[0], model, replayOf(walks)) }),
     };
   } catch (error) {
     if (!(error instanceof ModelFault)) throw error;
-    return { name: 'random search', extent: 'no result', error: [shortNames()(error.message)], fields: {} };
+    return {
+      name: 'random search',
+      extent: 'no result',
+      error: [shortNames()(error.message), `reproduce: ${replayOf(walksMax)}`],
+      fields: {},
+    };
   }
 };
 

@@ -1,5 +1,6 @@
 /** An executed counterexample as text: what each step received, changed and sent. */
 import type { ShownExecutedStep, ShownExecution } from '../../../checks/counterexamples/counterexamples.js';
+import { listed } from '../../../protocol/sent-packets.js';
 import { brief, stateChanges } from './state-changes.js';
 
 /** A whole run ends in a stall or a failed restart, about which its earlier steps say little. */
@@ -18,6 +19,13 @@ const actionsOf = ({ watched, transitions }: ShownExecutedStep): readonly string
   return names.length > 0 ? names : transitions.map(({ step }) => step.tag);
 };
 
+/** One line for each different message, with all its targets. */
+export const sendLines = (sends: readonly Readonly<Record<'message' | 'target', string>>[]): readonly string[] => {
+  const targets = new Map<string, string[]>();
+  for (const { message, target } of sends) listed(targets, message, target);
+  return [...targets].map(([message, to]) => `sends ${message} to ${to.sort().join(', ')}`);
+};
+
 const stepLines = (step: ShownExecutedStep, { decode }: ShownExecution): readonly string[] => {
   const { scheduled, before, after, watched, transitions, refused } = step;
   const message = (bytes: Uint8Array): string => {
@@ -26,13 +34,13 @@ const stepLines = (step: ShownExecutedStep, { decode }: ShownExecution): readonl
   };
   const receives = scheduled.receives.map(({ source, bytes }) => `receives ${message(bytes)} from ${source}`);
   if (before === undefined) return receives.map((line) => `${scheduled.node} ${line}`);
-  const targets = new Map<string, string[]>();
-  for (const event of watched?.events ?? []) {
-    if (event.tag !== 'send' && event.tag !== 'self') continue;
-    const text = message(event.bytes);
-    targets.set(text, [...(targets.get(text) ?? []), event.tag === 'send' ? event.target : 'itself']);
-  }
-  const sends = [...targets].map(([text, to]) => `sends ${text} to ${to.join(', ')}`);
+  const sends = sendLines(
+    (watched?.events ?? []).flatMap((event) =>
+      event.tag === 'send' || event.tag === 'self'
+        ? [{ message: message(event.bytes), target: event.tag === 'send' ? event.target : 'itself' }]
+        : [],
+    ),
+  );
   // A refused step leaves the state as it was, but the reader needs the state that broke the rule.
   const [was, is] = refused ? [transitions[0]?.before, transitions.at(-1)?.after] : [before, after];
   const actions = actionsOf(step).join(', ');

@@ -29,7 +29,7 @@ const partsOf = (value: unknown): ReadonlyMap<string, unknown> | undefined => {
 };
 
 /** The multiset difference. */
-const without = (items: readonly unknown[], others: readonly unknown[]): readonly unknown[] => {
+export const without = <A>(items: readonly A[], others: readonly A[]): readonly A[] => {
   const left = others.map(textOf);
   return items.filter((item) => {
     const at = left.indexOf(textOf(item));
