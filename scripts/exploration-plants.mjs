@@ -23,7 +23,7 @@ const models = {
   'acceptor-crashes': { bounds: 'ballots, steps that wait', alone: undefined },
   birth: {
     bounds: 'members, losses of a memory',
-    alone: { property: 'two births in which a quorum', until: 'a quorum took part in each of two births' },
+    alone: { property: 'one remembered bootstrap', until: 'a quorum took part in each of two births' },
   },
 };
 

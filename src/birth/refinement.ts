@@ -54,21 +54,17 @@ export const birthRefinement: HostRefinement<BirthTypes> = {
   components,
   stepInvariants: [
     {
-      name: 'a member takes part in one birth, in which its own life stands unless it returns',
+      name: 'a member joins one bootstrap, which lists its incarnation ID unless it rejoins',
       source: 'README.md, "Why"',
       check: (before, after) => {
         const isKept = before.birth === null || after.birth === before.birth;
         const isMine = after.birth === null || after.constants.returns || after.birth.lives[after.index] === after.life;
         if (isKept && isMine) return holds;
-        return violated(
-          'INVARIANT',
-          'a member takes part in one birth, in which its own life stands unless it returns',
-          {
-            before: before.birth,
-            after: after.birth,
-            life: after.life,
-          },
-        );
+        return violated('INVARIANT', 'a member joins one bootstrap, which lists its incarnation ID unless it rejoins', {
+          before: before.birth,
+          after: after.birth,
+          life: after.life,
+        });
       },
     },
   ],

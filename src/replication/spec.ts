@@ -486,7 +486,7 @@ export const rsmService = (c: Configuration): Service<RsmSpec, RsmStep, ServiceM
     const why =
       m.tag === 'answer' ? misread(state, target, m, sent, c) : objection(state, target, m, sent, c.parameters);
     if (why === undefined) return holds;
-    return violated('REPLY_UNJUSTIFIED', 'every answer is that of the one execution of what its client asked', {
+    return violated('REPLY_UNJUSTIFIED', 'every reply comes from the single execution of its request', {
       ...{ replica: source, client: target, answer: m.tag, why },
       ...('session' in m ? { session: m.session } : {}),
       ...('seqno' in m ? { seqno: m.seqno } : {}),
@@ -506,7 +506,7 @@ export const rsmService = (c: Configuration): Service<RsmSpec, RsmStep, ServiceM
       const isOrder = (m: ServiceMessage): boolean =>
         m.tag === 'change' && m.limits !== null && isSame(m.limits, step.limits);
       if (c.administrators?.some((administrator) => didSend(sent, administrator, isOrder)) === true) return holds;
-      return violated('EXECUTED_UNASKED', 'only what an administrator ordered bounds sessions', { ...step.limits });
+      return violated('EXECUTED_UNASKED', 'only an admin command changes the session limits', { ...step.limits });
     }
     const isAsked = didSend(sent, step.client, (m) => {
       if (step.tag === 'open') {

@@ -44,7 +44,7 @@ const lemmas: readonly Always[] = [
     s.history.holders.every((holder, i) => i === s.history.holders.length - 1 || epochOf(s, holder) >= i + 1),
   ),
   // Otherwise a granter could stop sending before its grant arrived.
-  lemma('who answered a grant is at least in its epoch', (s) =>
+  lemma('a node that acknowledged a grant has reached its epoch', (s) =>
     [...s.sent.values()].every(
       ({ source, message }) => message.tag !== 'locked' || epochOf(s, source) >= message.epoch,
     ),

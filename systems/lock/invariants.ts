@@ -72,7 +72,7 @@ const transfersFollowHistory: LockInvariant = everyPacket(
 );
 
 const lockedFollowsHistory: LockInvariant = everyPacket(
-  'a locked names an epoch in which its source was the holder',
+  'a locked message names an epoch in which its sender held the lock',
   source,
   'locked',
   ({ source: node, message }, { hosts, history }) => {

@@ -53,7 +53,7 @@ const invariants = (primary: EndPoint, backup: EndPoint): readonly Invariant[] =
     return second === first || second === first + 1 ? undefined : { primary: first, backup: second };
   }),
   everyPacket(
-    'nobody is told of what the backup does not have',
+    'no client gets a reply before the backup has the update',
     source,
     'incremented',
     ({ source: from, message }, { hosts }) =>

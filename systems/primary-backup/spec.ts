@@ -33,8 +33,10 @@ export const counterService = (primary: EndPoint): Service<CounterSpec, Request,
   asked: ({ client, seqno }, sent) =>
     sent.has({ source: client, target: primary, message: { tag: 'increment', seqno } })
       ? holds
-      : violated('EXECUTED_UNASKED', 'what is executed was asked for', { client, seqno }),
+      : violated('EXECUTED_UNASKED', 'every executed request was sent by a client', { client, seqno }),
 });
 
 const told = (justified: boolean, client: EndPoint, count: number): Check =>
-  justified ? holds : violated('REPLY_UNJUSTIFIED', 'a client is told only what was executed', { client, count });
+  justified
+    ? holds
+    : violated('REPLY_UNJUSTIFIED', 'a client gets replies only to executed requests', { client, count });

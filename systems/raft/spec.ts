@@ -55,5 +55,5 @@ export const machineService = <A>(
   asked: ({ client, seqno, body }, sent) =>
     nodes.some((target) => sent.has({ source: client, target, message: { tag: 'request', seqno, body } }))
       ? holds
-      : violated('EXECUTED_UNASKED', 'what is executed was asked for', { client, seqno }),
+      : violated('EXECUTED_UNASKED', 'every executed request was sent by a client', { client, seqno }),
 });

@@ -67,7 +67,7 @@ const onePerPosition: Invariant = ofHistory(
 );
 
 const learnedWasWritten: Invariant = everyEntry(
-  'a replica takes only a batch for written that a write to its position returned',
+  'a replica treats a batch as written only if a write to its position returned it',
   source,
   (s: Replica) => s.slots,
   ({ status, batch }, opn, _s, _host, c) => {

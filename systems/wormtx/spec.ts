@@ -38,7 +38,7 @@ export const atomicCommit = (managers: readonly string[]): Service<Bank, Decisio
     const isCommitted = equalValues(decided.get(m.tx)?.changes, m.changes);
     return decided.has(m.tx) && isCommitted === (m.is === 'committed')
       ? holds
-      : violated('WRONG_OUTCOME', 'a client is told the decision of its transaction', { tx: m.tx, told: m.is });
+      : violated('WRONG_OUTCOME', 'a reply carries the decision of its transaction', { tx: m.tx, told: m.is });
   },
   asked: ({ tx, changes }, sent) => {
     if (changes === null) return holds;

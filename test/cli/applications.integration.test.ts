@@ -19,7 +19,7 @@ const broken = fileURLToPath(new URL('./applications/broken.mjs', import.meta.ur
 const numbers = (n: number): string => Buffer.from([0, 0, 0, 0, 0, 0, 0, n]).toString('latin1');
 const list = (n: number): string => Array.from({ length: n }, (_, i) => `${i + 1}`).join();
 
-const differs = ['APPLICATION_DIFFERS', /nothing that it reads, draws or keeps besides/] as const;
+const differs = ['APPLICATION_DIFFERS', /depends only on its state/] as const;
 const threw = (mistake: RegExp) => ['HOST_THREW', mistake] as const;
 
 /** The application, what its `n`th answer is by rights, and the mistake that the node names. */

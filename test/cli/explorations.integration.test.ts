@@ -107,10 +107,10 @@ describe('ironkeel explore', () => {
   });
 
   it.each([
-    ['B2', 'only who lost its memory is refused', 6],
+    ['B2', 'only a node that lost its state is refused', 6],
     ...campaignOnly<[string, string, number]>(
-      ['B6', 'nobody takes part twice in a birth', 9],
-      ['B7', 'nobody begins before a quorum takes part', 5],
+      ['B6', 'no node joins the same bootstrap twice', 9],
+      ['B7', 'no node starts before a quorum has joined the bootstrap', 5],
     ),
   ])("finds %s planted in the protocol of a cluster's birth with a shortest trace", async (plant, rule, states) => {
     await expectShortestTrace(bench, 'birth', plant, rule, states);
@@ -119,7 +119,9 @@ describe('ironkeel explore', () => {
   it('finds what is never heard of', async () => {
     const { code, json } = await explored(bench, 'ironkv-sessions', '--plant', 'K18');
     expect(code).toBe(1);
-    expect(json.found).toMatchObject([{ code: 'LEADS_TO', rule: 'a bound that grew is heard' }]);
+    expect(json.found).toMatchObject([
+      { code: 'LEADS_TO', rule: 'a raised session bound eventually reaches the other host' },
+    ]);
   });
 
   it.each(['KA1', ...campaignOnly('KA2', 'KA3')])(
@@ -127,7 +129,7 @@ describe('ironkeel explore', () => {
     async (plant) => {
       const { code, json } = await explored(bench, 'ironkv-age', '--plant', plant);
       expect(code).toBe(1);
-      const rule = 'what a client gave up takes no effect after what was asked then';
+      const rule = 'an abandoned request never takes effect after a later request';
       expect(json.found).toMatchObject([{ code: 'INVARIANT', rule }]);
     },
   );

@@ -36,7 +36,7 @@ describe('ironkeel explore', () => {
 
   it.each([
     ['R16', 'an executed operation was chosen, and is what was chosen', 4],
-    ['R19', 'whoever promised a ballot has reported its votes below it, and casts none after', 4],
+    ['R19', 'an acceptor that promised a ballot has reported its lower votes, and casts no more of them', 4],
     ['R20', 'a promise never goes back', 3],
     ['R21', 'a reported vote was cast, below the ballot of the promise', 4],
     ['R23', 'an executed operation was chosen, and is what was chosen', 6],
@@ -46,30 +46,30 @@ describe('ironkeel explore', () => {
 
   it.each([
     ['K1', 'EachKeyClaimedInExactlyOnePlace', 8],
-    ['K6', 'AcksAreOfReceived', 4],
+    ['K6', 'OnlyReceivedIsAcked', 4],
     ['K8', 'OnlyTheAllowedMove', 2],
     ['K9', 'MovesAreOwned', 2],
     ['K9b', 'MovesAreOwned', 2],
     ['K10', 'the cluster abstracts to the state that the service reached', 11],
-    ['K12', 'a move under way leads to none', 7],
+    ['K12', 'every move eventually ends', 7],
     ['K14', 'every protocol step refines steps of the service', 9],
   ])('finds %s planted in the protocol of IronKV with a shortest trace', async (plant, rule, states) => {
     await expectShortestTrace(bench, 'ironkv', plant, rule, states);
   });
 
   it.each([
-    ['B1', 'nobody takes part twice in a birth', 9],
-    ['B3', 'whoever takes part takes part in the same birth', 12],
-    ['B4', 'whoever takes part takes part in the same birth', 15],
-    ['B5', 'whoever takes part takes part in the same birth', 11],
+    ['B1', 'no node joins the same bootstrap twice', 9],
+    ['B3', 'all participating nodes share one bootstrap', 12],
+    ['B4', 'all participating nodes share one bootstrap', 15],
+    ['B5', 'all participating nodes share one bootstrap', 11],
   ])("finds %s planted in the protocol of a cluster's birth with a shortest trace", async (plant, rule, states) => {
     await expectShortestTrace(bench, 'birth', plant, rule, states);
   });
 
   it.each([
-    ['B4', 'two births in which a quorum took part are never both remembered'],
-    ['B2', 'whoever waits will begin, or know that it cannot'],
-    ['B2', 'where nobody forgets, all begin'],
+    ['B4', 'at most one remembered bootstrap has had a quorum'],
+    ['B2', 'a waiting node eventually starts, or learns that it cannot'],
+    ['B2', 'if no node loses its state, all nodes start'],
   ])('finds by %s planted that not always: %s', async (plant, property) => {
     const { code, json } = await explored(bench, 'birth', '--plant', plant, '--property', property);
     expect(code).toBe(1);
@@ -83,7 +83,7 @@ describe('ironkeel explore', () => {
     const { code, json } = await explored(bench, 'members', '--size', '1', '--plant', plant);
     expect(code).toBe(1);
     const [found] = json.found as readonly { readonly rule: string; readonly trace: readonly unknown[] }[];
-    expect([found?.rule, found?.trace.length]).toEqual(['each operation number has one value that counts', states]);
+    expect([found?.rule, found?.trace.length]).toEqual(['each log position has at most one effective value', states]);
   });
 
   it.each([

@@ -35,7 +35,7 @@ describe('ironkeel plants', () => {
   it('lists plants without running them', async () => {
     const { code, stdout } = await bench.run('plants', 'lock', '--list', '--only', 'LD1,LC3,L1');
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^lock\/L1 \(bug, caught by INV\).*LC3 \(control\).*LD1 \(check fault, hides /s);
+    expect(stdout).toMatch(/^lock\/L1 \(bug, caught by invariant\).*LC3 \(control\).*LD1 \(check fault, hides /s);
     expect(stdout).toContain('1 bug, 1 control, 1 check fault');
     const filtered = await bench.run('plants', '--list', '--everywhere', '--only', 'L1,K4', '--json');
     expect(lastJson(filtered.stdout).plants).toMatchObject([{ system: 'ironkv', id: 'K4', kind: 'bug' }]);

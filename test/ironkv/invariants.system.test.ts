@@ -120,9 +120,9 @@ const breaks: Readonly<Record<string, (cluster: KvCluster) => Wrong | undefined>
   EachKeyClaimedInExactlyOnePlace: (c) =>
     inHost(c, (s) => (s.map.length > 1 ? { ...s, map: [{ lo: '', host: s.index }] } : undefined)),
   RostersAgree: (c) => inHost(c, (s) => ({ ...s, roster: { ...s.roster, hosts: s.roster.hosts.slice(1) } })),
-  PiecesAreNobodys: (c) =>
+  PartialMovesAreUnowned: (c) =>
     inHost(c, (s) => (s.held.size > 0 ? { ...s, held: s.held.delete([...s.held.keys()][0] as string) } : undefined)),
-  WhoLeftHasNothing: (c) =>
+  RemovedHostsAreEmpty: (c) =>
     inHost(c, (s) => {
       const owner = statesIn(c).find((other) => other !== s && other.map.some(({ host }) => host === other.index));
       const hosts = s.roster.hosts.map((h, i) => (i === owner?.index ? { ...h, standing: 'left' as const } : h));
@@ -135,7 +135,7 @@ const breaks: Readonly<Record<string, (cluster: KvCluster) => Wrong | undefined>
       const foreign = s.map.find(({ host }) => host !== s.index)?.lo;
       return foreign === undefined ? undefined : { ...s, table: s.table.set(foreign, bytes('1')) };
     }),
-  EndsAreOfKeys: (c) => inHost(c, (s) => ({ ...s, ends: s.ends.set('\xff\xfe', 5) })),
+  ExpiriesHaveKeys: (c) => inHost(c, (s) => ({ ...s, ends: s.ends.set('\xff\xfe', 5) })),
   VersionsAreOwned: (c) =>
     inHost(c, (s) => ({
       ...s,
@@ -152,7 +152,7 @@ const breaks: Readonly<Record<string, (cluster: KvCluster) => Wrong | undefined>
   UnackedBytesAreBounded: (c) => inPeer(c, (p) => ({ ...p, unackedBytes: p.unackedBytes + 1 })),
   SeqnosAreUnique: (c) => fromHost(c, () => [delegate('a', 'b'), delegate('a', 'c')]),
   OnlySentIsReceived: (c) => inPeer(c, (p) => ({ ...p, received: p.received + 100 })),
-  AcksAreOfReceived: (c) => fromHost(c, () => [{ tag: 'ack', seqno: 1000 }]),
+  OnlyReceivedIsAcked: (c) => fromHost(c, () => [{ tag: 'ack', seqno: 1000 }]),
   ExecutedIsKnown: (c) =>
     inHost(c, (s) => {
       for (const [text, { records }] of s.sessions) {
@@ -181,7 +181,7 @@ const breaks: Readonly<Record<string, (cluster: KvCluster) => Wrong | undefined>
     }),
   TablesAreBounded: (c) => inHost(c, (s) => ({ ...s, bounds: s.roster.hosts.concat(s.roster.hosts).map(() => 0) })),
   StampsAreUnique: (c) => inSession(c, (e, s) => ({ ...e, stamp: s.counts.stamp + 1 })),
-  ToldIsTold: (c) =>
+  SessionUpdatesAreSent: (c) =>
     inSession(c, (e, s) => {
       const told = Math.max(...[...s.peers.values()].map((p) => p.told));
       return e.stamp <= told ? { ...e, next: 1_000_000 } : undefined;
@@ -214,7 +214,7 @@ const breaks: Readonly<Record<string, (cluster: KvCluster) => Wrong | undefined>
         key: '',
       },
     ]),
-  RedirectsAreOfTheMap: (c) =>
+  RedirectsFollowTheMap: (c) =>
     answering(c, (s) => ({
       ...{ tag: 'redirect', session, seqno: 0, time: 0, lo: bytes('b'), hi: null },
       ...{ host: s.index + 1, address: s.constants.me, key: '' },
@@ -234,21 +234,21 @@ const breaks: Readonly<Record<string, (cluster: KvCluster) => Wrong | undefined>
       }),
       { ...request, command: { tag: 'keys', key: bytes('a'), count: 1 } },
     ),
-  'OrdersAreAnsweredTruly: a move': (c) =>
+  'AdminRepliesAreTrue: a move': (c) =>
     answering(
       c,
       () => ({ tag: 'shardReply', seqno: 1_000_000, verdict: 'BAD_RANGE' }),
       { tag: 'shard', seqno: 1_000_000, lo: bytes('a'), hi: bytes('b'), recipient: client },
       anotherHost,
     ),
-  'OrdersAreAnsweredTruly: a change of the hosts': (c) =>
+  'AdminRepliesAreTrue: a change of the hosts': (c) =>
     answering(
       c,
       () => ({ tag: 'memberReply', host: client, change: 'join', verdict: 'done' }),
       { tag: 'member', host: client, key: '', change: 'join' },
       ({ constants }) => constants.configuration.administrators[0] as EndPoint,
     ),
-  LoadsAreOfTheKeys: (c) =>
+  LoadReportsMatchKeys: (c) =>
     fromHost(c, (s) => [
       {
         ...{ tag: 'status', nonce: 0, next: null, hosts: [], moves: [], keys: 0, sessions: 0, counters },
@@ -280,8 +280,8 @@ const invariantOf = (name: string): string => name.replace(/:.*/, '');
 
 /** Those of steps, which one state does not show. */
 const ofSteps = [
-  ...['KnowledgeGrows', 'RedirectsAreOfTheMap', 'RefusalsAreTrue'],
-  ...['AnsweredRequestsFit', 'OrdersAreAnsweredTruly', 'LoadsAreOfTheKeys'],
+  ...['KnowledgeGrows', 'RedirectsFollowTheMap', 'RefusalsAreTrue'],
+  ...['AnsweredRequestsFit', 'AdminRepliesAreTrue', 'LoadReportsMatchKeys'],
 ];
 
 /** The cluster with what is wrong in it, judged by `name` in both forms. */

@@ -143,7 +143,8 @@ const isBounded = 'each table of a replica holds no more than the parameters all
 const isFold =
   "a replica's application state, sessions and kept replies are the fold of the chosen operations before its position";
 
-const whoActs = 'who proposes, promises or votes belongs to the configuration of the ballot, and holds its beginning';
+const whoActs =
+  'a replica proposes, promises or votes only in a configuration that includes it and whose start it has reached';
 
 /** By the invariant's name: what makes it false. */
 const wrongs: readonly (readonly [string, string, Wrong])[] = [
@@ -260,7 +261,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
     ['a cursor without a piece', { at: { tag: 'sessions', offset: 4096 } }] as const,
     ['the wrong application state', { at: { tag: 'app', after: null }, next: null }] as const,
   ].map(([what, more]): readonly [string, string, Wrong] => [
-    "a piece of a state is that of the fold of the chosen operations before it, with that piece's digest",
+    'a state transfer chunk and its digest match the state after the chosen operations',
     what,
     { packets: [piece(more)] },
   ]),
@@ -316,7 +317,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
     { state: (s) => ({ ...s, transfer: { ...s.transfer, supplied: s.transfer.supplied.set(1, empty) } }) },
   ],
   [
-    'the log of executed batches holds chosen ones, below the position of its replica',
+    'the executed log holds only chosen batches below the position of its replica',
     'another batch',
     { state: (s) => executor(s, { log: s.executor.log.set(0, empty) }) },
   ],
@@ -406,7 +407,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
     },
   ],
   [
-    'a read is answered by who has executed all that was chosen when it was asked',
+    'a replica answers a read only after executing every operation chosen before the read',
     'an answer of who lags',
     {
       packets: [
@@ -416,7 +417,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
     },
   ],
   [
-    'a read is answered by who has executed all that was chosen when it was asked',
+    'a replica answers a read only after executing every operation chosen before the read',
     'an answer to nothing',
     { packets: [{ source: first, target: client, message: { tag: 'answer', ...asked, value } }] },
   ],
@@ -440,7 +441,7 @@ const wrongSteps: readonly (readonly [string, (s: Replica, history: RsmHistory) 
     },
   ],
   [
-    'a replica ends an epoch in suspicion only where a request has waited throughout',
+    'a replica suspects the leader at the end of an epoch only if a request has waited throughout',
     (s) => ({ ...s, election: { ...s.election, epochEndMs: 99, suspectors: [0] } }),
   ],
   ["a replica's ballots never decrease", (s) => acceptor(s, { maxBal: { seqno: 0, proposer: 0 } })],
@@ -453,7 +454,7 @@ const wrongSteps: readonly (readonly [string, (s: Replica, history: RsmHistory) 
   ['the bytes of votes and of the log are counted as they come and go', (s) => executor(s, { logBytes: 1 })],
 ];
 
-const isAnswered = 'who asks again is answered by what it asks, byte by byte';
+const isAnswered = 'a retry gets the stored reply only if its request is identical';
 const confirmsNoLower = 'a replica confirms no ballot below one that it has promised';
 const isOfView = 'a redirect names the view that its sender believes in';
 const another = joined([Uint8Array.of(2)]);
@@ -487,7 +488,7 @@ const wrongAnswers: readonly (readonly [string, string, Uint8Array, right: RsmMe
   [isAnswered, 'a refusal of the very request', value, refused('REPLY_GONE'), refused('SEQNO_REUSED')],
   [isOfView, 'another view', value, { tag: 'redirect', view: ballot }, { tag: 'redirect', view: later }],
   [
-    'a status says where its sender is, and that it leads only in a view of its own',
+    'a status reports the position of its sender, which claims to lead only in its own view',
     'a lead that has not begun',
     value,
     status(false),

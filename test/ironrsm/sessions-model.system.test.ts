@@ -47,7 +47,7 @@ describe('sessions', () => {
 
   it('hold more than their window where nobody looks at it', async () => {
     const rule: Rule = (s, r) => exactlyOnce(s, r, Infinity);
-    expect(await found(rule, 1, 3)).toBe('what is held is bounded by the window and by the sessions that may live');
+    expect(await found(rule, 1, 3)).toBe('session state is bounded by the window and the session limit');
   });
 
   it('execute after their end where nobody looks whether they live', async () => {
@@ -66,6 +66,6 @@ describe('sessions', () => {
     ['one too low', (high: number) => high - 1],
     ['0 whatever was executed', () => 0],
   ])('execute an operation again, in the next session, where the high of an ended one is %s', async (_, told) => {
-    expect(await found(exactlyOnce, 2, 2, told)).toBe('no operation is executed twice, in whatever sessions');
+    expect(await found(exactlyOnce, 2, 2, told)).toBe('no operation is executed twice, even across sessions');
   });
 });

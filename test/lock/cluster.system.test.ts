@@ -120,7 +120,7 @@ describe('a lock that is broken on purpose', () => {
         sends: [packet(s.place.me, s.place.previous, { tag: 'locked', epoch: s.epoch + 1 })],
       });
     });
-    expect(caught(boasts)).toMatchObject({ rule: 'a locked names an epoch in which its source was the holder' });
+    expect(caught(boasts)).toMatchObject({ rule: 'a locked message names an epoch in which its sender held the lock' });
   });
 
   test('is caught when a granter forgets its grant, as one without retransmission does', () => {

@@ -107,7 +107,7 @@ describe('a vote that is volatile', () => {
   it('is given twice in a scenario', async () => {
     const orders = ['cluster 3', 'deliver b -> a', 'reboot a', 'deliver c -> a', 'deliver'];
     const told = await voting(false).scenario(orders.map((order) => `> ${order}\n`).join(''));
-    expect(told).toMatch(/a <- runtime boot: start\n(.*\n)*VIOLATION INV .* one winner/);
+    expect(told).toMatch(/a <- runtime boot: start\n(.*\n)*VIOLATION \(invariant\) .* one winner/);
   });
 });
 

@@ -48,7 +48,7 @@ it('finds nothing wrong with a replica that was told what was written', () => {
 
 it.each([
   ['all writes to a position', initial, [...write(0, Uint8Array.of(1)), ...write(1, Uint8Array.of(2))]],
-  ['a replica takes only a batch', told, write(0, Uint8Array.of(2))],
+  ['a replica treats a batch', told, write(0, Uint8Array.of(2))],
   ['a majority has executed', initial, [{ tag: 'registerCall', id: 0, call: { op: 'trim', segment: 0 } }]],
   ["a replica's queue and slots", { ...initial, queue: queueOf(0, [tick, tick]) }, []],
   [

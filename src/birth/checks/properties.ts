@@ -3,22 +3,22 @@ import { always, alwaysStep, leadsTo, type Property, sometimes } from '../../che
 import { type Cluster, type ClusterStep, nameOf, remembered, served } from './cluster.js';
 
 const safety: readonly Property<Cluster, ClusterStep>[] = [
-  always<Cluster>('two births in which a quorum took part are never both remembered', (s) => {
+  always<Cluster>('at most one remembered bootstrap has had a quorum', (s) => {
     const known = remembered(s);
     return served(s).filter((birth) => known.has(birth)).length < 2;
   }),
-  always<Cluster>('whoever takes part takes part in the same birth', (s) => remembered(s).size < 2),
-  alwaysStep<Cluster, ClusterStep>('nobody takes part twice in a birth', (before, _, { members }) =>
+  always<Cluster>('all participating nodes share one bootstrap', (s) => remembered(s).size < 2),
+  alwaysStep<Cluster, ClusterStep>('no node joins the same bootstrap twice', (before, _, { members }) =>
     members.every((m, i) => {
       const isNew = m.birth !== null && before.members[i]?.birth === null;
       return !isNew || !before.acted.includes(`${nameOf(m)}:${i}`);
     }),
   ),
-  always<Cluster>('nobody begins before a quorum takes part', (s) => {
+  always<Cluster>('no node starts before a quorum has joined the bootstrap', (s) => {
     const births = served(s);
     return s.members.every((m) => !m.begun || births.includes(nameOf(m)));
   }),
-  always<Cluster>('only who lost its memory is refused', ({ members }) =>
+  always<Cluster>('only a node that lost its state is refused', ({ members }) =>
     members.every(({ refused, life }) => refused === null || life > 1),
   ),
 ];
@@ -46,9 +46,9 @@ export const propertiesOf = (size: number, lossesMax: number): readonly Property
   ...(2 * lossesMax <= size
     ? []
     : [sometimes<Cluster>('born again when nobody remembered, and served both times', (s) => served(s).length === 2)]),
-  leadsTo<Cluster>('whoever waits will begin, or know that it cannot', (s) => !isSettled(s), isSettled),
+  leadsTo<Cluster>('a waiting node eventually starts, or learns that it cannot', (s) => !isSettled(s), isSettled),
   leadsTo<Cluster>(
-    'where nobody forgets, all begin',
+    'if no node loses its state, all nodes start',
     ({ losses }) => losses === 0,
     (s) => s.losses > 0 || haveAllBegun(s),
   ),

@@ -203,7 +203,7 @@ export class StepJudge<T extends SystemTypes> {
   /** A client's packet was sent some time before: right before is as good, since nobody else can tell. */
   #fromOutside(packet: Packet<T['message']>): Violation | undefined {
     if (!this.#parts.system.clientMessages.includes(packet.message.tag)) {
-      const rule = 'who is no node of the cluster sends the messages of clients alone';
+      const rule = 'a sender outside the cluster sends only client messages';
       return { code: 'FOREIGN_MESSAGE', rule, evidence: { packet: showValue(packet) } };
     }
     const check = this.#cluster.environmentSends(packet);

@@ -1,5 +1,6 @@
 /** What making a counterexample, running it again and looking at it come to. */
 import type { Tagged } from '../../refinement/cluster/cluster.js';
+import { isSameRule } from '../../refinement/renamed-rules.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
@@ -82,7 +83,7 @@ export const isSame = (found: ReplayedCounterexample['found'], { violation }: Co
   found !== undefined &&
   found.check === violation.check &&
   found.code === violation.code &&
-  found.rule === violation.rule &&
+  isSameRule(found.rule, violation.rule) &&
   found.node === violation.node;
 
 /**

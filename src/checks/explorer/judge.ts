@@ -36,11 +36,14 @@ const pick = <S, A, K extends Property<S, A>['kind']>(
 /** Characters of a state in the sentence about a fault. */
 const stateMax = 200;
 
+const shownField = (name: string, value: unknown): unknown => {
+  if (name === 'picture' && Array.isArray(value)) return value.map(String);
+  return typeof value === 'object' ? showValue(value) : value;
+};
+
 /** Evidence as texts and numbers: it is printed, and travels between threads. */
 const shownEvidence = ({ evidence }: Violation): Violation['evidence'] =>
-  Object.fromEntries(
-    Object.entries(evidence).map(([name, value]) => [name, typeof value === 'object' ? showValue(value) : value]),
-  );
+  Object.fromEntries(Object.entries(evidence).map(([name, value]) => [name, shownField(name, value)]));
 
 const guarded = <S, A extends ActionValue, T>(
   model: StateModel<S, A>,

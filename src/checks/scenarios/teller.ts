@@ -3,7 +3,9 @@
  */
 
 import type { Schema } from '../../network/codec/schema.js';
+import { checkName } from '../../refinement/check-kind.js';
 import type { ClusterDescription } from '../../refinement/definition.js';
+import { isSameRule } from '../../refinement/renamed-rules.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
 import { bootSource } from '../../spec/boot.js';
@@ -65,6 +67,12 @@ const readable = (line: string, abbreviates: boolean): string =>
 const tooMuchOutput = `the output exceeds ${sizeText(fileKinds.scenario.bytesMax)} or ${linesMax} lines; silence commands with ">>"`;
 
 const violation = 'VIOLATION';
+
+/** A scenario of an earlier release has the check's code and perhaps a former rule. It must still match its output. */
+const asWritten = (line: string, scenario: string): string => {
+  const [written = '', check = '', rest = ''] = /^[ \t]*VIOLATION ([A-Z]+) (.*\S)/m.exec(scenario) ?? [];
+  return isSameRule(`${violation} (${checkName(check)}) ${rest}`, line) ? written.trim() : line;
+};
 
 const isFilter = (order: Order | undefined): order is Extract<Order, { readonly names: unknown }> =>
   order?.do === 'hide' || order?.do === 'only';
@@ -315,7 +323,7 @@ class Teller<T extends SystemTypes> {
     const found = this.#continue?.(steps).found;
     if (found === undefined) return;
     this.#isOver = true;
-    this.#lines.push(`${violation} ${found.check} at ${found.node}: ${found.code}: ${found.rule}`);
+    this.#lines.push(`${violation} (${checkName(found.check)}) at ${found.node}: ${found.code}: ${found.rule}`);
   }
 
   #describe({ scheduled, before, after, spec, transitions, watched }: ExecutedStep<T>): void {
@@ -393,7 +401,7 @@ export const tellScenario = <T extends SystemTypes>(system: ToldSystem<T>, text:
     if (isPlain && /^>/.test(told.at(-1) ?? '')) told.push('');
     try {
       for (const output of teller.tell(line)) {
-        told.push(output);
+        told.push(output.startsWith(violation) ? asWritten(output, text) : output);
         length += output.length + 1;
       }
       // Such output could not be read back from a file.

@@ -42,7 +42,7 @@ export class Births {
   /** `host` begins in `birth`, in the life that `LivingNode` tells. */
   begins(host: EndPoint, birth: Birth): Check {
     const life = this.#nodeAt(host)?.life;
-    const rule = 'a cluster is served in one birth, by nodes in the lives that belong to it, each once';
+    const rule = 'all serving nodes share one bootstrap, and each incarnation of a member joins it once';
     const served = this.#served ?? birth;
     const isMember = birth.lives[this.#hosts.indexOf(host)] === life;
     if (birth.id !== served.id || !(isMember || this.#letsIn) || this.#lives.has(host)) {

@@ -1,4 +1,4 @@
-/** Whose doing a violation is: input from someone without the right changes nothing (SEC), whatever check it trips. */
+/** Whose doing a violation is: unauthorized input changes nothing (SEC), whatever check it trips. */
 
 import type { StepEvent } from '../../host/step/step-io.js';
 import type { Codec } from '../../network/codec/codec.js';
@@ -8,7 +8,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 
-const rule = 'input from someone without the right changes nothing';
+const rule = 'unauthorized input changes nothing';
 
 /** What a host had before it when it went wrong. */
 export interface AtHand {

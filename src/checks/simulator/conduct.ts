@@ -75,6 +75,6 @@ export class ConductJudge<T extends HostTypes> {
     if (members === undefined || returning === undefined) return holds;
     const [host, protocol] = [standingBy(members, this.#host), standingBy(returning, state)];
     if (equalValues(host, protocol)) return holds;
-    return violated('TOLD_WRONG', 'host and protocol agree on who takes part, and who has left', { host, protocol });
+    return violated('TOLD_WRONG', 'host and protocol agree on the current and the removed members', { host, protocol });
   }
 }

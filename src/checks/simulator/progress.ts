@@ -58,7 +58,7 @@ export const noProgress = (
   nodeLines: readonly string[] = [],
 ): Violation => ({
   code: 'NO_PROGRESS',
-  rule: 'after the faults heal, what was asked for happens within a bound',
+  rule: 'the system makes progress after the faults heal',
   evidence: {
     waitingFor: progress.waitingFor(),
     steps,

@@ -354,7 +354,7 @@ export class SimulatedNode<T extends HostTypes> {
     const { me, onExcluded, onViolation } = this.#parts;
     const ignore = (): void => undefined;
     const expelled = (evidence: Readonly<Record<string, unknown>>): void =>
-      this.#report(violated('INVARIANT', 'a node of the right cluster and version is not turned away', evidence));
+      this.#report(violated('INVARIANT', 'a node with the right cluster ID and version is admitted', evidence));
     return {
       onRefused: ({ violation, goesOn }) => {
         if (violation.code === 'JOURNAL_NOT_WRITTEN') this.#endByDisk();

@@ -785,7 +785,7 @@ class Run<T extends SystemTypes> {
   #isJustified(packet: Packet<T['message']>): Check {
     if (!this.#nodes.has(packet.target))
       return this.#steering.withoutChecks?.includes('early replies') ? holds : this.#judge.justifies(packet);
-    return violated('LEFT_TOO_EARLY', 'what hosts tell each other waits for the disk', { to: packet.target });
+    return violated('LEFT_TOO_EARLY', 'packets between nodes wait for the WAL sync', { to: packet.target });
   }
 
   #onTransition(transition: Transition<T>): Check {

@@ -1,7 +1,9 @@
 /** The simulated runs of a suite, made once and looked at by several cases, one for each check. */
 
+import { checkName } from '../../refinement/check-kind.js';
 import { showValue } from '../../refinement/values/index.js';
 import type { CheckKind } from '../../spec/check.js';
+import { thrownAt } from '../../text/thrown-at.js';
 import { type AnyFaultName, faultNames, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
 import { type Regression, type Regressions, saveRegression } from './regressions.js';
@@ -134,11 +136,13 @@ export class Runs {
     const { seed, steps } = options;
     const faults = selectedFaults(options);
     const where = found.step > 0 ? `step ${found.step} of ${found.node}` : found.node;
+    const place = thrownAt(found.evidence.stack);
     const subset = faults.join() === this.#budget.faults.join() ? '' : ` --faults ${faults.join(',') || 'none'}`;
     const nodes = options.nodes === undefined ? '' : ` --nodes ${options.nodes}`;
     return new SuiteFailure(
       [
-        `${found.check} ${found.code} in seed ${seed}, ${where}: ${found.rule}`,
+        `${found.code} (${checkName(found.check)}) in seed ${seed}, ${where}: ${found.rule}`,
+        ...(place === undefined ? [] : [`thrown at ${place}`]),
         showValue(found.evidence, evidenceBudget),
         ...(found.trace.at(-1)?.events ?? []).map((event) => `  ${event}`),
         `again: IRONKEEL_SEED=${seed} npx vitest run -t "${this.#system} refines"`,

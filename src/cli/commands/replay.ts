@@ -4,6 +4,7 @@ import { isCounterexample } from '../../checks/counterexamples/counterexample.js
 import { allFaultNames } from '../../checks/simulator/faults/faults.js';
 import { checkName } from '../../refinement/check-kind.js';
 import { isNodeTrace, type NodeTrace, readNodeTrace } from '../../refinement/host/node-trace.js';
+import { isSameRule } from '../../refinement/renamed-rules.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { mayHaveChanged, whyNotJudged } from '../../system/earlier-files.js';
@@ -97,7 +98,7 @@ const replayCounterexample = async (path: string, parsed: unknown, { system, jso
 };
 
 const sameViolation = (a: Pick<Violation, 'code' | 'rule'>, b: Pick<Violation, 'code' | 'rule'>): boolean =>
-  a.code === b.code && a.rule === b.rule;
+  a.code === b.code && isSameRule(a.rule, b.rule);
 
 const replayFile = async (path: string, flags: ReplayFlags): Promise<void> => {
   const parsed = readJson(path);

@@ -1,6 +1,7 @@
 /** The models that `ironkeel explore` knows: those of the systems, and classics. */
 import type { ActionValue, ModelImport, StateModel } from '../../checks/explorer/index.js';
 import { type NetworkName, networks } from '../../protocol/network.js';
+import { ruleIncludes } from '../../refinement/renamed-rules.js';
 import { E } from '../../spec/prelude.js';
 import type { System } from '../../system/define-system.js';
 import { type ExplorationEntry, entry } from '../../system/exploration-entry.js';
@@ -120,7 +121,7 @@ export const explorationNamed = async (name: string): Promise<ExplorationEntry |
 /** `model` with only those properties whose names contain `property`. */
 const judging = (model: StateModel<never, ActionValue>, property: string): StateModel<never, ActionValue> => {
   if (property === '') return model;
-  return { ...model, properties: model.properties.filter(({ name }) => name.includes(property)) };
+  return { ...model, properties: model.properties.filter(({ name }) => ruleIncludes(name, property)) };
 };
 
 /** Which model is explored. */

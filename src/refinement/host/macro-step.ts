@@ -64,7 +64,7 @@ const decode = <M>(events: readonly StepEvent[], me: EndPoint, codec: Codec<M>):
     if (event.bytes !== lastBytes) {
       const message = codec.decode(event.bytes);
       if (E.isLeft(message))
-        return violated('INVALID_MESSAGE', 'only valid messages are sent and taken', {
+        return violated('INVALID_MESSAGE', 'only valid messages are sent and received', {
           event: event.tag,
           why: message.left,
         });
@@ -180,7 +180,7 @@ class MacroStep<T extends HostTypes> {
     for (let i = 0; i < sends.length; i++) {
       const packet = sends[i] as (typeof sends)[number];
       if (packet.source !== this.#context.me)
-        return violated('FOREIGN_SOURCE', 'a host sends in its own name', { packet: showValue(packet) });
+        return violated('FOREIGN_SOURCE', 'a node sends only from its own address', { packet: showValue(packet) });
       (packet.target === packet.source ? this.#sentToSelf : this.#sent).push(packet);
     }
     return E.right({ host: this.#context.me, before, step, after, sends });
@@ -214,7 +214,7 @@ class MacroStep<T extends HostTypes> {
     }
     const i = this.#sentToSelf.findIndex((sent) => sendsDiffer([sent], [packet], this.#onSame) === undefined);
     if (i < 0)
-      return violated('SELF_NOT_SENT', 'a packet to oneself was sent by an earlier step', {
+      return violated('SELF_NOT_SENT', 'a packet that a node delivers to itself was sent by an earlier step', {
         ...this.#layerOf(packet, 'sender'),
         packet: showValue(packet),
       });

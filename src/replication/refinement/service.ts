@@ -112,7 +112,7 @@ const applicationAtFault = (theirs: AnyApplication, ours: AnyApplication, execut
       const { client, session = 'none: it reads', seqno = 'none' } = request;
       return violated(
         'APPLICATION_DIFFERS',
-        "an application's answer depends on its state, the request and the log's time, and on nothing that it reads, draws or keeps besides",
+        'the reply of an application depends only on its state, the request and the log time',
         { application: ours.name, client, session, seqno },
       );
     }
@@ -138,7 +138,7 @@ const readService = (c: Configuration, { before, after, sends }: Transition<Serv
   const executions = waiting.map((request) => ({ request, app, time }));
   const fault = applicationAtFault(before.constants.configuration.app, c.app, executions);
   if (E.isLeft(fault)) return fault;
-  return violated('NOT_AS_SPECIFIED', 'the protocol answers what reads as the spec says', { client: wrong.target });
+  return violated('NOT_AS_SPECIFIED', 'the protocol answers reads as the spec says', { client: wrong.target });
 };
 
 /**

@@ -43,5 +43,5 @@ export const pairService = <A>(
   asked: ({ client, seqno, body }, sent) =>
     sent.has({ source: client, target: primary, message: { tag: 'request', seqno, body } })
       ? holds
-      : violated('EXECUTED_UNASKED', 'what is executed was asked for', { client, seqno }),
+      : violated('EXECUTED_UNASKED', 'every executed request was sent by a client', { client, seqno }),
 });

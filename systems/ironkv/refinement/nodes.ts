@@ -12,7 +12,7 @@ import { hostHealth } from './health.js';
 import { requestService } from './service.js';
 import type { KvTypes } from './types.js';
 
-const rule = 'what a host has accepted, sent and told, its horizons and its bounds never go back';
+const rule = 'the sequence numbers, session horizons and bounds of a host never decrease';
 
 /** Judged on every node, on every step. */
 const stepInvariants: readonly StepInvariant<HostState>[] = [

@@ -194,7 +194,7 @@ export const paxosModel = (leadership: number, size: number, positions: number):
           equalValues(e.machine.sessions.tokens, tokensAfter(configuration, state, e.opsComplete)),
         ),
       ),
-      always('a client is told the session that the registers give it', (state: State) => {
+      always('a client receives the session that the registers assign to it', (state: State) => {
         const tokens = tokensAfter(configuration, state, Math.max(...executedBy(state)));
         return state.clients.every(({ session }, token) => session === null || tokens?.get(token) === session);
       }),

@@ -90,7 +90,7 @@ describe('a ShiViz export', () => {
       clock: { [execution.hosts[0] as string]: 1 },
       event: expect.stringContaining('0 ms; grant') as string,
     });
-    expect(events().at(-1)?.event).toContain('VIOLATION RC STATE_MISMATCH');
+    expect(events().at(-1)?.event).toContain('VIOLATION (host refinement) STATE_MISMATCH');
   });
 
   it("counts each host's events from 1 without a gap, and a receive knows of its send", () => {

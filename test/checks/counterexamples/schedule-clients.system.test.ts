@@ -150,7 +150,7 @@ describe('a history that is not linearizable', () => {
     expect(page).not.toContain('\\u000a');
     expect(view.failing).toBe(shown.steps.length - 1);
     const last = shivizOf(shown).trimEnd().split('\n').at(-1);
-    expect(last).toMatch(/told; VIOLATION LIN NOT_LINEARIZABLE/);
+    expect(last).toMatch(/told; VIOLATION \(linearizability\) NOT_LINEARIZABLE/);
     const { states } = JSON.parse(itfOf(shown, 'x')) as { readonly states: readonly Record<string, unknown>[] };
     expect(states.at(-1)).toMatchObject({ 'mbt::actionTaken': 'told', violation: { tag: 'Some' } });
     expect(states.at(-1)?.hosts).toEqual(states.at(-2)?.hosts);
@@ -278,7 +278,7 @@ describe('a run without progress', () => {
     expect(page).toContain('to hold the lock again');
     expect(page).toContain('The liveness bound expires here');
     expect(page).toMatch(/steps of the run are shown, and the faults healed after step \d+/);
-    expect(shivizOf(shown).trimEnd()).toMatch(/VIOLATION LIVE NO_PROGRESS: .*$/);
+    expect(shivizOf(shown).trimEnd()).toMatch(/VIOLATION \(liveness\) NO_PROGRESS: .*$/);
     const { states } = JSON.parse(itfOf(shown, 'x')) as { readonly states: readonly unknown[] };
     expect(states.length).toBe(shown.steps.length + 1);
   });

@@ -45,7 +45,7 @@ describe('a replica of IronRSM is reported that', () => {
       () => vi.spyOn(host, 'hasLeft', 'get').mockReturnValue(true),
     ],
     ['sleeps through its timers', /^POLICY_BROKEN.*next timer/, () => vi.spyOn(host, 'wakeAtMs').mockReturnValue(1e9)],
-    ['never hands over', /^POLICY_BROKEN.*about to stop/, () => vi.spyOn(host, 'handOver').mockReturnValue(true)],
+    ['never hands over', /^POLICY_BROKEN.*a stopping leader/, () => vi.spyOn(host, 'handOver').mockReturnValue(true)],
     [
       'sleeps with work left',
       /^POLICY_BROKEN.*can go on/,

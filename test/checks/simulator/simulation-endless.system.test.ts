@@ -128,7 +128,7 @@ describe('a step without an end', () => {
         .then(runCase)
         .catch((error: Error) => failures.set(name, error.message));
     }
-    const told = /^HOST HOST_ENDLESS in seed 1, step \d+ of 10\.0\.0\.1:7000/;
+    const told = /^HOST_ENDLESS \(host failure\) in seed 1, step \d+ of 10\.0\.0\.1:7000/;
     expect(failures.get('the checks pass their self-tests')).toMatch(told);
     const steps = 'every host step is allowed by the protocol and meets the reduction obligation';
     expect(failures.get(steps)).toMatch(told);

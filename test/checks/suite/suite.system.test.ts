@@ -136,7 +136,7 @@ describe('the refinement suite', () => {
       draw: (...args) => ({ ...lockSimulation.draw(...args), judgeTiming }),
     };
     expect([...(await failuresOf(forgetful, { runs: 1, steps: 10 }, /recovers it/)).values()]).toEqual([
-      expect.stringContaining('DUR NOT_RECOVERED'),
+      expect.stringContaining('NOT_RECOVERED (durability)'),
     ]);
   });
 

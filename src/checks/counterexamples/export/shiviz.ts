@@ -1,5 +1,6 @@
 /** Executions as logs with vector clocks (Fidge; Mattern, 1988) for ShiViz (Beschastnikh et al., CACM 2016). */
 
+import { checkName } from '../../../refinement/check-kind.js';
 import { showValue } from '../../../refinement/values/index.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { ShownExecution } from '../counterexamples.js';
@@ -41,6 +42,7 @@ const wordsOf = (event: SpaceTimeEvent, { found, decode }: ShownExecution): stri
   const receives = step.scheduled.receives.map(
     ({ source, bytes }) => `receive from ${source}: ${showValue(decode(bytes), textBudget)}`,
   );
-  const violation = fails && found !== undefined ? [`VIOLATION ${found.check} ${found.code}: ${found.rule}`] : [];
+  const violation =
+    fails && found !== undefined ? [`VIOLATION (${checkName(found.check)}) ${found.code}: ${found.rule}`] : [];
   return [`${step.scheduled.timeMs} ms`, ...receives, actionOf(step), ...violation].join('; ');
 };

@@ -394,7 +394,7 @@ export class SimulatedStore<T extends HostTypes> {
       !why.includes(isMissing) &&
       [cleared(cut), cut.afterWriteBack()].every((disk) => E.isRight(this.#recovered(disk)));
     return isTorn
-      ? violated('NOT_BACK', 'a node comes back whatever a power failure left of its last writes', { why })
+      ? violated('NOT_BACK', 'a node restarts after a power failure, even if its last writes are torn', { why })
       : notRecovered({ why });
   }
 
@@ -431,7 +431,7 @@ export class SimulatedStore<T extends HostTypes> {
     const isSaid = E.isRight(message) && isJustified({ source: me, target, message: message.right });
     if (isSaid !== false && E.isRight(isSaid)) return holds;
     const rule =
-      'what a step sends leaves when its records, and those of every step before it, are on the disk, unless what is on disks justifies it';
+      'a packet leaves only after the WAL is synced up to its step, unless durable state already justifies it';
     return violated('LEFT_TOO_EARLY', rule, { step: early.record.step });
   }
 
@@ -515,6 +515,6 @@ const cleared = (disk: SimulatedDisk): SimulatedDisk => disk.afterPowerLoss(noth
 const notRecovered = (evidence: Readonly<Record<string, unknown>>): E.Either<Violation, never> =>
   violated(
     'NOT_RECOVERED',
-    'a node comes back in the state after a step, at or past the last of which anything left',
+    'a restarted node recovers whole steps, including every step whose packets were sent',
     evidence,
   );

@@ -19,7 +19,7 @@ const codes = {
 const itemsShownMax = 8;
 
 /** These hold of a system that answers every request wrongly, so they cannot make a pass. */
-const weakChecks: readonly string[] = ['host refinement', 'liveness'];
+const weakChecks: readonly string[] = ['host refinement', 'liveness', 'every expression has a value'];
 
 const indented = (line: string): string => `  ${line}`;
 

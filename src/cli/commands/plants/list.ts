@@ -1,10 +1,11 @@
 /** `ironkeel plants --list`: describes plants without running them. */
 import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
 import { isOfHostAlone, kindOf, type Plant, type PlantKind } from '../../../checks/plants/plant.js';
+import { checkName } from '../../../refinement/check-kind.js';
 import { conclude, exitCodes } from '../../../system/tools/outcome.js';
 
 const expectationOf = (plant: Plant): string => {
-  const checks = plant.checks.join(' or ');
+  const checks = plant.checks.map(checkName).join(' or ');
   return {
     bug: `bug, caught by ${checks}`,
     control: 'control',

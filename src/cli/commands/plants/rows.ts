@@ -4,6 +4,7 @@ import type { Verdict } from '../../../campaign/plants/hunts.js';
 import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
 import { kindOf, type Plant, type PlantKind } from '../../../checks/plants/plant.js';
 import type { Tier } from '../../../checks/simulator/run-result.js';
+import { checkName } from '../../../refinement/check-kind.js';
 import { table } from '../../../system/tools/table.js';
 
 /** One hunt for one plant. */
@@ -90,11 +91,14 @@ const how = ({ replay, searched, neededThorough, cpuSeconds, tier }: Row): strin
   return searched ? search : 'not run';
 };
 
+/** JSON keeps the codes of the checks. */
+const inWords = (text: string): string => text.replace(/\b[A-Z]+\b/g, checkName);
+
 const status = (row: Row): string => (row.asExpected ? 'ok' : 'FAILED');
 
 /** The line that announces a finished hunt. */
 export const progressLine = (row: Row): string =>
-  `${row.id} ${status(row)} (${row.caughtBy}, ${how(row)}, ${row.seconds} s)`;
+  `${row.id} ${status(row)} (${inWords(row.caughtBy)}, ${how(row)}, ${row.seconds} s)`;
 
 /** The table of all hunts. */
 export const rowsTable = (rows: readonly Row[]): string =>
@@ -103,8 +107,8 @@ export const rowsTable = (rows: readonly Row[]): string =>
     rows.map((row) => [
       row.id,
       row.title,
-      row.expected,
-      row.caughtBy,
+      inWords(row.expected),
+      inWords(row.caughtBy),
       row.rule,
       how(row),
       String(row.seed),

@@ -27,8 +27,7 @@ export interface Asked {
   readonly settled: (outcome: Outcome, nowMs: number) => Ending;
 }
 
-const countRule =
-  'the counter stands at the increments acknowledged, and at most as many more as have unknown outcomes';
+const countRule = 'the counter includes every acknowledged increment, and otherwise only those with unknown outcomes';
 
 /** Records the requests of clients, and those of which nobody sees the replies. */
 export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceReplica> {

@@ -89,7 +89,7 @@ export class OrderBook {
   check(): Check {
     const wrong = this.#entries.find((entry) => !this.#isTrue(entry));
     if (wrong === undefined) return holds;
-    const rule = 'an order that is called done is in force, and one that is refused was not executed';
+    const rule = 'an acknowledged admin command is in effect, and a refused one was not executed';
     return violated('ORDER_MISREPORTED', rule, { order: wrong.order, end: wrong.end, seenIn: wrong.seenIn });
   }
 

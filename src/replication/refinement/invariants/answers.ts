@@ -38,7 +38,7 @@ const saysExecuted = (answer: Message<'reply' | 'refused'>): boolean | undefined
 };
 
 export const repliesAreToTheirRequests: Invariant = everyAnswer(
-  'who asks again is answered by what it asks, byte by byte',
+  'a retry gets the stored reply only if its request is identical',
   'src/replication/README.md, "request": a seqno that is used for another request',
   (answer, { consumed }, { history }) => {
     if (consumed?.message.tag !== 'request' || (answer.tag !== 'reply' && answer.tag !== 'refused')) return undefined;
@@ -64,7 +64,7 @@ export const suppliesAreBounded: Invariant = everyAnswer(
 
 // Sound by change: how far a replica has come, in whichever life, only grows.
 export const answersHoldWhatWasChosen: Invariant = everyPacket(
-  'a read is answered by who has executed all that was chosen when it was asked',
+  'a replica answers a read only after executing every operation chosen before the read',
   'Ongaro, Consensus: Bridging Theory and Practice, section 6.4; IronFleet RSL answers no reads without the log',
   'answer',
   ({ source, target, message }, c) => {

@@ -39,7 +39,7 @@ export const suppliedWereChosen: Invariant = everyEntry(
 );
 
 export const logEntriesWereChosen: Invariant = everyEntry(
-  'the log of executed batches holds chosen ones, below the position of its replica',
+  'the executed log holds only chosen batches below the position of its replica',
   'src/replication/README.md, "A replica\'s state"',
   (s: ServiceReplica) => s.executor.log,
   (batch, opn, s, _host, c: ServiceCluster) => {

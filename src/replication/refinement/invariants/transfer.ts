@@ -57,7 +57,7 @@ interface FoldedPiece {
 }
 
 export const piecesAreOfTheFold: Invariant = everyPacket(
-  "a piece of a state is that of the fold of the chosen operations before it, with that piece's digest",
+  'a state transfer chunk and its digest match the state after the chosen operations',
   'IronFleet RSL, StateMachine: TransferredStatesAreConsistent; src/replication/README.md, "The state on the wire"',
   'statePiece',
   (p, c) => {

@@ -94,7 +94,7 @@ export const ageModel = (timeout: number, end: number): ActionModel<AgeState, Ag
   next: next(timeout),
   within: ({ now }) => now <= end,
   properties: [
-    always<AgeState>('what a client gave up takes no effect after what was asked then', ({ log }) => log !== 'wr'),
+    always<AgeState>('an abandoned request never takes effect after a later request', ({ log }) => log !== 'wr'),
     sometimes<AgeState>(
       'it took effect before, at the host that the key moved to',
       (s) => s.log === 'r' && s.owner === 1,

@@ -49,7 +49,9 @@ export const ironkvHosts = (
     clientPackets: [moveAll(1, first, second), moveAll(2, second, first), ...seqnos.flatMap(writes)],
     properties: [
       always<Hosts>('no key is served by two hosts', (reading) => owners(reading, 'a') < 2 && owners(reading, 'b') < 2),
-      always<Hosts>('a write is answered in one way', (reading) => seqnos.every((seqno) => sumsOf(reading, seqno) < 2)),
+      always<Hosts>('all replies to a write are equal', (reading) =>
+        seqnos.every((seqno) => sumsOf(reading, seqno) < 2),
+      ),
       sometimes<Hosts>('a key is on its way', (reading) => owners(reading, 'a') === 0),
       sometimes<Hosts>('the second host answers what the first one executed', ({ sent }) => {
         const replies = sent.filter(({ message }) => message.tag === 'reply' && message.seqno === 0);

@@ -153,7 +153,7 @@ export const ironkvExploration = (count: number, refused = 0): ActionModel<KvSta
         const [one, two] = [...states.values()];
         return history.executions.size > 0 && one?.sessions.size === 1 && two?.sessions.size === 1;
       }),
-      leadsTo('a move under way leads to none', isMoving, (state) => !isMoving(state)),
+      leadsTo('every move eventually ends', isMoving, (state) => !isMoving(state)),
     ],
   });
 };

@@ -121,7 +121,11 @@ const ofSessions = [
     statesIn(state).some(({ horizons }) => horizons.some((h) => h > 0)),
   ),
   sometimes('a request of a session that expired is refused', refusedAs('SESSION_EXPIRED')),
-  leadsTo<SessionsState>('a bound that grew is heard', (state) => !isHeard(state), isHeard),
+  leadsTo<SessionsState>(
+    'a raised session bound eventually reaches the other host',
+    (state) => !isHeard(state),
+    isHeard,
+  ),
 ];
 
 const atBoth = sometimes<SessionsState>(

@@ -227,7 +227,7 @@ const contents: readonly KvPlant[] = [
     ],
     hunt: {
       ...hunt,
-      withoutInvariants: ['OrderIsKept', 'ToldIsTold', 'ExecutedIsKnown'],
+      withoutInvariants: ['OrderIsKept', 'SessionUpdatesAreSent', 'ExecutedIsKnown'],
       // A write must lose its reply, and its key must move before the retry.
       nodes: 2,
       faults: ['loss', 'duplicate', 'delay', 'reorder'],

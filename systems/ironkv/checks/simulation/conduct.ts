@@ -147,7 +147,7 @@ class Books {
     for (const range of ranges) {
       const why = loadDefect(range, asked, asked.length <= sampleMax);
       if (why !== undefined)
-        return violated('TOLD_WRONG', 'the load of a range is what was asked of it', { why, range });
+        return violated('TOLD_WRONG', 'the reported load of a range matches its requests', { why, range });
     }
     return holds;
   }

@@ -67,7 +67,7 @@ export const answeredRequestsFit: Invariant = invariant(
 );
 
 export const redirectsAreOfTheMap: Invariant = invariant(
-  'RedirectsAreOfTheMap',
+  'RedirectsFollowTheMap',
   'README.md, "redirect"',
   () => [],
   function* (_, change): Iterable<Evidence> {

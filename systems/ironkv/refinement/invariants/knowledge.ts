@@ -284,7 +284,7 @@ function* toldToStep(cluster: KvCluster, change: HostChange): Iterable<Evidence>
 }
 
 export const toldIsTold: Invariant = invariant(
-  'ToldIsTold',
+  'SessionUpdatesAreSent',
   'README.md, "A write is executed once", (2)',
   function* (cluster) {
     const states = statesOf(cluster);

@@ -25,7 +25,7 @@ const leaverDefect = (cluster: KvCluster, leaver: HostState): Evidence => {
 };
 
 export const whoLeftHasNothing: Invariant = invariant(
-  'WhoLeftHasNothing',
+  'RemovedHostsAreEmpty',
   'README.md, "A leaving host takes nothing along"',
   (cluster) => statesOf(cluster).map((state) => leaverDefect(cluster, state)),
   function* (cluster, { before, after }) {

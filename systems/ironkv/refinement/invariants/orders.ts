@@ -105,7 +105,7 @@ const wrongChange = ({ consumed, before, after, sends }: HostChange): Evidence =
 };
 
 export const ordersAreAnsweredTruly: Invariant = invariant(
-  'OrdersAreAnsweredTruly',
+  'AdminRepliesAreTrue',
   'README.md, "shard" and "member": whoever gives an order is told what came of it',
   () => [],
   function* (_, change) {
@@ -137,7 +137,7 @@ const wrongLoad = ({ table }: HostState, range: Range, { requests, keys, bytes, 
 };
 
 export const loadsAreOfTheKeys: Invariant = invariant(
-  'LoadsAreOfTheKeys',
+  'LoadReportsMatchKeys',
   'README.md, "statusRequest": what a host says of its ranges, by which others are to move them',
   () => [],
   function* (_, { sends, before }) {

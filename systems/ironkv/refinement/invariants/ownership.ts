@@ -80,7 +80,7 @@ const pieceDefect = (cluster: KvCluster, sender: HostState): Evidence => {
 };
 
 export const piecesAreNobodys: Invariant = invariant(
-  'PiecesAreNobodys',
+  'PartialMovesAreUnowned',
   'README.md, "A move can be taken back"',
   (cluster) => statesOf(cluster).map((state) => pieceDefect(cluster, state)),
   function* (cluster, { before, after }) {
@@ -155,7 +155,7 @@ const endDefect = ({ index, table }: HostState, key: string): Evidence =>
   table.has(key) ? undefined : { host: index, endsWithoutValue: key };
 
 export const endsAreOfKeys: Invariant = invariant(
-  'EndsAreOfKeys',
+  'ExpiriesHaveKeys',
   'README.md, "A host\'s state"',
   (cluster) => statesOf(cluster).flatMap((state) => [...state.ends.keys()].map((key) => endDefect(state, key))),
   function* (_, { before, after }) {

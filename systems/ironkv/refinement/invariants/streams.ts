@@ -122,7 +122,7 @@ export const onlySentIsReceived: Invariant = invariant(
 );
 
 export const acksAreOfReceived: Invariant = everyPacket(
-  'AcksAreOfReceived',
+  'OnlyReceivedIsAcked',
   'README.md, "deliver"',
   'ack',
   (p, c: KvCluster) => {

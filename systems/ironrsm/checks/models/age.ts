@@ -120,7 +120,7 @@ export const ageModel = (timeout: number, end: number): ActionModel<AgeState, Ag
   next: next(timeout),
   within: ({ now }) => now <= end,
   properties: [
-    always<AgeState>('what a client gave up takes no effect after what was asked then', ({ log }) => log !== 'wr'),
+    always<AgeState>('an abandoned request never takes effect after a later request', ({ log }) => log !== 'wr'),
     sometimes<AgeState>('it took effect before', ({ log }) => log === 'rw'),
     sometimes<AgeState>('it comes too late', ({ proposal, sent, time, log }) => {
       return log === 'w' && proposal?.value === 'r' && sent !== null && time >= sent.until;

@@ -205,7 +205,7 @@ export const membersModel = (ballots: number, operations: number): ActionModel<M
     actions: () => change.actions(),
     next: (s, action) => change.next(s, action),
     properties: [
-      always<MembersState>('each operation number has one value that counts', (s) =>
+      always<MembersState>('each log position has at most one effective value', (s) =>
         numbers.every((operation) => change.counting(s, operation).length <= 1),
       ),
       sometimes<MembersState>('the old configuration chose what is void', (s) => {

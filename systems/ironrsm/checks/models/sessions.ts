@@ -219,16 +219,16 @@ const once = always<SessionsState>('no seqno of a session is executed twice', ({
   return twice === undefined || violated('INVARIANT', 'no seqno of a session is executed twice', { twice });
 });
 
-const onceAnywhere = always<SessionsState>('no operation is executed twice, in whatever sessions', (s) => {
+const onceAnywhere = always<SessionsState>('no operation is executed twice, even across sessions', (s) => {
   const operations = s.executed.map((text) => text.slice(text.lastIndexOf('.') + 1));
   const twice = firstTwice(operations.filter((value) => value !== misused));
   return (
-    twice === undefined || violated('INVARIANT', 'no operation is executed twice, in whatever sessions', { twice })
+    twice === undefined || violated('INVARIANT', 'no operation is executed twice, even across sessions', { twice })
   );
 });
 
 const bounded = always<SessionsState>(
-  'what is held is bounded by the window and by the sessions that may live',
+  'session state is bounded by the window and the session limit',
   (s) => s.live.every(({ done }) => done.length <= window) && s.live.length <= sessionsMax,
 );
 

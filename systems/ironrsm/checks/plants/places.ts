@@ -55,7 +55,7 @@ export const manyLosses = { strengths: { loss: 1.6 } } satisfies Partial<RsmHunt
 export const withoutFolds = {
   withoutInvariants: [
     "a replica's application state, sessions and kept replies are the fold of the chosen operations before its position",
-    "a piece of a state is that of the fold of the chosen operations before it, with that piece's digest",
+    'a state transfer chunk and its digest match the state after the chosen operations',
   ],
   // No disk justifies a wrong reply, so it would be reported as sent too early before the service sees it.
   withoutChecks: ['early replies'],

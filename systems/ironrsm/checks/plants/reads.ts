@@ -36,7 +36,7 @@ const isolatedLeader: RsmHunt = {
 const cutOff: RsmHunt = {
   ...isolatedLeader,
   systemOptions: { ...someOnlyRead.systemOptions, oneKey: true },
-  withoutInvariants: ['a read is answered by who has executed all that was chosen when it was asked'],
+  withoutInvariants: ['a replica answers a read only after executing every operation chosen before the read'],
 };
 
 /** The service says nothing about reads any more: only the clients' history can tell. */

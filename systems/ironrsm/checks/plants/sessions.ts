@@ -78,7 +78,7 @@ export const sessionPlants: readonly RsmPlant[] = [
     hunt: {
       ...quick,
       parameters: { sessionWindow: { oneOf: [1, 2] } },
-      withoutInvariants: ['who asks again is answered by what it asks, byte by byte'],
+      withoutInvariants: ['a retry gets the stored reply only if its request is identical'],
     },
   },
   {

@@ -35,7 +35,7 @@ const wakesInTime = ({ state: s, nowMs, wakeAtMs }: PassedStep<RsmTypes>): Check
   if (wakeAtMs <= nowMs) return holds;
   const enabled = urgent.find((tag) => O.isSome(ironrsmProtocol.step(s, { tag })));
   if (enabled !== undefined)
-    return violated('POLICY_BROKEN', 'a replica does not sleep while it can go on', { enabled, nowMs, wakeAtMs });
+    return violated('POLICY_BROKEN', 'a replica does not sleep while it has work to do', { enabled, nowMs, wakeAtMs });
   const { nextHeartbeatMs, nextProgressCheckMs, opsAtLastCheck } = s.timers;
   const { heartbeatPeriodMs, quietHeartbeatPeriodMs } = s.constants.configuration.parameters;
   const isQuiet = !hasOutstanding(s) && opsAtLastCheck === s.executor.opsComplete;
@@ -53,7 +53,7 @@ const handsOver = ({ isToStop, transitions, state }: PassedStep<RsmTypes>): Chec
   if (!isToStop || !isLeading(before) || membershipOf(before).members.length === 1) return holds;
   const { view } = state.election;
   if (!isLeading(state) || !sameBallot(before.election.view, view)) return holds;
-  return violated('POLICY_BROKEN', 'a leader that is about to stop hands over in its next step', { view });
+  return violated('POLICY_BROKEN', 'a stopping leader transfers leadership in its next step', { view });
 };
 
 const isBestSuccessor = (s: Replica, to: number, heardMs: ReadonlyMap<EndPoint, number>): Check => {
@@ -66,7 +66,7 @@ const isBestSuccessor = (s: Replica, to: number, heardMs: ReadonlyMap<EndPoint, 
   const [best] = others.toSorted((a, b) => b.executed - a.executed || b.heardMs - a.heardMs);
   const chosen = others.find(({ index }) => index === to);
   if (chosen?.executed === best?.executed && chosen?.heardMs === best?.heardMs) return holds;
-  const rule = 'a leader hands over to who has executed most, of several to the one that was heard last';
+  const rule = 'leadership goes to the replica that has executed most, and in a tie to the most recently seen';
   return violated('POLICY_BROKEN', rule, { chosen, best });
 };
 

@@ -23,7 +23,7 @@ const redirectsAreOfTheView: Invariant = everyAnswer(
 );
 
 const statusIsTrue: Invariant = everyAnswer(
-  'a status says where its sender is, and that it leads only in a view of its own',
+  'a status reports the position of its sender, which claims to lead only in its own view',
   'README.md, "status"',
   (answer, { after }) => {
     if (answer.tag !== 'status' || after === undefined) return undefined;

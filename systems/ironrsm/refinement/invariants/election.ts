@@ -32,7 +32,7 @@ const executedIsNotHeld: Invariant = everyStep(
 );
 
 const suspicionsHaveACause: Invariant = everyStep(
-  'a replica ends an epoch in suspicion only where a request has waited throughout',
+  'a replica suspects the leader at the end of an epoch only if a request has waited throughout',
   'README.md, "checkViewTimeout"',
   ({ election: was }, { election: is, executor, constants }) => {
     const endsEpoch = is.epochEndMs !== was.epochEndMs && sameBallot(is.view, was.view);

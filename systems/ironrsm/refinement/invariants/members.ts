@@ -7,7 +7,8 @@ import { configurationIn, type RsmCluster, type RsmHistory } from '../history/hi
 
 type Invariant = ClusterInvariant<Replica, RsmMessage, RsmHistory>;
 
-const name = 'who proposes, promises or votes belongs to the configuration of the ballot, and holds its beginning';
+const name =
+  'a replica proposes, promises or votes only in a configuration that includes it and whose start it has reached';
 
 /** The ballot in which a message acts. What was decided, or voted for, anybody may hand on. */
 const ballotOf = (m: RsmMessage): Ballot | undefined =>

@@ -74,7 +74,7 @@ type Claim = (sent: readonly RsmPacket[], acceptors: number) => Verdict;
 const agreement = 'at most one batch is chosen for an operation';
 const oneProposal = 'a ballot proposes one batch for an operation';
 const votesProposed = 'a vote has a proposal of its ballot, operation and digest';
-const promisesKept = 'whoever promised a ballot has reported its votes below it, and casts none after';
+const promisesKept = 'an acceptor that promised a ballot has reported its lower votes, and casts no more of them';
 const reportsTrue = 'a reported vote was cast, below the ballot of the promise';
 const ballotsOwned = 'a ballot is used by the proposer whose index it holds';
 
