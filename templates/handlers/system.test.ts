@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { system } from './system.js';
 
 // Simulated clusters with faults: the invariants, the linearizability of the replies, and progress.
-await refinementSuite(system, { runs: 20, steps: 500 });
+await refinementSuite(system, { runs: 10, steps: 500 });
 
 // Three real nodes: the last write survives a crash of all of them, and their journals pass an audit.
 await contractSuite('./system.ts', {

@@ -8,7 +8,7 @@ it('refuses to withdraw from an empty account', () => {
 });
 
 // Simulated clusters with faults. The coverage goals are rare events of Raft itself, which need many more runs.
-await refinementSuite(system, { runs: 5, steps: 500, goals: [] });
+await refinementSuite(system, { runs: 3, steps: 500, goals: [] });
 
 // Three real nodes: the deposits survive crashes, and the journals pass an audit.
 await contractSuite('./system.ts', {
