@@ -1,7 +1,9 @@
 /** A real node acknowledges nothing that it could not recover, and the simulator reports the same mistakes. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { connect } from '../../src/index.js';
+import { importModule } from '../../src/system/modules.js';
 import { campaignOnly } from '../campaign-size.js';
+import { must } from '../layers/processes.js';
 import { Bench } from './command-line.js';
 
 let bench: Bench;
@@ -76,4 +78,9 @@ it.each<Case>([
   } finally {
     await client.close();
   }
+});
+
+it('does not let a CommonJS module write to a frozen state unnoticed', async () => {
+  const { step } = must(await importModule(bench.file('step.cjs', 'exports.step = (state) => state.n++;')));
+  expect(() => (step as (state: object) => number)(Object.freeze({ n: 0 }))).toThrow('read only');
 });
