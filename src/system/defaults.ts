@@ -1,4 +1,5 @@
 /** The short form of a system, which gives `nodes`, and the defaults for all that it leaves out (docs/services.md). */
+
 import { tagsOf } from '../network/codec/join.js';
 import { guardOf, type Schema } from '../network/codec/schema.js';
 import { type NetworkName, type NetworkSemantics, networkNames, networks } from '../protocol/network.js';
@@ -11,6 +12,7 @@ import { defaultsIn } from '../spec/constants.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { O } from '../spec/prelude.js';
 import { type Bundle, type SystemParts, systemOf, type TypedSystem } from './define-system.js';
+import { assertFields, partNames } from './known-fields.js';
 import { membersOf } from './members.js';
 import { ModuleFault } from './modules.js';
 import { evidenceOf, type Predicates } from './predicates.js';
@@ -39,6 +41,8 @@ export interface Promises<S> {
    */
   readonly sendTo?: SendTo;
 }
+
+const promiseNames = ['invariants', 'eventually', 'liveUnder', 'safeUnder', 'sendTo'] as const;
 
 type Optional = 'parameters' | 'constants' | 'fixed';
 type Loosened = 'cluster' | 'simulation' | 'host';
@@ -182,8 +186,13 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
 
 /** The parts of a system in either form. */
 const partsOf = <T extends Types>(given: SystemDeclaration<T>): SystemParts<T> => {
-  if (given.nodes !== undefined) return withDefaults(given as Short<T>);
-  const short = (['invariants', 'eventually', 'liveUnder', 'safeUnder', 'sendTo'] as const).find((part) => given[part]);
+  if (given.nodes !== undefined) {
+    const all: keyof SystemParts<Types> extends (typeof partNames)[number] ? typeof partNames : never = partNames;
+    assertFields('a system', given, ['nodes', 'api', 'protocol', 'schema', 'fixed', 'host', ...promiseNames], all);
+    if (typeof given.service === 'object') throw new ModuleFault('pass a service as "api", not as "service"');
+    return withDefaults(given as Short<T>);
+  }
+  const short = promiseNames.find((part) => given[part]);
   const unused = short ?? (given.api && !given.clients ? 'api' : undefined);
   if (unused === undefined) return given as SystemParts<T>;
   throw new ModuleFault(`a system with "${unused}" needs "nodes", such as nodes: [3, 7], in the place of membersOf`);

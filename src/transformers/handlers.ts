@@ -1,4 +1,5 @@
 /** `handlers`: a system from event handlers, as in Verdi (Wilcox et al., PLDI 2015, section 2). */
+
 import type { Call, CallModel, ModelName, Result } from '../checks/linearizability/index.js';
 import { checkedBy } from '../checks/simulator/asking-users.js';
 import { bootSchema } from '../network/codec/boot-schema.js';
@@ -12,6 +13,7 @@ import { type AskArguments, wordsOf } from '../system/ask-words.js';
 import type { ClientParts } from '../system/asked-system.js';
 import { type Promises, withDefaults } from '../system/defaults.js';
 import { type Bundle, type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
+import { assertFields } from '../system/known-fields.js';
 import { ModuleFault } from '../system/modules.js';
 import type { Predicates } from '../system/predicates.js';
 import type { AnyService } from '../system/service/api.js';
@@ -130,6 +132,9 @@ const clientParts = <M extends Tagged, In, Out>(
   };
 };
 
+const ownParts = ['name', 'nodes', 'messages', 'clients', 'invariants', 'eventually'];
+const handlerNames = ['init', 'reboot', 'onStart', 'onInput', 'onMessage', 'onTimeout'];
+
 /** The parts that mean the same as in `defineSystem`. */
 const passedOn = [
   'api',
@@ -194,6 +199,7 @@ export const handlers = <
   const schemas = [bootSchema, ...(requests ? [requests] : []), ...(messages ? [messages] : [])];
   // A system that describes its own simulation and clients also says whether it has a model.
   const isShort = api !== undefined || parts.simulation?.liveUnder === undefined;
+  if (isShort) assertFields(name, parts, [...ownParts, ...handlerNames, ...passedOn]);
   const declaration = {
     ...(!isShort && { explorations: () => ({}) }),
     ...Object.fromEntries(passedOn.flatMap((part) => (parts[part] === undefined ? [] : [[part, parts[part]]]))),

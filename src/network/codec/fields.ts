@@ -11,6 +11,12 @@ export type ValuesOf<F> = { readonly [K in keyof F]: TypeOf<F[K]> };
 /** Merges an intersection, so that editors and type errors show one object. */
 export type Merged<T> = { readonly [K in keyof T]: T[K] } & {};
 
+/**
+ * TypeScript postpones a generic call that returns a plain function type. Written inside `service` or `handlers`, such
+ * a schema would be known too late to type the functions beside it.
+ */
+type Inline<A> = Schema<A> & object;
+
 type Literal = string | number | boolean | null;
 
 /** Modules load without a type check, so `S.text` can arrive in the place of `S.text(64)`. Throws a `TypeError`. */
@@ -51,20 +57,20 @@ export const S = {
   },
   /** One of `values`. */
   literal:
-    <const A extends readonly [Literal, ...Literal[]]>(...values: A): Schema<A[number]> =>
+    <const A extends readonly [Literal, ...Literal[]]>(...values: A): Inline<A[number]> =>
     (words) =>
       words.literal(...values),
-  nullable: <A>(value: Schema<A>): Schema<A | null> => {
+  nullable: <A>(value: Schema<A>): Inline<A | null> => {
     assertSchema('the argument of S.nullable', value);
     return (words) => words.nullable(value(words));
   },
-  list: <A>(item: Schema<A>, lengthMax: number): Schema<readonly A[]> => {
+  list: <A>(item: Schema<A>, lengthMax: number): Inline<readonly A[]> => {
     assertSchema('the first argument of S.list', item);
     assertRange('S.list(S.nat, 100)', 0, lengthMax);
     return (words) => words.list(item(words), lengthMax);
   },
   /** An object with exactly these fields. */
-  struct: <F extends Fields>(fields: F): Schema<Merged<ValuesOf<F>>> => {
+  struct: <F extends Fields>(fields: F): Inline<Merged<ValuesOf<F>>> => {
     for (const [name, field] of Object.entries(fields)) assertSchema(`the field "${name}"`, field);
     return (words) => words.struct(interpreted(words, fields)) as never;
   },
@@ -76,7 +82,7 @@ export const S = {
  */
 export const messagesOf = <T extends Readonly<Record<string, Fields>>>(
   table: T,
-): Schema<{ [Tag in keyof T & string]: Merged<{ tag: Tag } & ValuesOf<T[Tag]>> }[keyof T & string]> => {
+): Inline<{ [Tag in keyof T & string]: Merged<{ tag: Tag } & ValuesOf<T[Tag]>> }[keyof T & string]> => {
   const members = Object.entries(table).map(([tag, fields]) => {
     if (typeof fields !== 'object' || fields === null)
       throw new TypeError(`the message "${tag}" needs an object of fields, such as { epoch: S.nat }`);

@@ -1,7 +1,9 @@
 /** `service`: declares typed requests and their sequential meaning once (docs/services.md). */
+
 import { assertSchema, type Fields, type Merged, messagesOf, S, type ValuesOf } from '../../network/codec/fields.js';
 import type { Schema, TypeOf } from '../../network/codec/schema.js';
 import { frozen } from '../../spec/frozen.js';
+import { assertFields } from '../known-fields.js';
 import { ModuleFault } from '../modules.js';
 import type { Predicates } from '../predicates.js';
 import { isRefusal, type Refusal, type Request, type ServiceApi } from './api.js';
@@ -28,7 +30,7 @@ interface ServiceDeclaration<State, Args, Returns> {
     readonly [K in keyof Args]: {
       /** The type of each argument. The command line takes them in this order. */
       readonly args?: Args[K] & Fields;
-    } & NoInfer<Meaning<State, Merged<ValuesOf<Args[K]>>, ResultAt<Returns, K>>>;
+    } & Meaning<NoInfer<State>, NoInfer<Merged<ValuesOf<Args[K]>>>, ResultAt<Returns, K>>;
   } & {
     readonly [K in keyof Returns]: {
       /** The type of the result. Without it, the result is `'ok'`. */
@@ -50,11 +52,6 @@ interface Declared extends Meaning<unknown, Readonly<Record<string, unknown>>, u
 
 const ok = S.literal('ok');
 const identifier = /^[A-Za-z][\w-]*$/;
-
-const assertFields = (place: string, given: object, known: readonly string[]): void => {
-  const other = Object.keys(given).find((field) => !known.includes(field));
-  if (other !== undefined) throw new ModuleFault(`${place} has no field "${other}": use ${known.join(', ')}`);
-};
 
 const requestOf = (tag: string, declared: Declared): RequestDefinition => {
   const place = `the request "${tag}"`;
