@@ -1,9 +1,11 @@
 /** Asks the members of a cluster what they take part in, whatever their system: for `status`. */
+
 import { AsideLane } from '../birth/aside-lane.js';
 import { drawNumber } from '../birth/draw.js';
 import { birthCodec, type Message } from '../birth/messages.js';
 import { askAll } from '../client/ask-all.js';
 import { openClientSocket } from '../client/session-port.js';
+import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from './cluster-file/cluster-file.js';
 
@@ -35,6 +37,26 @@ export const surveyNodes = async (config: ClusterConfig, timeoutMs: number): Pro
   });
   await opened.right.close();
   return E.right({ conditions: targets.map((target) => answers.get(target)), version: opened.right.serverVersion });
+};
+
+/** The first of `targets` to report that it is a member. `undefined` if none does in time. `Left`: no socket. */
+export const firstMemberUp = async (
+  config: ClusterConfig,
+  targets: readonly EndPoint[],
+  timeoutMs: number,
+): Promise<E.Either<string, EndPoint | undefined>> => {
+  const opened = await openClientSocket(config.wireName ?? config.system, birthCodec, clientSocketFor(config));
+  if (E.isLeft(opened)) return opened;
+  const question = drawNumber();
+  const answers = await askAll(new AsideLane(opened.right), birthCodec, {
+    targets,
+    message: { tag: 'inquire', question },
+    answerIn: (m) => (m.tag === 'condition' && m.question === question && m.birth !== 0 ? m : undefined),
+    goneBy: () => targets,
+    timeoutMs,
+  });
+  await opened.right.close();
+  return E.right(targets.find((target) => answers.has(target)));
 };
 
 /** The `conditions` of `surveyNodes`. */

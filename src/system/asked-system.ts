@@ -14,16 +14,17 @@ export type Told = E.Either<{ readonly message: string }, Result>;
 
 type ConstantsOf<C> = (cluster: ClusterConfig) => E.Either<readonly string[], C>;
 
-const surveyMs = 250;
-
-/** `parts` with the nodes that are up first. A pinned request that went to a stopped node could only time out. */
-export const liveFirst = async <M>(config: ClusterConfig, parts: ClientParts<M>): Promise<ClientParts<M>> => {
+/** `parts` with a node that is up first. A pinned request that went to a stopped node could only time out. */
+export const liveFirst = async <M>(
+  config: ClusterConfig,
+  parts: ClientParts<M>,
+  timeoutMs = 1000,
+): Promise<ClientParts<M>> => {
   if (parts.isPinned === undefined || parts.targets.length === 1) return parts;
-  const conditions = await (await import('./ask-conditions.js')).askConditions(config, surveyMs);
+  const up = await (await import('./ask-conditions.js')).firstMemberUp(config, parts.targets, timeoutMs);
   // Without a socket, the client itself fails to open, and reports why.
-  if (E.isLeft(conditions)) return parts;
-  const up = new Set(config.nodes.flatMap(({ address }, i) => (conditions.right[i]?.birth ? [address] : [])));
-  return { ...parts, targets: parts.targets.toSorted((a, b) => Number(up.has(b)) - Number(up.has(a))) };
+  if (E.isLeft(up) || up.right === undefined) return parts;
+  return { ...parts, targets: [...new Set([up.right, ...parts.targets])] };
 };
 
 /** Asks a cluster of `system` once for each call. `Left`: what is asked is not known, or no socket is to be had. */
@@ -48,7 +49,7 @@ export const askOnceOf =
       return E.left(`The arguments are not valid for ${system}: ${error instanceof Error ? error.message : error}`);
     }
     const { AskingClient } = await import('../client/asking-client.js');
-    const words = await liveFirst(config, parts);
+    const words = await liveFirst(config, parts, timeoutMs / 4);
     const opened = await AskingClient.open(config.wireName ?? system, codec, words, clientSocketFor(config));
     if (E.isLeft(opened)) return opened;
     const told = await opened.right.ask(operation, timeoutMs);

@@ -4,6 +4,7 @@ import {
   actionsOf,
   defineSystem,
   type EndPoint,
+  messagesOf,
   PersistentMap,
   protocolOf,
   S,
@@ -94,3 +95,28 @@ export const counterParts = { nodes: [1, 1], api: counter, protocol, schema: cou
 
 export const hostedCounter = (stride = 1) =>
   defineSystem({ ...counterParts, host: async () => ({ createHost: () => counterHost(stride) }) });
+
+const id = S.struct({ client: S.endPoint, seqno: S.nat });
+
+/** Every node accepts requests, and relays them to the first. It has no retransmission and no deduplication. */
+export const relayedQueue = handlers({
+  name: 'relayed-queue',
+  nodes: [3, 3],
+  api: queue,
+  safeUnder: ['ordered', 'async'],
+  messages: messagesOf({ relay: { id, input: queue.request }, done: { id, json: S.text(200) } }),
+  init: () => queue.init,
+  onInput: (jobs, input, id, { nodes, send }) => {
+    send(nodes[0] as EndPoint, { tag: 'relay', id, input });
+    return jobs;
+  },
+  onMessage: (jobs, message, source, { send, reply }) => {
+    if (message.tag === 'done') {
+      reply(message.id, JSON.parse(message.json));
+      return jobs;
+    }
+    const [next, result] = queue.apply(jobs, message.input);
+    send(source, { tag: 'done', id: message.id, json: JSON.stringify(result) });
+    return next;
+  },
+});

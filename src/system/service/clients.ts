@@ -43,13 +43,15 @@ export const plainCarrier = ({ requests }: Definition): Carrier<Request> => {
 /** The name of the request in a line. */
 export const tagOf = (line: string): string => line.split(' ', 1)[0] as string;
 
-/** The requests of simulated clients. */
+/** The requests of simulated clients. `isSearched`: the linearizability check searches the service's states. */
 export const workloadOf =
-  (service: Definition): NonNullable<ClientParts<never>['workload']> =>
+  (service: Definition, isSearched = false): NonNullable<ClientParts<never>['workload']> =>
   (random, hasUniqueValues) => {
     assertExercised(service);
     const { writers } = trialOf(service);
-    const source = new RequestSource(service, random, hasUniqueValues);
+    // The order of concurrent enqueues stays open until they are dequeued, so the search is exponential in the length.
+    const growthMax = isSearched ? random.pick([2, 4, 6]) : Infinity;
+    const source = new RequestSource(service, random, hasUniqueValues, growthMax);
     return {
       hasRoles: writers.size > 0 && writers.size < service.requests.size,
       next: (own, role) =>
@@ -78,7 +80,7 @@ export const clientsOf = <M extends Tagged>(
       const asked = requestIn(message);
       return asked && language.callOf(asked);
     },
-    workload: workloadOf(service),
+    workload: workloadOf(service, service.linearizable),
     ...checkedBy(modelOf(service)),
     ...(sendTo === 'one node' && { isPinned: (line) => requests.get(tagOf(line))?.isRead !== true }),
   };

@@ -30,7 +30,7 @@ interface ServiceDeclaration<State, Args, Returns> {
     readonly [K in keyof Args]: {
       /** The type of each argument. The command line takes them in this order. */
       readonly args?: Args[K] & Fields;
-    } & Meaning<NoInfer<State>, NoInfer<Merged<ValuesOf<Args[K]>>>, ResultAt<Returns, K>>;
+    } & NoInfer<Meaning<State, Merged<ValuesOf<Args[K]>>, ResultAt<Returns, K>>>;
   } & {
     readonly [K in keyof Returns]: {
       /** The type of the result. Without it, the result is `'ok'`. */

@@ -1,4 +1,5 @@
 /** The default users of a service without sessions (docs/simulation.md, "Clients"). */
+
 import { AskingCore, type AskingOutcome } from '../../../client/asking.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Result } from '../../linearizability/index.js';
@@ -8,6 +9,7 @@ import type { Random } from '../random.js';
 import type { DrawOptions } from '../simulated-system.js';
 import { answersTo, SimulatedUsers, type UserHabits } from '../simulated-users.js';
 import { AcceptedRequest, type ObservedStep } from './accepted-request.js';
+import { isObservable, ObservedHistory } from './observed-history.js';
 import type { SimulatedService } from './service.js';
 import { Workload } from './workload.js';
 
@@ -55,7 +57,9 @@ export const serviceUsers = <M>(
   const words = { ...parts, answer: parts.recorded ?? parts.answer };
   const asking = { ...parts, asks, words, result: (answer: Result) => answer };
   if (options.workloadVersion === 1) return askingUsers(random, options, asking);
-  const history = new AskingHistory(asking);
+  const [example = ''] = asks;
+  const history = isObservable(parts, example) ? new ObservedHistory(parts, example) : new AskingHistory(asking);
+  const observed = history instanceof ObservedHistory ? history : undefined;
   const workload = parts.workload?.(random, exceptions?.uniqueValues === undefined) ?? new Workload(service, random);
   const waits = random.chance(waitingShare) && exceptions?.abandonedRequests === undefined && parts.targets.length > 1;
   const movingShare = random.pick([0.1, 0.5, 1]);
@@ -69,6 +73,7 @@ export const serviceUsers = <M>(
   const clients = requests.map((request, i) => {
     const role = hasRoles ? (i === 0 ? 'writer' : 'reader') : undefined;
     const retries = { retryMs: role === 'reader' ? 10 : random.int(10, 60), retryMsMax: random.int(60, 200) };
+    let core: AskingCore<M, string, Result>;
     return new SimulatedUsers<M, string, AskingOutcome<Result>, AskingCore<M, string, Result>>([
       {
         habits: {
@@ -83,30 +88,26 @@ export const serviceUsers = <M>(
             const moves = own.chance(role === undefined ? movingShare : movingShareOf[role]);
             return moves ? own.pick(parts.targets) : undefined;
           };
-          return new AskingCore(
-            request.words,
-            before?.nextId ?? 1,
-            effects,
-            timing,
-            route,
-            givingUp(request, exceptions),
-          );
+          const givesUp = givingUp(request, exceptions);
+          core = new AskingCore(request.words, before?.nextId ?? 1, effects, timing, route, givesUp);
+          return core;
         },
         next: (own) => workload.next(own, role),
         record: (io, user, asked) => {
           request.client = io.me;
-          return history.asked(io.me, user, asked, io.nowMs());
+          return observed?.asked(io.me, user, asked, core.nextId) ?? history.asked(io.me, user, asked, io.nowMs());
         },
       },
     ]);
   });
   const observe = (step: ObservedStep<M>): void => {
-    for (const request of requests) request.observe(step);
+    observed?.observe(step);
+    if (waits) for (const request of requests) request.observe(step);
   };
   return {
     clients,
     history,
-    ...(waits && { tally: { observe, counts: () => ({}) } }),
+    ...((waits || observed) && { tally: { observe, counts: () => ({}) } }),
     progress: ({ running }) => {
       for (const request of requests) request.running = running;
       return answersTo(clients, { reached: () => true, waitingFor: () => requests.flatMap((one) => one.waitingFor()) });
