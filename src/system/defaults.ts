@@ -158,6 +158,11 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
   const { nodes, invariants = {}, eventually, liveUnder, safeUnder, sendTo, host, parameters = {}, ...parts } = given;
   const { name } = parts.protocol;
   const service = parts.api && definitionOf(parts.api);
+  const isChecked = Object.keys({ ...invariants, ...eventually }).length > 0 || parts.cluster !== undefined;
+  if (service?.linearizable === false && !isChecked)
+    throw new ModuleFault(
+      `${service.name} is not linearizable, so any reply would pass: say what ${name} promises in "invariants" or "eventually"`,
+    );
   if (service && !carrier) assertCarried(service, parts.schema);
   const messages = (carrier ?? (service && plainCarrier(service))) as Carrier<T['message']>;
   const asks = service ? exampleLines(service) : (parts.asks ?? []);

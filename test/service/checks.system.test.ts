@@ -5,12 +5,11 @@ import { api as likeApi, likes } from '../../examples/likes.js';
 import { seats } from '../../examples/seats.js';
 import { type Exploration, explore } from '../../src/checks/explorer/index.js';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
-import { simulate } from '../../src/checks/simulator/simulator.js';
 import { defineSystem, S, type System, service } from '../../src/index.js';
 import { handlers, primaryBackup, reliable, seqNum } from '../../src/transformers/index.js';
 import { sized } from '../campaign-size.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
-import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
+import { firstFound, goodRuns } from '../transformers/runs.js';
 import { counterParts, hostedCounter, queueServer, relayedQueue } from './systems.js';
 
 const runs = sized(2, 60);
@@ -34,9 +33,8 @@ describe('a correct system', () => {
 
   it('passes its default model', async () => expectGood(await explored(hostedCounter())));
 
-  it('fails the self-test of the history check', async () => {
-    const { found } = await simulate(await hostedCounter().simulated(), runOf(1, [], { ...short, canary: 'history' }));
-    expect(found?.code).toBe('NOT_LINEARIZABLE');
+  it('passes the self-tests of the checks', async () => {
+    expect(await (await hostedCounter().simulation('host')).tryCanaries()).toMatchObject({ silent: [], untried: [] });
   });
 });
 
@@ -44,7 +42,7 @@ describe('a broken system', () => {
   it('that drops jobs fails both checkers', async () => {
     const lossy = queueServer((jobs) => jobs.slice(0, 1));
     expect(await firstFound(await lossy.simulated(), [], short)).toMatchObject({ code: 'NOT_LINEARIZABLE' });
-    expect(JSON.stringify((await explored(lossy)).violations)).toContain('NOT_LINEARIZABLE');
+    expect((await explored(lossy)).found).toMatchObject([{ code: 'NOT_LINEARIZABLE' }]);
   });
 
   it('that executes a duplicate is not linearizable', async () => {

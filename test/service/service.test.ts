@@ -40,6 +40,7 @@ describe('a declaration', () => {
     ['PersistentMap', () => untyped({ apply }, { init: new Map() })],
     ['has no field "invariant"', () => defineSystem({ ...counterParts, invariant: {} } as never)],
     ['has no field "eventual"', () => handlers({ name: 'x', nodes: [1, 1], init: () => 0, eventual: {} } as never)],
+    ['any reply would pass', () => defineSystem({ ...counterParts, api: untyped({ apply }, { linearizable: false }) })],
     ['no network "bussy"', () => defineSystem({ ...counterParts, liveUnder: ['bussy'] } as never)],
     ['lacks the messages next', () => defineSystem({ ...counterParts, schema: messagesOf({ a: {} }) } as never)],
   ])('is refused with: %s', (words, declare) => expect(declare).toThrow(words));
@@ -113,7 +114,7 @@ describe('the trial', () => {
 
   it('notices a hidden variable', () => {
     let hidden = 0;
-    const rule = 'go depends only on the state and its arguments';
+    const rule = expect.stringContaining('go depends only on the state and its arguments');
     expect(verdictOf(untyped({ apply: () => [hidden++, 'ok'] }))).toMatchObject(E.left({ rule }));
   });
 

@@ -13,9 +13,10 @@ import { alternativesOf, typeOf } from './shape.js';
 
 type ResultAt<Returns, K> = K extends keyof Returns ? (unknown extends Returns[K] ? 'ok' : TypeOf<Returns[K]>) : 'ok';
 
+/** Without the mention of `'ok'`, TypeScript would widen it to `string` in a function without parameters. */
 interface Meaning<State, Args, Result> {
   /** Returns the next state and the result, or `{ error }` to refuse. It must be pure. */
-  readonly apply?: (state: State, args: Args) => readonly [State, Result] | Refusal;
+  readonly apply?: (state: State, args: Args) => readonly [State, Result | (Result & 'ok')] | Refusal;
   /** In the place of `apply`, for a request that changes nothing: returns the result. */
   readonly read?: (state: State, args: Args) => Result | Refusal;
   /** Arguments for simulated clients, if the service would refuse generated ones. */
