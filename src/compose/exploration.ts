@@ -10,8 +10,10 @@ import type { SystemTypes } from '../refinement/system-types.js';
 import type { TypedSystem } from '../system/define-system.js';
 import type { ExplorationEntry } from '../system/exploration-entry.js';
 import type { ExploredProtocol, Models } from '../system/models.js';
+import { networkOf, type Timeless } from '../system/service/exploration.js';
 import { innerPacket } from './envelope.js';
 import type { Layer, Lifted } from './layer.js';
+import { claimsOf } from './needs.js';
 import { innerSteps, type Wrapped } from './protocol.js';
 
 type Explored<T extends SystemTypes> = ExploredCluster<T['state'], T['message'], T['history']>;
@@ -113,10 +115,18 @@ export const liftedExplorations = <
   layer: Layer<T, OS, OM, OH>,
   outer: Models<Lifted<T, OS, OM, OH>>,
 ): Readonly<Record<string, ExplorationEntry>> => {
+  // A default model follows the claims of its system, and the layer's result claims more than the inner system.
+  const onOuterNetwork = (parts: ExploredProtocol<T>): ExploredProtocol<T> => {
+    const claims = (parts.constants as Timeless | undefined)?.timeless && claimsOf(system.parts);
+    if (!claims) return parts;
+    const { network: _, ...others } = parts;
+    const network = networkOf(layer.claims(claims).safeUnder);
+    return { ...others, ...(network && { network }) };
+  };
   const modelsWithin = (packetsMax: number) =>
     system.explorationsOf({
       hostModel: (parts) => system.hostModel(parts),
-      protocolModel: (parts) => outer.protocolModel(liftedParts(parts, layer, packetsMax)) as never,
+      protocolModel: (parts) => outer.protocolModel(liftedParts(onOuterNetwork(parts), layer, packetsMax)) as never,
     });
   return Object.fromEntries(
     Object.entries(modelsWithin(0)).map(([name, { size, bound, operations }]) => [

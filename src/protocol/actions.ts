@@ -335,7 +335,8 @@ const advice = {
 export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageIn<S, T>>(
   name: string,
   init: (constants: C, me: EndPoint) => S,
-  table: T,
+  // The actions give the state's type even if a parameter of `init` has no annotation.
+  table: T & Table<S>,
 ): ActionProtocol<C, S, M, StepsIn<T, M>> => {
   const checked = Object.entries(table).map(([tag, action]) => [
     tag,

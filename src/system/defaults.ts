@@ -16,6 +16,7 @@ import { assertFields, partNames } from './known-fields.js';
 import { membersOf } from './members.js';
 import { ModuleFault } from './modules.js';
 import { evidenceOf, type Predicates } from './predicates.js';
+import { isService } from './service/api.js';
 import { type Carrier, clientsOf, plainCarrier, type SendTo, serviceInvariants } from './service/clients.js';
 import { type Definition, definitionOf } from './service/definition.js';
 import { defaultExplorations } from './service/exploration.js';
@@ -173,15 +174,18 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
       ofHistory(rule, name, ({ hosts }) => evidenceOf(predicate(hosts), () => ({}))),
     ),
   ];
+  const simulation = simulationOf(given);
+  const claimed = (typeof simulation === 'function' ? parts.claims : simulation)?.safeUnder;
+  const explored = { name, nodes, parameters, service, asks, clients, hosted: Boolean(host), safeUnder: claimed };
   return {
     ...(membersOf(parameters, nodes) as Pick<SystemParts<T>, 'parameters' | 'constants' | 'plain'>),
     fixed: [],
-    explorations: defaultExplorations<T>({ name, nodes, parameters, service, asks, clients, hosted: Boolean(host) }),
+    explorations: defaultExplorations<T>(explored),
     ...(service && { agreed: () => ({ 'version of the service': String(service.version) }) }),
     ...parts,
     ...(service && clients && { asks, askArguments: service.language.askArguments, clients }),
     ...(host && { host: () => hostOf(given) }),
-    simulation: simulationOf(given),
+    simulation,
     cluster: (constants) => {
       const model = { ...withoutSpec(name), ...parts.cluster?.(constants) } as ModelOf<T>;
       return { ...model, invariants: [...model.invariants, ...added] };
@@ -191,14 +195,17 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
 
 /** The parts of a system in either form. */
 const partsOf = <T extends Types>(given: SystemDeclaration<T>): SystemParts<T> => {
-  if (given.nodes !== undefined) {
+  const isLong = Boolean(given.constants && given.cluster && given.simulation && given.fixed);
+  if (given.nodes !== undefined && !isLong) {
     const all: keyof SystemParts<Types> extends (typeof partNames)[number] ? typeof partNames : never = partNames;
     assertFields('a system', given, ['nodes', 'api', 'protocol', 'schema', 'fixed', 'host', ...promiseNames], all);
     if (typeof given.service === 'object') throw new ModuleFault('pass a service as "api", not as "service"');
     return withDefaults(given as Short<T>);
   }
-  const short = promiseNames.find((part) => given[part]);
-  const unused = short ?? (given.api && !given.clients ? 'api' : undefined);
+  // A long form could always carry further fields, from a spread. Only predicates that nothing would check are refused.
+  const hasPredicates = (part: unknown): boolean => Object.values(part ?? {}).some((one) => typeof one === 'function');
+  const short = promiseNames.find((part) => (isLong ? hasPredicates(given[part]) : given[part]));
+  const unused = short ?? (isService(given.api) && !given.clients ? 'api' : undefined);
   if (unused === undefined) return given as SystemParts<T>;
   throw new ModuleFault(`a system with "${unused}" needs "nodes", such as nodes: [3, 7], in the place of membersOf`);
 };

@@ -371,7 +371,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.simulationOptions = parts.simulationOptions ?? {};
     this.asks = parts.clients === undefined ? [] : (parts.asks ?? []);
     this.askArguments = parts.clients === undefined ? {} : (parts.askArguments ?? {});
-    if (parts.api !== undefined) this.api = parts.api;
+    if (parts.api?.kind === 'service') this.api = parts.api;
     this.explorations = withNetworks<T>(this, (models) => this.explorationsOf(models));
     if (parts.status !== undefined) this.status = askStatus(this.wireName, this.#nodes.codec, parts.status);
     const { snapshots, members, proofs } = this.parts;

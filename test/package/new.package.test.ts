@@ -1,6 +1,6 @@
 /**
  * `ironkeel new` from the packed package, in an empty folder: its README is followed word by word, by the commands that
- * it names and no others. CI follows the first sections only, since it follows the tutorial of the same project whole.
+ * it names and no others. CI follows the first sections only.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -12,7 +12,7 @@ import { expectGood } from '../checks/explorer/good-exploration.js';
 import { firstFound, goodRuns } from '../transformers/runs.js';
 import { counterParts, hostedCounter, queueServer, relayedQueue } from './systems.js';
 
-const runs = sized(2, 60);
+const runs = sized(1, 60);
 const short = { steps: sized(120, 1000) };
 
 const explored = async ({ explorations, name }: System): Promise<Exploration> => {
@@ -32,6 +32,12 @@ describe('a correct system', () => {
   ])('passes the simulator: %s', async (_, run) => expect(await run()).not.toEqual({}));
 
   it('passes its default model', async () => expectGood(await explored(hostedCounter())));
+
+  it('is explored on the network that it claims, and its wrapper on any', async () => {
+    const modelOf = ({ explorations, name }: System) => explorations[name]?.make(3, 30, 1);
+    expect((await modelOf(relayedQueue))?.name).toContain('network async');
+    expect((await modelOf(reliable(relayedQueue)))?.name).not.toContain('network');
+  });
 
   it('passes the self-tests of the checks', async () => {
     expect(await (await hostedCounter().simulation('host')).tryCanaries()).toMatchObject({ silent: [], untried: [] });

@@ -1,7 +1,9 @@
 /** Services on real durable nodes. */
+
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { isCampaign, sized } from '../campaign-size.js';
 import { Bench, type Running } from '../cli/command-line.js';
 
 let bench: Bench;
@@ -51,7 +53,7 @@ export const api = service({
 });
 export default raft(api);`;
 
-it.each(['system: FILE', 'system: ironrsm\napplication: FILE#api'])(
+it.each(['system: FILE', ...sized([], ['system: ironrsm\napplication: FILE#api'])])(
   '%j survives a faulty request and a kill',
   async (lines) => {
     const config = await bench.cluster(1, `${lines.replace('FILE', bench.file('notes.mjs', notes))}\n`);
@@ -64,15 +66,18 @@ it.each(['system: FILE', 'system: ironrsm\napplication: FILE#api'])(
   },
 );
 
-it('the ABD register keeps its value through a kill, and takes writes without its first node', async () => {
-  const config = await bench.cluster(
-    3,
-    `system: ${fileURLToPath(new URL('../../examples/abd.ts', import.meta.url))}\n`,
-  );
-  const nodes = await serve(config, ['a', 'b', 'c']);
-  expect(await ask(config, 'write', 'one')).toBe('ok');
-  await kill(nodes);
-  await serve(config, ['b', 'c']);
-  expect(await ask(config, 'read')).toBe('one');
-  expect(await ask(config, 'write', 'two')).toBe('ok');
-});
+it.runIf(isCampaign)(
+  'the ABD register keeps its value through a kill, and takes writes without its first node',
+  async () => {
+    const config = await bench.cluster(
+      3,
+      `system: ${fileURLToPath(new URL('../../examples/abd.ts', import.meta.url))}\n`,
+    );
+    const nodes = await serve(config, ['a', 'b', 'c']);
+    expect(await ask(config, 'write', 'one')).toBe('ok');
+    await kill(nodes);
+    await serve(config, ['b', 'c']);
+    expect(await ask(config, 'read')).toBe('one');
+    expect(await ask(config, 'write', 'two')).toBe('ok');
+  },
+);

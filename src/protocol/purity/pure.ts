@@ -44,7 +44,7 @@ export const collectChecked = async <A>(load: () => Promise<A>): Promise<readonl
 };
 
 /** V8 gives the error of a write to a frozen object no code of its own. */
-const isWriteRefused = (error: unknown): error is TypeError =>
+export const isWriteRefused = (error: unknown): error is TypeError =>
   error instanceof TypeError && /not extensible|read only|Cannot (delete|redefine|remove)/.test(error.message);
 
 const modified = (name: string, detail: string, cause?: unknown): ImpureStep =>

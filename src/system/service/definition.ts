@@ -1,6 +1,8 @@
 /** A service as the framework sees it: without its types, and with every execution checked. */
+
+import { isWriteRefused } from '../../protocol/purity/pure.js';
+import { freeze, storageMistake } from '../../protocol/purity/storable.js';
 import { showValue } from '../../refinement/values/index.js';
-import { frozen } from '../../spec/frozen.js';
 import { ModuleFault } from '../modules.js';
 import type { Predicates } from '../predicates.js';
 import { type AnyService, isRefusal, isService, type Request } from './api.js';
@@ -59,17 +61,23 @@ const returnMistake = (language: Language, tag: string, returned: unknown): stri
  */
 export const execute = ({ requests, language }: Definition, state: unknown, request: Request): Executed => {
   const { tag } = request;
-  const args = frozen(language.argumentsOf(request));
+  const args = language.argumentsOf(request);
+  freeze(args);
+  freeze(state);
   try {
     const returned = (requests.get(tag) as RequestDefinition).apply(state, args);
     if (isRefusal(returned)) return { state, reply: refusal(returned.error) };
     const mistake = returnMistake(language, tag, returned);
     if (mistake !== undefined) return { state, reply: failure(mistake) };
     const [next, reply] = returned as readonly [unknown, unknown];
-    return { state: frozen(next), reply };
+    const unstorable = storageMistake(state, next);
+    return unstorable === undefined ? { state: next, reply } : { state, reply: failure(`after ${tag}, ${unstorable}`) };
   } catch (thrown) {
     // Another replica may have enough stack or memory, and would then reach another state.
     if (thrown instanceof RangeError && /call stack|allocation failed/.test(thrown.message)) throw thrown;
-    return { state, reply: failure(`${tag} threw ${String(thrown)}`), thrown };
+    const why = isWriteRefused(thrown)
+      ? 'changed its state in place: return a changed copy'
+      : `threw ${String(thrown)} (to refuse a request, return { error })`;
+    return { state, reply: failure(`${tag} ${why}`), thrown };
   }
 };

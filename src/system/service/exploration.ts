@@ -1,4 +1,5 @@
 /** The default model of a system: its smallest cluster, a few conflicting requests, and timers that are always due. */
+import { type NetworkSemantics, networks } from '../../protocol/network.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { defaultsIn, type ParameterTable } from '../../spec/constants.js';
 import type { ClientParts } from '../asked-system.js';
@@ -16,6 +17,7 @@ interface ExploredSystem<T extends SystemTypes> {
   readonly asks: readonly string[];
   readonly clients: ((constants: T['constants']) => ClientParts<T['message']>) | undefined;
   readonly hosted: boolean;
+  readonly safeUnder: readonly NetworkSemantics[] | undefined;
 }
 
 /** Set in the constants of the default model, whose clock stands still. `handlers` then makes every timer due. */
@@ -23,10 +25,17 @@ export interface Timeless {
   readonly timeless?: true;
 }
 
+/** A model without a network drops and duplicates packets. A system that claims less gets the worst that it claims. */
+export const networkOf = (safeUnder: readonly NetworkSemantics[] = networks): NetworkSemantics | undefined =>
+  safeUnder.some(({ drops, duplicates }) => drops && duplicates)
+    ? undefined
+    : networks.findLast(({ name }) => safeUnder.some((claimed) => claimed.name === name));
+
 /** The `explorations` part of a system that has none. */
 export const defaultExplorations =
   <T extends SystemTypes>({ name, nodes: [least, most], service, clients, ...system }: ExploredSystem<T>) =>
   (models: Models<T>): Readonly<Record<string, ExplorationEntry>> => {
+    const network = networkOf(system.safeUnder);
     const values = Object.entries(defaultsIn(system.parameters));
     const parameters = Object.fromEntries(values.map(([key, value]) => [key, key.endsWith('Ms') ? 0 : value]));
     const constantsOf = (count: number): T['constants'] => ({ nodes: nodesOf(count), parameters, timeless: true });
@@ -40,6 +49,7 @@ export const defaultExplorations =
       const words = clients?.(constants);
       return models.protocolModel({
         name: `${name} with ${count} nodes and up to ${packetsMax} packets between them`,
+        ...(network && { network }),
         hosts: nodes,
         constants,
         copyHistory: structuredClone,

@@ -2,7 +2,7 @@
 
 import { assertSchema, type Fields, type Merged, messagesOf, S, type ValuesOf } from '../../network/codec/fields.js';
 import type { Schema, TypeOf } from '../../network/codec/schema.js';
-import { frozen } from '../../spec/frozen.js';
+import { storageMistake } from '../../protocol/purity/storable.js';
 import { assertFields } from '../known-fields.js';
 import { ModuleFault } from '../modules.js';
 import type { Predicates } from '../predicates.js';
@@ -110,6 +110,8 @@ export const service = <State, Args, Returns>(
   const declared = Object.entries((declaration.requests ?? {}) as Readonly<Record<string, Declared>>);
   if (typeof name !== 'string' || name === '' || init === undefined || declared.length === 0)
     throw new ModuleFault('a service needs "name", "init" and at least one entry in "requests"');
+  const unstorable = storageMistake(undefined, init);
+  if (unstorable !== undefined) throw new ModuleFault(`in "init" of ${name}, ${unstorable}`);
   // `ironkeel client status` is a built-in operation, and a client with a method `then` would pass for a promise.
   const reserved = ['status', 'then', 'refused', 'redirect', 'boot', ...declared.map(([tag]) => `${tag}Reply`)];
   for (const [tag] of declared)
@@ -121,7 +123,7 @@ export const service = <State, Args, Returns>(
   const definition: Definition = {
     name,
     version,
-    init: frozen(init),
+    init,
     requests,
     invariants: invariants as Predicates<unknown>,
     linearizable,

@@ -2,12 +2,14 @@
  * Tests a service by itself, on generated sequences of requests. A bug in its own logic needs no cluster, and is
  * reported with the few requests that cause it.
  */
+
 import { Random } from '../../checks/simulator/random.js';
 import { applyWords } from '../../protocol/purity/machine.js';
 import { ImpureStep, pureStep } from '../../protocol/purity/pure.js';
 import { equalValues, showValue } from '../../refinement/values/index.js';
 import { type Check, holds, type Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
+import { thrownAt } from '../../text/thrown-at.js';
 import { ModuleFault } from '../modules.js';
 import { evidenceOf } from '../predicates.js';
 import { isRefusal, type Request } from './api.js';
@@ -29,13 +31,10 @@ export interface Trial {
   readonly writers: ReadonlySet<string>;
 }
 
-const placeOf = (thrown: unknown): string | undefined =>
-  /([^\s(]+:\d+):\d+\)?$/m.exec((thrown as Error | undefined)?.stack ?? '')?.[1];
-
 /** The rule that the outcome of a request breaks, if any. */
 export const violationIn = ({ invariants }: Definition, { state, reply, thrown }: Executed): Violation | undefined => {
   if (isFailure(reply)) {
-    const at = placeOf(thrown);
+    const at = thrownAt((thrown as Error | undefined)?.stack);
     return { code: 'INVARIANT', rule: noFailureRule, evidence: { ...reply, ...(at && { at }) } };
   }
   for (const [rule, predicate] of Object.entries(invariants)) {
@@ -116,16 +115,25 @@ export const assertExercised = (service: Definition): void => {
   }
 };
 
-/** The number of different outcomes over the orders of three requests. More outcomes mean more conflicts. */
-const outcomeCount = (service: Definition, requests: readonly Request[]): number => {
-  const outcomes = ['012', '021', '102', '120', '201', '210'].map((order) => {
-    const replies: unknown[] = [];
-    let state = service.init;
-    for (const i of [...order].map(Number))
-      ({ state, reply: replies[i] } = execute(service, state, requests[i] as Request));
-    return showValue(replies);
-  });
-  return new Set(outcomes).size;
+const repliesIn = (service: Definition, requests: readonly Request[], order: string): readonly string[] => {
+  const replies: string[] = [];
+  let state = service.init;
+  for (const i of [...order].map(Number)) {
+    const executed = execute(service, state, requests[i] as Request);
+    [state, replies[i]] = [executed.state, showValue(executed.reply)];
+  }
+  return replies;
+};
+
+/** How well three requests expose a wrong order, and the loss of either of the first two. */
+const sensitivityOf = (service: Definition, requests: readonly Request[]): number => {
+  const orders = ['012', '021', '102', '120', '201', '210'].map((order) => `${repliesIn(service, requests, order)}`);
+  const [whole, ...partial] = ['012', '02', '12'].map((order) => repliesIn(service, requests, order)[2]);
+  return (
+    Math.min(3, new Set(orders).size) +
+    partial.filter((reply) => reply !== whole).length +
+    Number(whole !== repliesIn(service, requests, '2')[2])
+  );
 };
 
 /** Requests for the model checker, as lines. The first three depend on their order as much as possible. */
@@ -135,7 +143,7 @@ export const conflictingLines = (service: Definition, count: number): readonly s
   const scores = windows.map((requests) => {
     const tags = requests.slice(0, 3).map(({ tag }) => tag);
     const writes = tags.filter((tag) => writers.has(tag)).length;
-    return Math.min(3, outcomeCount(service, requests)) * 4 + Math.min(2, writes) * 2 + new Set(tags).size;
+    return sensitivityOf(service, requests) * 4 + Math.min(2, writes) * 2 + new Set(tags).size;
   });
   const best = windows[scores.indexOf(Math.max(...scores))] ?? [];
   // One read shows a stale value, but it takes several to see a value go back.
