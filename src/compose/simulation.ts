@@ -51,7 +51,7 @@ const liftedClient = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM 
 });
 
 const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
-  { constants, hosts, roles, clients, progress, history, losses, tally, judgeTiming }: SimulatedCluster<T>,
+  { constants, hosts, roles, clients, progress, history, losses, tally, judgeTiming, handsOver }: SimulatedCluster<T>,
   layer: Layer<T, OS, OM, OH>,
   retryKey: PacketKey<T['message']> | undefined,
 ): SimulatedCluster<Lifted<T, OS, OM, OH>> => {
@@ -61,6 +61,7 @@ const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM ex
     hosts,
     roles,
     judgeTiming,
+    handsOver,
     clients: clients.map((client) => liftedClient(client, layer, numbering(retryKey))),
     ...(progress && {
       progress: ({ running, stateOf }) => progress({ running, stateOf: (host) => stateOf(host).inner }),

@@ -120,6 +120,7 @@ const drawStack = (
     judgeTiming: above.judgeTiming,
     store: above.store,
     hasQuotas: above.hasQuotas,
+    handsOver: above.handsOver,
     ...observers(stack, above),
   };
 };

@@ -42,7 +42,7 @@ export interface GroupSimulationOptions<C = unknown> {
 
 type InnerSimulation = Pick<
   SimulatedSystem<ActionTypes & SystemTypes>,
-  'draw' | 'exceptions' | 'goals' | 'goalsOfFaults' | 'reached'
+  'draw' | 'workloadVersion' | 'exceptions' | 'goals' | 'goalsOfFaults' | 'reached'
 >;
 type Cluster = SimulatedCluster<ReplicatedTypes>;
 
@@ -177,6 +177,7 @@ const drawCluster = (
     judgeTiming: drawn.store === undefined ? drawn.judgeTiming : undefined,
     store: drawn.store && { ...drawn.store, groupOf: (host) => groups.find(({ nodes }) => nodes.includes(host))?.name },
     hasQuotas: drawn.hasQuotas,
+    handsOver: (options.workloadVersion ?? simulated.workloadVersion ?? 1) > 1 && random.chance(0.2),
     tally: { observe: () => undefined, counts: () => counts },
     progress: (healed) => {
       if (groups.every(({ nodes }) => nodes.some((node) => !healed.running.includes(node)))) counts[everyGroupLost] = 1;
