@@ -75,6 +75,7 @@ module.exports = {
       'src/checks/explorer',
       'src/checks/simulator/random',
       'src/checks/simulator/ends-within',
+      'src/checks/simulator/light/message-kind',
       'src/checks/simulator/users/service',
       'src/checks/linearizability',
       ...judged,
