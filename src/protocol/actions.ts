@@ -10,7 +10,7 @@ import { O } from '../spec/prelude.js';
 import type { EnabledSteps } from './behavior.js';
 import type { ProtocolHost, Successor } from './protocol.js';
 import { pureInit } from './purity/initial-state.js';
-import { pureStep, type StepWords } from './purity/pure.js';
+import { pureStep, type StepWords, unlessInMemory } from './purity/pure.js';
 
 interface Tagged {
   readonly tag: string;
@@ -317,7 +317,10 @@ export const uncheckedProtocolOf = <C, S, T extends Table<S>, M extends Tagged =
 /** `action`, which throws if a restart could not replay it. */
 export const pureAction = <S>(words: StepWords, action: Action<S, Tagged>): Action<S, Tagged> => ({
   ...action,
-  act: pureStep(words, action.act.bind(action), (args) => (args[1] as Packet<Tagged> | undefined)?.message),
+  act: unlessInMemory(
+    pureStep(words, action.act.bind(action), (args) => (args[1] as Packet<Tagged> | undefined)?.message),
+    action.act.bind(action),
+  ),
 });
 
 const advice = {

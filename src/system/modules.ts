@@ -10,7 +10,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { E } from '../spec/prelude.js';
 import { inThreadHooks, ownFolder } from './modules/hooks.js';
 import { registerModuleHooks } from './modules/in-thread.js';
-import { inStrictMode } from './modules/strict-mode.js';
+import { noticingSloppyFiles } from './modules/strict-mode.js';
 import { importChecked } from './modules/twin.js';
 
 /** What a module exports, by name. */
@@ -64,7 +64,7 @@ const load = async (href: string, path: string): Promise<E.Either<string, Export
   }
   try {
     return E.right(
-      (await (href.startsWith(ownFolder) ? import(href) : inStrictMode(() => importChecked(href)))) as Exports,
+      (await (href.startsWith(ownFolder) ? import(href) : noticingSloppyFiles(() => importChecked(href)))) as Exports,
     );
   } catch (error) {
     return E.left(`${path} cannot be loaded: ${whyOf(error)}`);

@@ -1,9 +1,9 @@
 /** A real node acknowledges nothing that it could not recover, and the simulator reports the same mistakes. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { connect } from '../../src/index.js';
-import { importModule } from '../../src/system/modules.js';
 import { campaignOnly } from '../campaign-size.js';
-import { must } from '../layers/processes.js';
 import { Bench } from './command-line.js';
 
 let bench: Bench;
@@ -80,7 +80,20 @@ it.each<Case>([
   }
 });
 
-it('does not let a CommonJS module write to a frozen state unnoticed', async () => {
-  const { step } = must(await importModule(bench.file('step.cjs', 'exports.step = (state) => state.n++;')));
-  expect(() => (step as (state: object) => number)(Object.freeze({ n: 0 }))).toThrow('read only');
+it('loads a module with side effects once, and notices a write from a file that is not in strict mode', async () => {
+  bench.file('step.cjs', 'step = 010; exports.add = (state) => ({ state, sends: [], n: (state.n += step) });');
+  const module = bench.file(
+    'effects.mjs',
+    `import { actionsOf, protocolOf } from 'ironkeel/protocol';
+    import { add } from './step.cjs';
+    setTimeout(() => console.log('timer'), 0, Date.now());
+    export default protocolOf('p', () => ({ n: 0 }), { add: actionsOf().when(add) });`,
+  );
+  const program = `import { importModule } from './dist/src/system/modules.js';
+    const { init, step } = (await importModule(${JSON.stringify(module)})).right.default;
+    try { step(init(), { tag: 'add' }); } catch (error) { console.error(error.message); }`;
+  expect(await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program])).toEqual({
+    stdout: 'timer\n',
+    stderr: expect.stringContaining('the action add modified its state'),
+  });
 });

@@ -3,11 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { actionsOf, protocolOf, uncheckedProtocolOf } from '../../src/protocol/actions.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { declareStoredForm } from '../../src/protocol/purity/initial-state.js';
+import { runInMemory } from '../../src/protocol/purity/pure.js';
 import { fromPlain, toPlain } from '../../src/protocol/values/plain.js';
 import { underOtherClock } from '../../src/refinement/host/other-clock.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { endPoint } from '../../src/spec/endpoint.js';
-import { E, type O } from '../../src/spec/prelude.js';
+import { E, O } from '../../src/spec/prelude.js';
 import { handlerProtocol } from '../../src/transformers/handlers/protocol.js';
 import { stateMachineParts } from '../../src/transformers/state-machine/parts.js';
 
@@ -170,7 +171,14 @@ it('refuses an initial state that is random or cannot be stored, but allows anyt
   declareStoredForm(init, (state) => state);
   expect(() => init(null, me)).toThrow('after init, state.index is a Map');
   const machine = { ...machineOf((state) => state), initial: new Set() };
-  expect(() => stateMachineParts<unknown, never>('raft', machine, () => undefined)).toThrow('state is a Set');
+  const { apply } = stateMachineParts<unknown, never>('raft', machine, () => undefined).machine;
+  expect(() => apply(machine.initial, new Uint8Array(), 0)).toThrow('state is a Set');
+});
+
+it('leaves a node without a data directory alone', async () => {
+  const step = () => protocolOf('p', initial, tableOf(storing(() => new Map()))).step(initial(), { tag: 'act' });
+  expect(O.isSome(await runInMemory(async () => step()))).toBe(true);
+  expect(step).toThrow('is a Map');
 });
 
 it('runs an unchecked action once', () => {

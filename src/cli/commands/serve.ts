@@ -8,6 +8,7 @@ import { packageVersion } from '../../harness/package-root.js';
 import { Parent } from '../../harness/processes/parent.js';
 import { systemDisk } from '../../host/disk.js';
 import { folderProblem, privateFileMode, reportsResourceFault } from '../../host/folder.js';
+import { runInMemory } from '../../protocol/purity/pure.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { hasIdentity } from '../../storage/identity.js';
@@ -525,5 +526,5 @@ export const registerServe = (program: Command): void => {
     .option('--journal <dir>', 'record every step in this directory, for ironkeel audit')
     .option('--trace-dir <dir>', 'directory for the traces of violations', '.')
     .option('--log-level <level>', 'log only events of this level and above: info, warn or error', 'info')
-    .action(serve);
+    .action((flags: ServeFlags) => (flags.inMemory === true ? runInMemory(() => serve(flags)) : serve(flags)));
 };

@@ -1,5 +1,5 @@
 /** The checks of a protocol's initial state. */
-import { assertStorable, deterministic } from './pure.js';
+import { assertStorable, deterministic, unlessInMemory } from './pure.js';
 import { freeze } from './storable.js';
 
 type Strip = (state: never) => unknown;
@@ -15,11 +15,14 @@ export const declareStoredForm = (init: object, strip: Strip): void => {
 export const pureInit = <A extends readonly unknown[], S>(init: (...args: A) => S): ((...args: A) => S) => {
   const advice = 'Start from a constant, and set the field in onStart or in an onBoot action';
   const run = deterministic({ name: 'init', clock: advice, random: advice }, init);
-  const checked = (...args: A): S =>
-    run(args, (state) => {
-      const stored = storedForms.get(checked)?.(state as never);
-      freeze(state);
-      assertStorable('init', undefined, stored);
-    });
+  const checked: typeof init = unlessInMemory(
+    (...args: A): S =>
+      run(args, (state) => {
+        const stored = storedForms.get(checked)?.(state as never);
+        freeze(state);
+        assertStorable('init', undefined, stored);
+      }),
+    init,
+  );
   return checked;
 };

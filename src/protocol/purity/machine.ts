@@ -1,6 +1,6 @@
 /** The checks of a replicated state machine's `apply`. */
 import { equalBytes } from '../../spec/bytes.js';
-import { deterministic, ImpureStep, pureStep, type StepWords } from './pure.js';
+import { assertStorable, deterministic, ImpureStep, pureStep, type StepWords } from './pure.js';
 
 interface Applied<S> {
   readonly state: S;
@@ -38,7 +38,7 @@ export const pureApply = <S, R extends Applied<S>>(
   const checkInitial = deterministic(applyWords('the initial state'), () => machine.initial);
   let isChecked = false;
   return (state, request, timeMs) => {
-    if (!isChecked) checkInitial([]);
+    if (!isChecked) assertStorable('initialization', undefined, checkInitial([]));
     isChecked = true;
     return apply(state, request, timeMs);
   };

@@ -4,9 +4,9 @@
  */
 import { StopNode } from '../../spec/stop-node.js';
 import { Probe, type Source, underProbe } from './ambient.js';
-import { watchBytes } from './byte-watch.js';
 import { runsDiffer } from './runs-differ.js';
-import { freeze, mayHoldBytes, pathText, storageMistake } from './storable.js';
+import { freeze, isFreezing, mayHoldBytes, pathText, storageMistake } from './storable.js';
+import { watchWrites } from './write-watch.js';
 
 /** A user's step cannot be recovered. The node stops, because an understudy would run the same code. */
 export class ImpureStep extends StopNode {
@@ -28,6 +28,24 @@ export interface Checked {
   /** Whether it has been called. */
   hasRun: boolean;
 }
+
+let isInMemory = false;
+
+/** Runs a node that has no data directory. It never recovers, so `unlessInMemory` skips its checks. */
+export const runInMemory = async <A>(run: () => Promise<A>): Promise<A> => {
+  isInMemory = true;
+  try {
+    return await run();
+  } finally {
+    isInMemory = false;
+  }
+};
+
+/** `checked`, or `plain` during `runInMemory`. */
+export const unlessInMemory =
+  <A extends readonly unknown[], R>(checked: (...args: A) => R, plain: (...args: A) => R) =>
+  (...args: A): R =>
+    isInMemory ? plain(...args) : checked(...args);
 
 const collectors = new Set<Checked[]>();
 
@@ -139,9 +157,10 @@ export const pureStep = <A extends readonly [unknown, ...unknown[]], R extends {
     const input = inputOf?.(args);
     freeze(state);
     freeze(input);
-    const bytesChanged = mayHoldBytes() ? watchBytes([input, state]) : undefined;
+    const findWrite = mayHoldBytes() || !isFreezing() ? watchWrites([input, state]) : undefined;
     return run(args, (result) => {
-      if (bytesChanged?.()) throw modified(words.name, 'it wrote to a Uint8Array');
+      const written = findWrite?.();
+      if (written !== undefined) throw modified(words.name, `it wrote to ${written}`);
       if (result instanceof Promise) throw new ImpureStep(`${words.name} must not be asynchronous`);
       if (result) assertStorable(words.name, state, result.state);
     });

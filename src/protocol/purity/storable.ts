@@ -44,13 +44,22 @@ const unstorable = (value: unknown): Finding => {
 const frozenMaps = new WeakSet<object>();
 
 let hasSeenBytes = false;
+let freezes = true;
+
+/** For a process with code that would not notice a refused write. */
+export const stopFreezing = (): void => {
+  freezes = false;
+};
+
+/** Whether arguments and states are frozen. */
+export const isFreezing = (): boolean => freezes;
 
 /** Whether any value so far held bytes, which cannot be frozen. */
 export const mayHoldBytes = (): boolean => hasSeenBytes;
 
 /** Freezes an argument, such as a recovered state. It skips frozen parts, and parts that cannot be stored. */
 export const freeze = (value: unknown): void => {
-  if (typeof value !== 'object' || value === null) return;
+  if (typeof value !== 'object' || value === null || !freezes) return;
   if (value instanceof Uint8Array) hasSeenBytes = true;
   else if (value instanceof MapValue) {
     if (frozenMaps.has(value)) return;
@@ -86,7 +95,7 @@ const settleArray = (before: unknown, after: readonly unknown[], depth: number):
     const finding = settle(was[i + shift], item, depth);
     if (finding !== undefined) return within(i, finding);
   }
-  Object.freeze(after);
+  if (freezes) Object.freeze(after);
   return undefined;
 };
 
@@ -101,7 +110,7 @@ const settleObject = (before: unknown, after: PlainObject, depth: number): Findi
   }
   if (Object.getOwnPropertySymbols(after).length > 0)
     return { path: [], what: 'has a symbol as a key, which cannot be stored. Use a string' };
-  Object.freeze(after);
+  if (freezes) Object.freeze(after);
   return undefined;
 };
 

@@ -2,30 +2,23 @@
  * Outside strict mode, JavaScript ignores a write to a frozen object. A handler in a CommonJS file could then modify
  * its frozen state, acknowledge the request, and keep nothing of it.
  */
-import Module from 'node:module';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { isModuleNamespaceObject } from 'node:util/types';
+import { stopFreezing } from '../../protocol/purity/storable.js';
 
-interface Compiling {
-  _compile(source: string, file: string, ...rest: unknown[]): unknown;
-}
+const { cache } = createRequire(import.meta.url);
 
-// Node 20's module hooks do not see `require`, which leaves only this method.
-const modules = Module.prototype as unknown as Compiling;
+const isSloppy = (file: string): boolean =>
+  /\.c?js$/.test(file) &&
+  !file.includes('node_modules') &&
+  !isModuleNamespaceObject(cache[file]?.exports) &&
+  !/^['"]use strict['"]/m.test(readFileSync(file, 'utf8'));
 
-let isActive = false;
-
-/** Runs `load`. The user's CommonJS files that it loads are compiled in strict mode, with their line numbers kept. */
-export const inStrictMode = async <A>(load: () => Promise<A>): Promise<A> => {
-  if (isActive) return load();
-  const compile = modules._compile;
-  modules._compile = function (source, file, ...rest) {
-    const strict = file.includes('node_modules') ? source : source.replace(/^(#!.*\r?\n)?/, "$&'use strict';");
-    return compile.call(this, strict, file, ...rest);
-  };
-  isActive = true;
-  try {
-    return await load();
-  } finally {
-    isActive = false;
-    modules._compile = compile;
-  }
+/** Runs `load`. If it loads a user's file that is not in strict mode, states are compared instead of frozen. */
+export const noticingSloppyFiles = async <A>(load: () => Promise<A>): Promise<A> => {
+  const known = new Set(Object.keys(cache));
+  const loaded = await load();
+  if (Object.keys(cache).some((file) => !known.has(file) && isSloppy(file))) stopFreezing();
+  return loaded;
 };

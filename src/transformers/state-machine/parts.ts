@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import { checkedBy } from '../../checks/simulator/asking-users.js';
 import { pureApply } from '../../protocol/purity/machine.js';
-import { storageMistake } from '../../protocol/purity/storable.js';
+import { unlessInMemory } from '../../protocol/purity/pure.js';
 import type { ClusterModel, Tagged } from '../../refinement/cluster/cluster.js';
 import { E } from '../../spec/prelude.js';
 import { type AskArguments, askedOf, wordsOf } from '../../system/ask-words.js';
@@ -74,9 +74,7 @@ const assertMachine = (transformer: string, machine: Partial<StateMachine<unknow
 /** `machine`, whose `apply` throws if a restart could not replay it. */
 const checkedMachine = <A>(machine: StateMachine<A>): StateMachine<A> => {
   const { name, initial } = machine;
-  const mistake = storageMistake(undefined, initial);
-  if (mistake !== undefined) throw new ModuleFault(`${name} has an invalid initial state: ${mistake}`);
-  return { ...machine, name, initial, apply: pureApply(machine) };
+  return { ...machine, name, initial, apply: unlessInMemory(pureApply(machine), machine.apply.bind(machine)) };
 };
 
 /** `raw`, with the requests and the checks of a service. */

@@ -1,7 +1,8 @@
-/** Notices writes to the bytes in a step's arguments. Those cannot be frozen, so they are copied and compared. */
+/** Notices writes to the parts of a step's arguments that are not frozen, such as bytes, by comparing copies. */
 import { equalBytes } from '../../spec/bytes.js';
 import { MapValue } from '../maps/map-value.js';
 import { isPlainObject } from '../values/kind.js';
+import { isFreezing } from './storable.js';
 
 /** These bound the cost of a step. They cover the small states of a new cluster and of a simulation. */
 const partsMax = 64;
@@ -13,8 +14,20 @@ const partsOf = (value: object): Iterable<unknown> => {
   return isPlainObject(value) ? Object.values(value) : [];
 };
 
-/** Copies the bytes nearest to the roots. The result tells whether any of them has changed since. */
-export const watchBytes = (roots: readonly unknown[]): (() => boolean) => {
+const fieldsOf = (value: object): readonly unknown[] =>
+  Array.isArray(value) ? [value.length, ...value.slice(0, partsMax)] : Object.values(value);
+
+const watchFields = (value: object): (() => boolean) => {
+  const before = fieldsOf(value);
+  return () => {
+    const after = fieldsOf(value);
+    return after.length !== before.length || after.some((field, i) => !Object.is(field, before[i]));
+  };
+};
+
+/** Copies the parts nearest to the roots. The result says what has been written to since, if anything. */
+export const watchWrites = (roots: readonly unknown[]): (() => string | undefined) => {
+  const objects: (() => boolean)[] = [];
   const watched: Uint8Array[] = [];
   const queue = [...roots];
   let room = bytesMax;
@@ -23,6 +36,7 @@ export const watchBytes = (roots: readonly unknown[]): (() => boolean) => {
       watched.push(value.length <= room ? value : value.subarray(0, room));
       room -= Math.min(room, value.length);
     } else if (typeof value === 'object' && value !== null && queue.length < partsMax) {
+      if (!isFreezing() && (Array.isArray(value) || isPlainObject(value))) objects.push(watchFields(value));
       let seen = 0;
       for (const part of partsOf(value)) {
         if (typeof part === 'object') queue.push(part);
@@ -31,5 +45,8 @@ export const watchBytes = (roots: readonly unknown[]): (() => boolean) => {
     }
   }
   const copies = watched.map((bytes) => Buffer.from(bytes));
-  return () => watched.some((bytes, i) => !equalBytes(bytes, copies[i] as Uint8Array));
+  return () => {
+    if (watched.some((bytes, i) => !equalBytes(bytes, copies[i] as Uint8Array))) return 'a Uint8Array';
+    return objects.some((hasChanged) => hasChanged()) ? 'an object or an array' : undefined;
+  };
 };
