@@ -1,7 +1,7 @@
 /** Modules load without a type check, so a misspelled field, such as `invariant`, would silently turn a check off. */
 import { ModuleFault } from './modules.js';
 
-/** Throws a `ModuleFault` if `given` has a field that is in neither list. The message suggests only the `usual` ones. */
+/** Throws a `ModuleFault` if `given` has a field that is in neither list. It suggests only the `usual` ones. */
 export const assertFields = (
   place: string,
   given: object,
