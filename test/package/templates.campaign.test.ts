@@ -2,16 +2,16 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { binFile, packageRoot } from '../../src/harness/package-root.js';
+import { binFile } from '../../src/harness/package-root.js';
 import { Outside } from './outside.js';
 import { applyDiff, blocksIn } from './read-document.js';
 import { createBeside, dependenciesOf, expectAnswers, expectSuccess, otherTemplates } from './templates.js';
 
-/** A repository of the last commit. The lockfile stays out: the local registry's packages have other checksums. */
+/** A repository of the built package. npm would build one of the sources twice, which takes minutes. */
 const gitUrl = async (outside: Outside): Promise<string> => {
-  await expectSuccess(outside, `mkdir repository && git -C '${packageRoot}' archive HEAD | tar -xC repository`);
+  await expectSuccess(outside, `mkdir repository && tar -xf ${outside.packageFile} -C repository --strip-components=1`);
   const commit = 'git -c user.name=test -c user.email=test@example.com commit -qm test';
-  await expectSuccess(outside, `rm package-lock.json && git init -q && git add . && ${commit}`, 'repository');
+  await expectSuccess(outside, `npm pkg delete scripts && git init -q && git add . && ${commit}`, 'repository');
   return `git+file://${outside.folder}/repository`;
 };
 
