@@ -68,7 +68,8 @@ export const buildEtcdLoad = (): void => {
 export const loadEtcd = async ({ urls, pids }: EtcdServers, run: EtcdRun): Promise<Measurement> => {
   buildEtcdLoad();
   const flags = [
-    `-endpoints=${urls.join()}`,
+    // With a scheme, Node's HTTP/2 server resets the Status call of the 3.4 client.
+    `-endpoints=${urls.map((url) => new URL(url).host).join()}`,
     `-pids=${pids.join()}`,
     `-clients=${run.clients}`,
     `-connections=${Math.min(run.clients, run.connections)}`,
