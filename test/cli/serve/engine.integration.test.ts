@@ -28,6 +28,7 @@ if (told.changed) {
   told.small = has('--heap-growing-percent=300') && has('--interrupt-budget=12000');
   told.young = has('--minor-gc-task-trigger=97');
   told.alone = ['--no-parallel-scavenge', '--no-concurrent-array-buffer-sweeping'].map((o) => asked.includes(o));
+  told.inlinesLess = has('--max-inlined-bytecode-size-cumulative=400');
   globalThis.kept = Array.from({ length: 25 }, () => new Array(1 << 20).fill(0));
   await collected();
   told.large = has('--heap-growing-percent=0');
@@ -56,15 +57,22 @@ describe('the engine of a node', () => {
 
   it('follows the heap from one full collection to the next in Node 20, and leaves other engines alone', () => {
     const followed = { changed: true, small: true, young: true, large: true, smallAgain: true };
-    expect(toldWith(2)).toEqual(isNode20 ? { ...followed, alone: [true, true] } : { changed: false });
+    expect(toldWith(2)).toEqual(
+      isNode20 ? { ...followed, alone: [true, true], inlinesLess: true } : { changed: false },
+    );
   });
 
   it.runIf(isNode20)('keeps the threads of its young collections where there are cores for them', () => {
-    expect(toldWith(3)).toMatchObject({ alone: [false, false] });
+    expect(toldWith(3)).toMatchObject({ alone: [false, false], inlinesLess: false });
   });
 
   it.runIf(isNode20)('keeps the options with which Node was started', () => {
-    const options = ['--heap_growing_percent=20', '--interrupt-budget=50000', '--minor-gc-task-trigger=50'];
+    const options = [
+      '--heap_growing_percent=20',
+      '--interrupt-budget=50000',
+      '--minor-gc-task-trigger=50',
+      '--max-inlined-bytecode-size-cumulative=920',
+    ];
     expect(toldWith(2, ...options, '--parallel-scavenge', '--concurrent_array_buffer_sweeping')).toEqual({
       changed: false,
     });

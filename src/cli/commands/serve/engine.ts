@@ -24,6 +24,13 @@ const youngFullPercent = 97;
 const helpers = ['parallel-scavenge', 'concurrent-array-buffer-sweeping'];
 const fewCores = 2;
 
+/**
+ * Bytes of bytecode that V8 may inline into one function; 920 by default. The compiler takes up to half of a new node's CPU
+ * time, and on few cores it competes with the node. A much lower limit slows the compiled code.
+ */
+const inlinedBytesMax = 400;
+const inlining = '--max-inlined-bytecode-size-cumulative=';
+
 /** By so much a small heap may grow between two full collections; V8 grants less, and collects more often. */
 const roomBytes = 48 * 1024 * 1024;
 
@@ -52,5 +59,6 @@ export const tuneEngine = (cores = availableParallelism()): void => {
   if (!isGiven('--interrupt-budget=')) setFlagsFromString(`--interrupt-budget=${interruptBudget}`);
   if (!isGiven('--minor-gc-task-trigger=')) setFlagsFromString(`--minor-gc-task-trigger=${youngFullPercent}`);
   if (cores <= fewCores) for (const name of helpers) if (!isGiven(name)) setFlagsFromString(`--no-${name}`);
+  if (cores <= fewCores && !isGiven(inlining)) setFlagsFromString(`${inlining}${inlinedBytesMax}`);
   if (!isGiven('--heap-growing-percent=')) setGrowth();
 };
