@@ -25,8 +25,8 @@ const helpers = ['parallel-scavenge', 'concurrent-array-buffer-sweeping'];
 const fewCores = 2;
 
 /**
- * Bytes of bytecode that V8 may inline into one function; 920 by default. The compiler takes up to half of a new node's CPU
- * time, and on few cores it competes with the node. A much lower limit slows the compiled code.
+ * Bytes of bytecode that V8 may inline into one function; 920 by default. The compiler takes up to half of a new
+ * node's CPU time, and on few cores it competes with the node. A much lower limit slows the compiled code.
  */
 const inlinedBytesMax = 400;
 const inlining = '--max-inlined-bytecode-size-cumulative=';
