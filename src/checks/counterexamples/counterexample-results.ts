@@ -59,6 +59,8 @@ export interface ShownWindow {
   readonly leftOut: number;
   /** Steps of hosts and clients before the faults healed. */
   readonly healedAfter: number;
+  /** For a stall: the last steps that changed more than a timer, with their numbers in the run, from 1. */
+  readonly lastChanges?: readonly { readonly number: number; readonly step: ShownExecutedStep }[];
 }
 
 /** An executed counterexample, to look at. */

@@ -19,6 +19,7 @@ import {
   type ShownExecution,
   shownIn,
 } from './counterexample-results.js';
+import { LastChanges } from './last-changes.js';
 import { headOf, runOptionsOf, violationOf } from './plain-form.js';
 import { Recorder } from './recorder.js';
 import { smallerRun } from './run-search.js';
@@ -122,33 +123,42 @@ export class WholeRuns<T extends SystemTypes> {
     const schedule = recorder.scheduleWithClients.filter(({ node }) => withClients || cluster.hosts.includes(node));
     const replayed = (
       how: ExecutionOptions<T>,
-    ): { readonly window: Window<T>; readonly execution: Execution } | undefined => {
+    ): { readonly window: Window<T>; readonly last: LastChanges<T>; readonly execution: Execution } | undefined => {
       const window = new Window<T>(windowSteps);
+      const last = new LastChanges<T>();
       const execution = execute(this.#system, cluster, schedule, {
         ...how,
         clients: withClients,
         // Hosts that wait repeat themselves, and the network loses little once it has healed.
         origin: 'last',
         sidesFrom: schedule.length - windowSteps,
-        onStep: (step) => window.add(step),
+        onStep: (step) => {
+          window.add(step);
+          if (result.found?.code === 'NO_PROGRESS') last.add(step);
+        },
       });
       const expected = withClients ? recorder.traceHashWithClients : recorder.traceHash;
-      return execution.traceHash === expected ? { window, execution } : undefined;
+      return execution.traceHash === expected ? { window, last, execution } : undefined;
     };
     // The run has just judged every step in full. Only the first way also shows the spec's states.
     const shown =
       replayed({ judged: 'changes' }) ?? replayed({ judged: 'changes of hosts', restarts: recorder.restarts });
     if (shown === undefined)
       return E.left('the run cannot be exported, because replaying its schedule gives different steps');
-    const { window, execution } = shown;
+    const { window, last, execution } = shown;
     const { found } = result;
     const steps = window.steps;
     const at = steps.length - 1;
+    const { strip } = this.#system.definition.refinement.trace;
     return E.right({
       ...shownIn(this.#system, cluster, steps, window.before, window.specBefore),
       window: {
         leftOut: execution.happened.length - steps.length,
         healedAfter: placeAfter(schedule, stepsBeforeHeal(result), new Set(cluster.hosts)),
+        lastChanges: last.changes.map(({ number, step }) => ({
+          number,
+          step: { ...step, before: strip(step.before), after: strip(step.after) },
+        })),
       },
       found: found && { ...found, check: found.check as FoundInSchedule['check'], at },
     });

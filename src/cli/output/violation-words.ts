@@ -18,6 +18,9 @@ export const violationHeadline = (violation: Violation): string => {
 
 /** The evidence that `violationHeadline` leaves out, one field a line. */
 export const evidenceLines = (violation: Violation): readonly string[] => {
+  const { waitingFor, ...rest } = violation.evidence;
+  if (Array.isArray(waitingFor) && waitingFor.every((item) => typeof item === 'string'))
+    return [...waitingFor.map((item) => `  waitingFor: ${item}`), ...evidenceLines({ ...violation, evidence: rest })];
   const { message, ...others } = violation.evidence;
   const isInHeadline = thrownAt(others.stack) !== undefined && !String(message).includes('\n');
   const parts = evidenceParts(isInHeadline ? others : violation.evidence);

@@ -19,7 +19,7 @@ import { counted, listed, type Phase, workClock } from './phase.js';
 const reasons: Readonly<Record<string, string>> = {
   'host refinement': 'the system has no host code, so its protocol ran alone',
   invariants: 'the system declares none',
-  'spec refinement': 'the system has no spec',
+  'spec refinement': 'the system has no spec of packets, which is optional',
   linearizability: 'the clients have no model of the service',
   liveness: 'no run required progress; see liveUnder',
 };

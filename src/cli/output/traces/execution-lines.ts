@@ -3,7 +3,7 @@ import type { ShownExecutedStep, ShownExecution } from '../../../checks/countere
 import { listed } from '../../../protocol/sent-packets.js';
 import { brief, stateChanges } from './state-changes.js';
 
-/** A whole run ends in a stall or a failed restart, about which its earlier steps say little. */
+/** A whole run ends in a stall or a failed restart, and most of its steps are unrelated to that. */
 const stepsMax = { schedule: 40, wholeRun: 6 };
 const linesPerPartMax = 12;
 
@@ -67,7 +67,10 @@ export const executionLines = (execution: ShownExecution, recordedSteps = 0): re
   const skipped = total - shown.length;
   const part = skipped === 0 ? '' : `the last ${shown.length} of `;
   const origin = recordedSteps > total ? `, shrunk from ${recordedSteps}` : '';
+  const changes = (window?.lastChanges ?? []).filter(({ number }) => number <= skipped);
   return [
+    ...(changes.length === 0 ? [] : ['the last state changes before the trace, apart from timers:']),
+    ...changes.flatMap(({ number, step }) => numbered(number, stepLines(step, execution))),
     `trace (${part}${total} ${total === 1 ? 'step' : 'steps'}${origin}):`,
     ...shown.flatMap((step, i) => numbered(skipped + i + 1, stepLines(step, execution))),
   ];
