@@ -1,6 +1,6 @@
 /**
  * What a request costs, by the size of what is there: processor time of all nodes, since that depends less on what else
- * runs than a rate does. Rounds of all cases, one after the other, and medians; with plots for docs/performance.md.
+ * runs than a rate does. Rounds of all cases, one after the other, and medians, with plots.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ const { values: flags } = parseArgs({
     /** Only these plots, as `replicas,values`. */
     only: { type: 'string' },
     /** Where the figures and the plots go. */
-    out: { type: 'string', default: 'docs/figures' },
+    out: { type: 'string', default: '.ironkeel' },
   },
 });
 

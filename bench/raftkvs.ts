@@ -1,6 +1,6 @@
 /**
  * The evaluation of PGo (Hackett et al., ASPLOS 2023), repeated for examples/mpcal/raftkvs. It prints each result, and
- * writes the plots of docs/performance.md. docs/guides/benchmark.md lists the flags.
+ * writes the plots of examples/mpcal/raftkvs/README.md, which lists the flags.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
