@@ -1,6 +1,9 @@
 /** Bugs in the code between Raft and IronKV. Each of the two has plants of its own. */
 import type { ExplorationPlant, Hunt, Patch, Plant } from '../../src/checks/index.js';
 
+/** What plain `simulate` does. */
+const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
+
 const inProtocol = (file: string, find: string, replace: string): Patch => ({
   file: `systems/raft/protocol/groups/${file}.js`,
   find,
@@ -95,7 +98,7 @@ export const plants: readonly Plant[] = [
           }`,
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'G4',

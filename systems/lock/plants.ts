@@ -6,6 +6,9 @@
 import type { Hunt, Plant } from '../../src/checks/plants/plant.js';
 import { crashPlants } from '../../src/checks/plants/storage.js';
 
+/** What plain `simulate` does. */
+const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
+
 const hostFile = 'systems/lock/host.js';
 const protocolFile = 'systems/lock/protocol.js';
 
@@ -44,7 +47,7 @@ const bugs: readonly Plant[] = [
       },
       { file: hostFile, find: "this.#become(io, 'granter', add(now", replace: "this.#become(io, 'holder', add(now" },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'L3',

@@ -1,6 +1,9 @@
 /** Known bugs of primaries and backups, planted one at a time, and a control. */
 import type { Hunt, Plant } from '../../src/checks/plants/plant.js';
 
+/** What plain `simulate` does. */
+const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
+
 const hostFile = 'systems/primary-backup/host.js';
 const protocolFile = 'systems/primary-backup/protocol.js';
 
@@ -48,7 +51,7 @@ export const plants: readonly Plant[] = [
       { file: hostFile, find: 'now >= this.pending.resendAtMs', replace: 'false' },
       { file: hostFile, find: 'return this.pending?.resendAtMs ??', replace: 'return' },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'PC1',

@@ -1,6 +1,9 @@
 /** Bugs planted in WormPaxos. Each breaks a rule that the registers' spec imposes on its callers. */
 import type { ExplorationPlant, Hunt, Patch, Plant } from '../../src/checks/index.js';
 
+/** What plain `simulate` does. */
+const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
+
 const inProtocol = (find: string, replace: string): Patch => ({ file: 'systems/wormpaxos/protocol.js', find, replace });
 const inHost = (find: string, replace: string): Patch => ({ file: 'systems/wormpaxos/host.js', find, replace });
 
@@ -35,7 +38,7 @@ export const plants: readonly Plant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [inProtocol(...unknownWins), inHost(...unknownWins)],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'WP3',
@@ -44,7 +47,7 @@ export const plants: readonly Plant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [trimsAlone, inHost('[this.#service.cluster.quorum - 1]', '[0]')],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'WP4',

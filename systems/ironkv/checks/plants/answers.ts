@@ -1,6 +1,6 @@
 /** Bugs of what a host answers where it executes nothing. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hostFile, hunt, protocol } from './places.js';
+import { defaults, host, hostFile, hunt, protocol } from './places.js';
 
 /** In the order of their numbers. */
 export const answerPlants: readonly Plant[] = [
@@ -15,7 +15,7 @@ export const answerPlants: readonly Plant[] = [
       find: 'keyBytes > keyBytesMax',
       replace: 'keyBytes >= keyBytesMax',
     })),
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K27',
@@ -27,7 +27,7 @@ export const answerPlants: readonly Plant[] = [
       { file: protocol('requests'), find: 'hi: hi === null ? null : bytesOfKey(hi)', replace: 'hi: null' },
       { file: hostFile, find: 'const hi = this.#hiAt(position);', replace: 'const hi = null;' },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K33',
@@ -55,7 +55,7 @@ export const answerPlants: readonly Plant[] = [
       find: 'keys.length < count',
       replace: 'keys.length <= count',
     })),
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K35',
@@ -71,7 +71,7 @@ export const answerPlants: readonly Plant[] = [
         replace: 'moving',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K36',
@@ -91,7 +91,7 @@ export const answerPlants: readonly Plant[] = [
         replace: "if (standing !== 'member') return 'done';",
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K37',

@@ -1,6 +1,6 @@
 /** Bugs of what is bounded or shared, which no comparison of host and protocol shows: both do the same. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hunt, protocol } from './places.js';
+import { defaults, host, hunt, protocol } from './places.js';
 
 /** In the order of their numbers. */
 export const boundPlants: readonly Plant[] = [
@@ -31,7 +31,7 @@ export const boundPlants: readonly Plant[] = [
       { file: protocol('shards'), find: 's.moves.length >= parameters.movesMax', replace: 'false' },
       { file: host('mover'), find: 'this.moves.length >= movesMax', replace: 'false' },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K42',
@@ -47,7 +47,7 @@ export const boundPlants: readonly Plant[] = [
         replace: 'if (record !== undefined)',
       },
     ],
-    hunt: hunt,
+    hunt: defaults,
   },
   {
     id: 'K43',

@@ -1,7 +1,7 @@
 /** Bugs of single delivery, and of who may use it. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { crashes, leavesEarly } from '../../../../src/checks/plants/storage.js';
-import { amongHosts, host, hostFile, hunt, live, protocol } from './places.js';
+import { amongHosts, defaults, host, hostFile, hunt, live, protocol } from './places.js';
 
 /** In the order of their numbers. */
 export const deliveryPlants: readonly Plant[] = [
@@ -70,7 +70,7 @@ export const deliveryPlants: readonly Plant[] = [
         replace: 'return this.hasRoom(index) && 0 <',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K4',

@@ -1,6 +1,6 @@
 /** Bugs of hosts that join and leave, and of moves that are taken back. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hostFile, hunt, protocol } from './places.js';
+import { defaults, host, hostFile, hunt, protocol } from './places.js';
 
 /** In the order of their numbers. */
 export const memberPlants: readonly Plant[] = [
@@ -53,7 +53,7 @@ export const memberPlants: readonly Plant[] = [
         replace: '',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K25',
@@ -65,11 +65,6 @@ export const memberPlants: readonly Plant[] = [
       { file: protocol('roster'), find: 'const cut = s.moves.filter(isCut);', replace: 'const cut = [];' },
       { file: host('members'), find: 'this.#mover.cutMovesToLeavers();', replace: '' },
     ],
-    hunt: {
-      ...hunt,
-      faults: ['loss', 'delay'],
-      strengths: 0.5,
-      systemOptions: { changingShare: 1, busyAdministrators: true },
-    },
+    hunt: defaults,
   },
 ];

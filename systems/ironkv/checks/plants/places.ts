@@ -33,7 +33,9 @@ const lastingFaults: readonly string[] = [
   'stranger',
 ];
 
-/** For most bugs. */
+/** What plain `simulate` does. */
+export const defaults: KvHunt = { runs: 2000, steps: 1000, mixed: true };
+/** Full runs with only network and clock faults. */
 export const hunt: KvHunt = { runs: 150, steps: 800, faults: lastingFaults };
 /**
  * For bugs of the host over packets of other hosts: strangers are away, who would be blamed for what they did not do.

@@ -1,6 +1,6 @@
 /** Bugs in the upkeep of the streams between hosts: what is counted, and what is sent again when. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hunt, live, protocol } from './places.js';
+import { defaults, host, hunt, protocol } from './places.js';
 
 /** In the order of their numbers. */
 export const streamPlants: readonly Plant[] = [
@@ -18,7 +18,7 @@ export const streamPlants: readonly Plant[] = [
       },
       { file: host('deliveries'), find: 'if (seqno > peer.received + 1)', replace: 'if (seqno !== peer.received + 1)' },
     ],
-    hunt: live,
+    hunt: defaults,
   },
   {
     id: 'K39',
@@ -38,7 +38,7 @@ export const streamPlants: readonly Plant[] = [
         replace: '[...peer.unacked.entries()].slice(-resendMax)',
       },
     ],
-    hunt: live,
+    hunt: defaults,
   },
   {
     id: 'K40',
@@ -74,6 +74,6 @@ export const streamPlants: readonly Plant[] = [
       },
       { file: host('deliveries'), find: 'Math.min(2 * peer.waitMs, resendMsMax)', replace: '2 * peer.waitMs' },
     ],
-    hunt: hunt,
+    hunt: defaults,
   },
 ];

@@ -1,6 +1,6 @@
 /** Bugs of keys that end, and of several commands at one moment. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hunt, protocol, specFile } from './places.js';
+import { defaults, host, hunt, protocol, specFile } from './places.js';
 
 export const ttlPlants: readonly Plant[] = [
   {
@@ -13,7 +13,7 @@ export const ttlPlants: readonly Plant[] = [
       { file: protocol('handover'), find: 'ttls: ttlsOf(s, texts, now),', replace: 'ttls: [],' },
       { file: host('mover'), find: 'ttls, pairs,', replace: 'ttls: [], pairs,' },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'KV2',
@@ -29,7 +29,7 @@ export const ttlPlants: readonly Plant[] = [
         replace: 'leftMs === null ? [] : [{ pair, leftMs: ending.ends.get(text) }]',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'KV3',

@@ -1,5 +1,5 @@
 /** Bugs of key versions, and of the switch to the protocol version that has them. */
-import { amongHosts, host, hostFile, hunt, type KvPlant, protocol } from './places.js';
+import { amongHosts, defaults, host, hostFile, hunt, type KvPlant, protocol } from './places.js';
 
 /** Few keys, so that clients meet on them. */
 const fewKeys = { ...amongHosts, systemOptions: { keys: ['a', 'b', 'c'] } };
@@ -54,7 +54,7 @@ export const versionPlants: readonly KvPlant[] = [
       },
       { file: host('mover'), find: 'this.#holdings.versions.leave(lo, hi);', replace: '' },
     ],
-    hunt: fewKeys,
+    hunt: defaults,
   },
   {
     id: 'KW4',

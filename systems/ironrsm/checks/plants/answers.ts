@@ -1,5 +1,5 @@
 /** Bugs of what a replica answers without the log. */
-import { counterOnly, hostFile, library, protocol, protocolFile, quick, type RsmPlant } from './places.js';
+import { counterOnly, defaults, hostFile, library, protocol, protocolFile, quick, type RsmPlant } from './places.js';
 
 /** In the order of their numbers. */
 export const answerPlants: readonly RsmPlant[] = [
@@ -30,22 +30,19 @@ export const answerPlants: readonly RsmPlant[] = [
       find: "{ tag: 'redirect', view }",
       replace: "{ tag: 'redirect', view: { ...view, proposer: 0 } }",
     })),
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R78',
     title: 'a catch-up message has no size limit',
     seenIn: 'folklore',
-    planted: 'protocol and host; a long log and a small catch-up limit',
+    planted: 'protocol and host',
     checks: ['INV'],
     patches: [
       { file: library('protocol/transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
       { file: library('host/transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
     ],
-    hunt: {
-      ...quick,
-      parameters: { catchUpBytesMax: 200, catchUpOpsMax: 64, retainOpsMax: 1024, retainBytesMax: 1 << 25 },
-    },
+    hunt: defaults,
   },
   {
     id: 'R79',
@@ -61,7 +58,7 @@ export const answerPlants: readonly RsmPlant[] = [
         replace: "leading: this.proposer.phase === 'phase2'",
       },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R80',
@@ -77,6 +74,6 @@ export const answerPlants: readonly RsmPlant[] = [
         replace: 'else if (until <= this.time + 100)',
       },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
 ];

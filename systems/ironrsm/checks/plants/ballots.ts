@@ -19,7 +19,7 @@ const quorums: readonly RsmPlant[] = [
         replace: 'Math.ceil(replicas.length / 2)',
       },
     ],
-    hunt: { ...quick, nodes: 4 },
+    hunt: defaults,
   },
   {
     id: 'R16',
@@ -164,7 +164,7 @@ const ballots: readonly RsmPlant[] = [
         replace: "{ tag: '1a', ballot: { ...view, proposer: 0 },",
       },
     ],
-    hunt: long,
+    hunt: defaults,
   },
   {
     id: 'R25',
@@ -194,7 +194,7 @@ const ballots: readonly RsmPlant[] = [
         replace: 'this.first = this.first + count;',
       },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R26',
@@ -203,7 +203,7 @@ const ballots: readonly RsmPlant[] = [
     planted: 'the ballot order, which protocol and host share',
     checks: ['INV'],
     patches: [{ file: library('shared/view'), find: 'a.proposer < b.proposer ? -1 : 1', replace: '1' }],
-    hunt: long,
+    hunt: defaults,
   },
 ];
 

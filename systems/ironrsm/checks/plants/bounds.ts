@@ -1,5 +1,5 @@
 /** Bugs of what is bounded or shared, which no comparison of host and protocol shows: both do the same. */
-import { host, hostFile, library, protocol, quick, type RsmPlant } from './places.js';
+import { defaults, host, hostFile, library, protocol, quick, type RsmPlant } from './places.js';
 
 /** In the order of their numbers. */
 export const boundPlants: readonly RsmPlant[] = [
@@ -33,7 +33,7 @@ export const boundPlants: readonly RsmPlant[] = [
         replace: '',
       },
     ],
-    hunt: { ...quick, parameters: { requestsHeldMax: 2, pipelineMax: 1, batchRequestsMax: 1 } },
+    hunt: defaults,
   },
   {
     id: 'R64',
@@ -45,7 +45,7 @@ export const boundPlants: readonly RsmPlant[] = [
       { file: protocol('acceptor'), find: '- (room.votes.get(opn)?.batch.length ?? 0)', replace: '' },
       { file: host('acceptor'), find: '- (before === undefined ? 0 : before.batch.length)', replace: '' },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R65',
@@ -60,7 +60,7 @@ export const boundPlants: readonly RsmPlant[] = [
         replace: 'return at === bytes.length ? parts.slice(0, Math.max(1, parts.length - 1)) : [];',
       },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R75',
@@ -72,7 +72,7 @@ export const boundPlants: readonly RsmPlant[] = [
       { file: library('protocol/executor'), find: '|| (logBytes > retainBytesMax && draft.size > 0)', replace: '' },
       { file: library('host/executor'), find: '|| this.logBytes > retainBytesMax', replace: '' },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R76',
@@ -84,7 +84,7 @@ export const boundPlants: readonly RsmPlant[] = [
       { file: protocol('execution'), find: 's.learner.slots.delete(opsComplete)', replace: 's.learner.slots' },
       { file: hostFile, find: 'this.learner.drop(opsComplete - 1);', replace: '' },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R77',
@@ -104,7 +104,7 @@ export const boundPlants: readonly RsmPlant[] = [
         replace: 'add(retransmitMs, retransmitMs)',
       },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R81',

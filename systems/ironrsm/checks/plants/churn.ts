@@ -1,6 +1,6 @@
 /** Bugs that depose leaders who do nothing wrong. Clients are answered all the same. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hostFile, library, live, protocol, quick } from './places.js';
+import { defaults, host, hostFile, library, live, protocol } from './places.js';
 
 /** In the order of their numbers. */
 export const churnPlants: readonly Plant[] = [
@@ -40,7 +40,7 @@ export const churnPlants: readonly Plant[] = [
       { file: protocol('election'), find: 'held.seqno > r.seqno', replace: 'held.seqno >= r.seqno' },
       { file: host('election'), find: 'held.seqno <= request.seqno', replace: 'held.seqno < request.seqno' },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R73',
@@ -52,7 +52,7 @@ export const churnPlants: readonly Plant[] = [
       { file: protocol('catch-up'), find: 'withRoles(state, { election: owedOnly(state) })', replace: 'state' },
       { file: hostFile, find: 'this.election.keepOwed();', replace: '' },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R74',
@@ -72,6 +72,6 @@ export const churnPlants: readonly Plant[] = [
         replace: 'if (this.waiting.size + this.fresh.size === 0) {',
       },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
 ];

@@ -2,6 +2,7 @@
 import type { Patch } from '../../../../src/checks/plants/plant.js';
 import {
   counterOnly,
+  defaults,
   host,
   library,
   manyLosses,
@@ -77,7 +78,7 @@ const answers: readonly RsmPlant[] = [
       },
       ...guesses,
     ],
-    hunt: quick,
+    hunt: defaults,
   },
 ];
 

@@ -1,6 +1,6 @@
 /** Bugs of leaders that hand over. */
 import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
-import { host, protocol } from './places.js';
+import { defaults, host, protocol } from './places.js';
 
 const hunt: Hunt = {
   runs: 60,
@@ -39,6 +39,6 @@ export const handOverPlants: readonly Plant[] = [
         replace: 'seqno: view.seqno',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
 ];

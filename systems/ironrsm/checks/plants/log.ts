@@ -1,6 +1,7 @@
 /** Bugs of the log, its truncation and state transfer. */
 import {
   counterOnly,
+  defaults,
   host,
   hostFile,
   library,
@@ -8,7 +9,6 @@ import {
   long,
   manyDelays,
   protocol,
-  quick,
   type RsmPlant,
   smallPieces,
   withoutFolds,
@@ -50,7 +50,7 @@ const truncation: readonly RsmPlant[] = [
         replace: 'quorumCheckpointOf(this.checkpoints, 1)',
       },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R33',
@@ -152,7 +152,7 @@ const stateTransfer: readonly RsmPlant[] = [
     id: 'R32',
     title: 'a replica requests a state forever, because it accepts only the exact position that it asked for',
     seenIn: 'hashicorp/raft 704',
-    planted: 'protocol and host; closest equivalent; immediate log truncation',
+    planted: 'protocol and host; closest equivalent',
     checks: ['LIVE'],
     patches: [
       {
@@ -166,7 +166,7 @@ const stateTransfer: readonly RsmPlant[] = [
         replace: 'if (opn !== this.#executor.opsComplete + 1)',
       },
     ],
-    hunt: { ...live, parameters: smallPieces },
+    hunt: defaults,
   },
   {
     id: 'R34',
@@ -243,7 +243,7 @@ const stateTransfer: readonly RsmPlant[] = [
           this.#send(sender, { tag: 'catchUpSupply',`,
       },
     ],
-    hunt: long,
+    hunt: defaults,
   },
 ];
 

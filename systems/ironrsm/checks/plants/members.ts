@@ -1,5 +1,6 @@
 /** Bugs of configurations: which replicas count, in which lives, and from when on. */
 import {
+  defaults,
   host,
   hostFile,
   library,
@@ -78,7 +79,7 @@ export const memberPlants: readonly RsmPlant[] = [
         replace: '.includes(source)',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'M1',
@@ -166,7 +167,7 @@ export const memberPlants: readonly RsmPlant[] = [
       { file: protocol('acceptor'), find: 'isMember(s) && isCurrent(s, ballot)', replace: 'true' },
       { file: host('acceptor'), find: 'this.#members.includeMe && this.#members.hold(ballot)', replace: 'true' },
     ],
-    hunt: changing,
+    hunt: defaults,
   },
   {
     id: 'M6',

@@ -1,6 +1,6 @@
 /** Bugs of reads that the leader answers without the log. */
 import type { Patch } from '../../../../src/checks/plants/plant.js';
-import { host, library, protocol, quick, type RsmHunt, type RsmPlant, shortEpochs } from './places.js';
+import { defaults, host, library, protocol, type RsmHunt, type RsmPlant, shortEpochs } from './places.js';
 
 /** Three of four commands of the key-value application are reads. */
 const mostlyReads = { app: 'kv', workload: 'mostly reads' } satisfies RsmHunt['systemOptions'];
@@ -45,8 +45,6 @@ const silentSpec: Patch = {
   find: "const why = m.tag === 'answer' ? misread(state, target, m, sent, c) :",
   replace: "const why = m.tag === 'answer' ? undefined :",
 };
-
-const deposed: RsmHunt = { runs: 300, steps: 1500, faults: ['partition', 'one-way', 'delay'] };
 
 /** Reads are answered as soon as their operations are executed. */
 const unconfirmed: readonly Patch[] = ['protocol', 'host'].map((side) => ({
@@ -93,13 +91,13 @@ export const readPlants: readonly RsmPlant[] = [
     id: 'RD3',
     title: 'a new leader serves reads before it has executed the inherited batches',
     seenIn: "Ongaro's thesis, section 6.4, warns of it",
-    planted: `${bothSides}; short epochs`,
+    planted: 'protocol and host',
     checks: ['INV'],
     patches: [
       { file: protocol('reads'), find: 'Math.max(nextProposal(s), votedMax(s.proposer) + 1)', replace: '0' },
       { file: host('reads'), find: 'opn: proposer.decidedBelow()', replace: 'opn: 0' },
     ],
-    hunt: { runs: 400, steps: 1500, parameters: shortEpochs, systemOptions: mostlyReads },
+    hunt: defaults,
   },
   {
     id: 'RD4',
@@ -126,13 +124,13 @@ export const readPlants: readonly RsmPlant[] = [
     id: 'RD5',
     title: 'a replica confirms a ballot although it promised a higher one',
     seenIn: 'folklore',
-    planted: bothSides,
+    planted: 'protocol and host',
     checks: ['INV'],
     patches: [
       { file: protocol('reads'), find: '!ballotOrd.equals(ballot, s.acceptor.maxBal)', replace: 'false' },
       { file: host('reads'), find: '!ballotOrd.equals(ballot, this.#roles.acceptor.maxBal)', replace: 'false' },
     ],
-    hunt: { ...deposed, nodes: 3, ...someOnlyRead },
+    hunt: defaults,
   },
   {
     id: 'RD6',
@@ -144,6 +142,6 @@ export const readPlants: readonly RsmPlant[] = [
       { file: library('protocol/answers'), find: 'state !== app || isOfNow', replace: 'isOfNow' },
       { file: library('host/service-host'), find: 'read.state !== app || bytes', replace: 'bytes' },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
 ];

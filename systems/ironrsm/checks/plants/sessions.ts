@@ -1,6 +1,17 @@
 /** Bugs of sessions: what is executed, how often, and until when. */
 import { impatientClients } from './clocks.js';
-import { counterOnly, host, hostFile, library, long, protocol, quick, type RsmPlant, withoutFolds } from './places.js';
+import {
+  counterOnly,
+  defaults,
+  host,
+  hostFile,
+  library,
+  long,
+  protocol,
+  quick,
+  type RsmPlant,
+  withoutFolds,
+} from './places.js';
 
 /** In the order of their numbers. */
 export const sessionPlants: readonly RsmPlant[] = [
@@ -85,7 +96,7 @@ export const sessionPlants: readonly RsmPlant[] = [
     id: 'R50',
     title: 'each replica uses its own clock to decide whether a session is idle and can be evicted',
     seenIn: 'no known case; a risk of sessions',
-    planted: 'protocol and host; few sessions',
+    planted: 'protocol and host',
     // Recovery replays the log under another clock, so the durability check may notice first.
     checks: ['INV', 'REF', 'DUR'],
     patches: [
@@ -116,7 +127,7 @@ export const sessionPlants: readonly RsmPlant[] = [
         replace: 'const id = this.#idleAt(this.clock);',
       },
     ],
-    hunt: { ...quick, parameters: { sessionsMax: 2, sessionIdleMs: 100 } },
+    hunt: defaults,
   },
   {
     id: 'R51',

@@ -1,5 +1,5 @@
 /** Bugs of elections and of the shell around the protocol. */
-import { host, hostFile, live, protocol, quick, type RsmPlant } from './places.js';
+import { defaults, host, hostFile, live, protocol, quick, type RsmPlant } from './places.js';
 
 const elections: readonly RsmPlant[] = [
   {
@@ -30,7 +30,7 @@ const elections: readonly RsmPlant[] = [
         replace: 'Math.max(1, Math.floor(this.epochLengthMs / 2))',
       },
     ],
-    hunt: live,
+    hunt: defaults,
   },
   {
     id: 'R43',
@@ -59,7 +59,7 @@ const elections: readonly RsmPlant[] = [
           logEnd() {`,
       },
     ],
-    hunt: live,
+    hunt: defaults,
   },
 ];
 

@@ -41,12 +41,7 @@ export const plants: readonly Plant[] = [
       { file: 'systems/raft/protocol/members.js', find: '&& r.applied >= r.lead.start', replace: '' },
       { file: 'systems/raft/host/membership.js', find: '&& s.log.termAt(s.applied) === s.term', replace: '' },
     ],
-    hunt: {
-      ...hunt,
-      clients: 1,
-      parameters: { electionTimeoutMs: 30, heartbeatPeriodMs: 10 },
-      systemOptions: { changes: true, handOvers: true },
-    },
+    hunt: defaults,
   },
   {
     id: 'V21',
