@@ -214,7 +214,10 @@ describe('an exploration that goes on from a file', () => {
       throw new Error(`no ${n}`);
     };
     const { fault } = await inTwoParts(counter(), 1_000, counter({ next }));
-    expect(fault).toMatchObject({ kind: 'threw', sentence: 'a step from the state {n: 0} threw Error: no 0' });
+    expect(fault).toMatchObject({
+      kind: 'threw',
+      sentence: expect.stringMatching(/^a step from the state {n: 0} threw Error: no 0 \(\S+\.test\.ts:\d+\)$/),
+    });
   });
 
   it('is refused where the file is cut off, damaged, foreign, of another model or explored otherwise', async () => {

@@ -32,7 +32,7 @@ describe('a model at fault', () => {
       return true;
     });
     const result = await explore(counter({ properties: [bad] }));
-    expectFault(result, 'threw', /^the property "small" threw Error: no in the state {n: 3}$/);
+    expectFault(result, 'threw', /^the property "small" threw Error: no \(\S+\.test\.ts:\d+\) in the state {n: 3}$/);
     expect(result.fault?.trace.length).toBeGreaterThan(0);
   });
 
@@ -88,11 +88,15 @@ describe('a model at fault', () => {
     const fail = (): never => {
       throw new Error('broken');
     };
-    expectFault(await explore(counter({ init: fail })), 'threw', /^the initial states of counter threw Error: broken$/);
+    expectFault(
+      await explore(counter({ init: fail })),
+      'threw',
+      /^the initial states of counter threw Error: broken \(\S+\.test\.ts:\d+\)$/,
+    );
     expectFault(
       await explore(counter({ within: fail })),
       'threw',
-      /^the bounds threw Error: broken in the state {n: 0}$/,
+      /^the bounds threw Error: broken \(\S+\.test\.ts:\d+\) in the state {n: 0}$/,
     );
     expectFault(await explore(counter({ key: fail })), 'threw', /its key threw Error: broken/);
     const symmetric = await explore(counter({ canonical: fail }), { symmetry: true });
@@ -108,7 +112,11 @@ describe('a model at fault', () => {
       if (n === 2) throw new Error('two');
       return true;
     });
-    expectFault(await explore(counter({ show, properties: [bad] })), 'threw', /two in the state that cannot be shown/);
+    expectFault(
+      await explore(counter({ show, properties: [bad] })),
+      'threw',
+      /two \(\S+\.test\.ts:\d+\) in the state that cannot be shown/,
+    );
   });
 
   it('that needs a larger map than there can be is incomplete, not a step that throws', async () => {

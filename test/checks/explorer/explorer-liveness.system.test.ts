@@ -251,7 +251,9 @@ describe('leads-to', () => {
     };
     const { fault, complete } = await explore(graph([[0, 1]], broken, is(1)));
     expect(complete).toBe(false);
-    expect(fault?.sentence).toBe('the property "premise leads to goal" threw Error: no premise in the state 0');
+    expect(fault?.sentence).toMatch(
+      /^the property "premise leads to goal" threw Error: no premise \(\S+\.test\.ts:\d+\) in the state 0$/,
+    );
   });
 
   it('shows a cycle that serves every fair instance', async () => {
