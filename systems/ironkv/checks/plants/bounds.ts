@@ -59,6 +59,6 @@ export const boundPlants: readonly Plant[] = [
       { file: protocol('sessions'), find: '|| isExpired(s.horizons, told.session)', replace: '' },
       { file: host('session-table'), find: 'isKnown && !this.isExpired(told.session)', replace: 'isKnown' },
     ],
-    hunt: hunt,
+    hunt: defaults,
   },
 ];

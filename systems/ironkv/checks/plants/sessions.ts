@@ -1,5 +1,5 @@
 /** Bugs of sessions: used without being announced, opened expired. */
-import { control, host, hostFile, hunt, type KvHunt, type KvPlant, live, protocol } from './places.js';
+import { defaults, control, host, hostFile, hunt, type KvHunt, type KvPlant, live, protocol } from './places.js';
 
 /**
  * Clusters that are attacked without a pause, with blocks that nobody uses up and hosts that remember two sessions.
@@ -67,7 +67,7 @@ export const sessionPlants: readonly KvPlant[] = [
         replace: 'if (peer.announced >= bound)',
       },
     ],
-    hunt: live,
+    hunt: defaults,
   },
   {
     id: 'K18',

@@ -1,6 +1,6 @@
 /** Bugs in the upkeep of the streams between hosts: what is counted, and what is sent again when. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { defaults, host, hunt, protocol } from './places.js';
+import { defaults, host, protocol } from './places.js';
 
 /** In the order of their numbers. */
 export const streamPlants: readonly Plant[] = [
@@ -58,7 +58,7 @@ export const streamPlants: readonly Plant[] = [
         replace: 'peer.unacked.splice(0, seqno - peer.acked).slice(-1)',
       },
     ],
-    hunt: hunt,
+    hunt: defaults,
   },
   {
     id: 'K41',

@@ -17,7 +17,7 @@ export const boundPlants: readonly RsmPlant[] = [
         replace: '',
       },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R63',

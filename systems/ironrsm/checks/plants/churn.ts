@@ -1,6 +1,6 @@
 /** Bugs that depose leaders who do nothing wrong. Clients are answered all the same. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { defaults, host, hostFile, library, live, protocol } from './places.js';
+import { defaults, host, hostFile, library, protocol } from './places.js';
 
 /** In the order of their numbers. */
 export const churnPlants: readonly Plant[] = [
@@ -28,7 +28,7 @@ export const churnPlants: readonly Plant[] = [
         replace: 'return true;',
       },
     ],
-    hunt: live,
+    hunt: defaults,
   },
   {
     id: 'R72',

@@ -5,7 +5,6 @@ import {
   host,
   hostFile,
   library,
-  live,
   long,
   manyDelays,
   protocol,
@@ -34,7 +33,7 @@ const truncation: readonly RsmPlant[] = [
           if (this.#inherited.size > 0) this.nextOpn = this.#inheritedEnd + 1;`,
       },
     ],
-    hunt: live,
+    hunt: defaults,
   },
   {
     id: 'R28',

@@ -169,7 +169,7 @@ export const sessionPlants: readonly RsmPlant[] = [
       { file: library('protocol/admission'), find: '|| session >= sessions.nextSession', replace: '' },
       { file: library('host/executor'), find: '|| id >= this.sessions.nextId', replace: '' },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R54',
