@@ -1,5 +1,5 @@
 /** Bugs of sessions: used without being announced, opened expired. */
-import { defaults, control, host, hostFile, hunt, type KvHunt, type KvPlant, live, protocol } from './places.js';
+import { control, defaults, host, hostFile, hunt, type KvHunt, type KvPlant, live, protocol } from './places.js';
 
 /**
  * Clusters that are attacked without a pause, with blocks that nobody uses up and hosts that remember two sessions.
