@@ -101,7 +101,7 @@ const logEventsOf = (flow, checker) => {
   } of flow.calls.filter(isLog)) {
     for (const name of flow.stringsOf(event)) {
       if (!events.has(name)) events.set(name, new Map());
-      if (values !== undefined) flow.collect(values, '', events.get(name));
+      if (values !== undefined) flow.collectFields(values, events.get(name));
     }
   }
   return sortedObject([...events].map(([name, fields]) => [name, fieldList(fields)]));

@@ -53,6 +53,10 @@ export class ValueFlow {
   #interfaces = [];
   /** Every `import()` that a function returns, as `tools: () => import('./tools.js')` does. */
   #imports = [];
+  /** During `collectFields`: how each expression has been visited. */
+  #visits;
+  /** For the fields of a spread value: its path. */
+  #spreadPaths = new WeakMap();
 
   constructor(program) {
     this.#checker = program.getTypeChecker();
@@ -154,6 +158,11 @@ export class ValueFlow {
   collect(node, path, fields, stack = []) {
     // Twice, so that `all = { ...all, ...more }` in a loop joins different values of `more`.
     if (stack.filter((outer) => outer === node).length >= 2) return [];
+    if (this.#visits !== undefined) {
+      const visit = `${path} ${this.#spreadPaths.get(fields) === path}`;
+      if (this.#visits.get(node)?.includes(visit)) return [];
+      append(this.#visits, node, visit);
+    }
     const deeper = [...stack, node];
     const isSpelledOut = ts.isObjectLiteralExpression(node) || ts.isArrayLiteralExpression(node);
     if (!isSpelledOut && this.#isPrecise(this.#typeOf(node)))
@@ -165,6 +174,13 @@ export class ValueFlow {
         origin === node ? this.#collectOrigin(node, path, fields, deeper) : this.collect(origin, path, fields, deeper),
       ),
     );
+  }
+
+  /** Like `collect` without its result. This visits each expression once per path, instead of once per route to it. */
+  collectFields(node, fields) {
+    this.#visits = new Map();
+    this.collect(node, '', fields);
+    this.#visits = undefined;
   }
 
   /**
@@ -211,6 +227,7 @@ export class ValueFlow {
   #collectMember(member, path, fields, stack) {
     if (ts.isSpreadAssignment(member)) {
       const spread = new Map();
+      this.#spreadPaths.set(spread, path);
       const variants = this.collect(member.expression, path, spread, stack);
       // Spreading `false` or `null` adds nothing.
       spread.delete(path);
