@@ -7,5 +7,5 @@ export type Predicates<A> = Readonly<Record<string, (subject: A) => boolean | Ev
 /** The evidence for a predicate's verdict. A plain `false` gets `shown`. */
 export const evidenceOf = (verdict: boolean | Evidence, shown: () => Evidence): Evidence => {
   if (verdict === true || verdict === undefined) return undefined;
-  return typeof verdict === 'object' && verdict !== null ? verdict : shown();
+  return typeof verdict === 'object' && verdict !== null ? { ...verdict } : shown();
 };

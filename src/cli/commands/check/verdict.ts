@@ -33,7 +33,7 @@ export const verdictOf = (system: string, phases: readonly Phase[], skipped: rea
   const fieldsOf = (name: Phase['name']): unknown => phases.find((phase) => phase.name === name)?.fields ?? null;
   const counts = {
     exploration: fieldsOf('model checker'),
-    random: fieldsOf('random search'),
+    randomSearch: fieldsOf('random search'),
     simulation: fieldsOf('simulator'),
   };
   const verdict = (result: keyof typeof codes, [headline, ...lines]: readonly string[], fields: object): Verdict => ({
