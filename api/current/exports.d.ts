@@ -192,6 +192,10 @@ interface AnyLayer extends ActionTypes, SystemTypes {
   readonly action: ActionRecord;
   readonly step: ActionStep<Tagged>;
 }
+interface AnyService {
+  readonly kind: "service";
+  readonly name: string;
+}
 type AppendedIn<S = ServiceReplica> = (before: S, after: S) => readonly Proposal[];
 interface Application<A> {
   readonly name: string;
@@ -267,7 +271,7 @@ interface AskingClientOptions extends ClientSocketOptions, Partial<RetryOptions>
 declare class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOutcome<Answer>> {
   #private;
   protected readonly failed: <E = never, A = never>(e: E) => E.Either<E, A>;
-  constructor(words: ClientWords<M, Asked, Answer>, seqno: number, effects: ClientEffects<M, AskingOutcome<Answer>>, retries: RetryOptions, route?: Route);
+  constructor(words: ClientWords<M, Asked, Answer>, seqno: number, effects: ClientEffects<M, AskingOutcome<Answer>>, retries: RetryOptions, route?: Route, givesUp?: GivesUp);
   onPacket(source: EndPoint, message: M, nowMs: number): void;
   protected isServer(source: EndPoint): boolean;
   protected advance(nowMs: number): void;
@@ -530,6 +534,7 @@ declare class BytePool {
   compact(bytes: Uint8Array): Uint8Array;
   takeBack({ length }: Uint8Array): void;
 }
+type BytesOrText = Uint8Array | string;
 interface Call {
   readonly op: string;
   readonly key?: string;
@@ -564,6 +569,19 @@ type Call$wormspace = {
   readonly address: number;
   readonly patient: boolean;
 };
+type CallArgument = string | number | bigint | boolean | Uint8Array | object | null;
+declare class CallError extends Error {
+  readonly name = "CallError";
+  readonly tag: string;
+  readonly known: Known;
+  constructor({ tag, known, message }: {
+    readonly tag: string;
+    readonly known: Known;
+    readonly message: string;
+  }, options?: {
+    readonly cause?: unknown;
+  });
+}
 interface CallEvent<C> {
   readonly key: string;
   readonly call: C;
@@ -582,6 +600,10 @@ interface CallModel<S, Op extends Call, Out extends Result> extends Model<S, Op,
 }
 interface CallOptions {
   readonly timeoutMs?: number;
+}
+interface CallSettings {
+  readonly timeoutMs?: number | undefined;
+  readonly bytes?: boolean | undefined;
 }
 interface CallShape {
   readonly keyed?: boolean;
@@ -828,6 +850,8 @@ interface ClientCoreOptions extends RetryOptions {
   readonly renewMs: number;
   readonly nonce: () => number;
   readonly reliableHost?: number;
+  readonly localOnly?: WeakSet<Command$ironkv>;
+  readonly survivesExpiry?: boolean;
   readonly firstHost?: number;
   readonly unorderedReads?: boolean;
   readonly ranges?: RangeCache;
@@ -843,6 +867,7 @@ interface ClientCoreOptions$ironrsm extends RetryOptions {
   readonly window: number;
   readonly token: () => number;
   readonly membersMs?: number;
+  readonly idleMsMax?: number;
   readonly opener?: string;
 }
 interface ClientEffects<M, O> {
@@ -949,6 +974,10 @@ interface ClientOptions$ironrsm extends SessionClientOptions {
 }
 interface ClientParts<M> extends ClientWords<M, string, Result>, Pick<AskingWords<M, string, Result>, "model" | "ownModel" | "call"> {
   readonly recorded?: ClientWords<M, string, Result>["answer"];
+  readonly workload?: (random: Random, hasUniqueValues: boolean) => {
+    readonly hasRoles: boolean;
+    next(random: Random, role?: "reader" | "writer"): string;
+  };
 }
 declare class ClientPort extends SessionPort<KvMessage, Command$ironkv, Settlement, ClientCore> {
   #private;
@@ -1015,6 +1044,7 @@ interface ClientWords<M, Asked, Answer> {
   readonly request: (asked: Asked, seqno: number) => M;
   readonly answer: (asked: Asked, seqno: number, message: M) => Answer | undefined;
   readonly redirect?: (asked: Asked, seqno: number, message: M) => EndPoint | undefined;
+  readonly isPinned?: (asked: Asked) => boolean;
   readonly stamp?: (message: M, transmission: number) => M;
 }
 interface ClockAtSave {
@@ -1038,6 +1068,9 @@ interface Clocks {
   readonly covered: number;
   readonly askedQueued: number;
   readonly askedTime: number;
+}
+interface Closable {
+  close(): Promise<void>;
 }
 interface CloseRequest {
   readonly tag: "close";
@@ -1261,6 +1294,18 @@ interface Conflict {
   readonly opn: number;
   readonly one: unknown;
   readonly other: unknown;
+}
+interface ConnectOptions extends CallSettings {
+  readonly api?: AnyService | undefined;
+  readonly keyFile?: string | undefined;
+  readonly system?: System | undefined;
+}
+interface Connection {
+  readonly operations: Readonly<Record<string, readonly string[]>>;
+  call<R = unknown>(operation: string, ...args: readonly CallArgument[]): Promise<R>;
+  tryCall<R = unknown>(operation: string, ...args: readonly CallArgument[]): Promise<E.Either<CallError, R>>;
+  with(settings: CallSettings): this;
+  close(): Promise<void>;
 }
 declare class Consensus {
   #private;
@@ -1511,6 +1556,15 @@ interface Decision {
   readonly tx: number;
   readonly changes: Changes | null;
 }
+declare class Deferred<K extends MapKey, V> {
+  readonly hash: number;
+  readonly key: K;
+  readonly value: V;
+  readonly earlier: Deferred<K, V> | undefined;
+  readonly length: number;
+  readonly first: number;
+  constructor(key: K, value: V, earlier: Deferred<K, V> | undefined);
+}
 type Definition = {
   readonly kind: "operator";
   readonly name: Name;
@@ -1645,6 +1699,11 @@ interface EarlierVersion<C = unknown> {
   readonly rules?: () => Promise<Rules>;
   readonly migrate?: (state: never, constants: C) => unknown;
   readonly revert?: (state: never, constants: C) => unknown;
+}
+declare class Edit {
+  growth: number;
+  readonly inPlace: boolean;
+  constructor(inPlace: boolean);
 }
 type Effect<S> = Successor<S, ServiceMessage>;
 declare class EffectGuesses {
@@ -1939,6 +1998,11 @@ interface ExplorationEntry {
   readonly size: ModelNumber;
   readonly bound: ModelNumber | undefined;
   readonly operations?: ModelNumber;
+  readonly sampled?: {
+    readonly size?: number;
+    readonly bound?: number;
+    readonly operations?: number;
+  };
   readonly make: (size: number, bound: number, operations: number) => Promise<StateModel<never, ActionValue>>;
   readonly under?: (network: NetworkSemantics, size: number, bound: number, operations: number) => Promise<StateModel<never, ActionValue> | undefined>;
   readonly hosts?: {
@@ -2106,6 +2170,7 @@ interface Field {
   readonly name: Name;
   readonly value: Expression;
 }
+type Fields = Readonly<Record<string, Schema<unknown>>>;
 type Figure = readonly [
   value: number,
   meaning: string
@@ -2271,6 +2336,7 @@ interface Ghosts<M, N, P> {
     readonly history: GhostHistory<unknown, N, P>;
   }, packet: Packet<M>): P | undefined;
 }
+type GivesUp = (node: EndPoint, waitedMs: number) => boolean;
 type Goal = (typeof serviceGoals)[number];
 interface Grant {
   readonly holder: EndPoint;
@@ -2456,7 +2522,7 @@ interface HandlerClients<In, Out> {
   readonly model: ModelName | "none" | CallModel<unknown, Call, Result>;
   readonly call: (input: In) => Call | undefined;
 }
-interface HandlerContext<M, Out, P extends ParameterTable> extends NodePlace<P> {
+interface HandlerContext<M, Out, P extends ParameterTable = Record<never, never>> extends NodePlace<P> {
   readonly nowMs: number;
   send(target: EndPoint, message: M): void;
   broadcast(message: M): void;
@@ -2465,6 +2531,13 @@ interface HandlerContext<M, Out, P extends ParameterTable> extends NodePlace<P> 
   setTimeout(delayMs: number): void;
   clearTimeout(): void;
   random(min: number, max: number): number;
+}
+interface HandlerDeclaration<S, M extends Tagged, In, Out, P extends ParameterTable, G, Spec, SpecStep> extends Omit<HandlerParts<S, M, In, Out, P, G, Spec, SpecStep>, "invariants" | "simulation" | keyof Handlers<S, M, In, Out, P>>, Handlers<S, M, In, NoInfer<Out>, P>, Promises<NoInfer<S>> {
+  readonly api?: AnyService & {
+    readonly request: Schema<In>;
+    readonly replies?: readonly Out[];
+  };
+  readonly simulation?: Partial<ShortSimulation<NoInfer<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>>>;
 }
 interface HandlerNode<S, Out, P extends ParameterTable> {
   readonly place: NodePlace<P>;
@@ -2637,7 +2710,7 @@ interface HostFront {
 type HostGuard = <A extends readonly unknown[], R>(question: (...args: A) => R, otherwise: R) => (...args: A) => R;
 declare class HostJudge<T extends HostTypes> {
   #private;
-  constructor(refinement: HostRefinement<T>, constants: T["constants"], me: EndPoint, thoroughness?: Thoroughness, service?: ServiceCheck<T>);
+  constructor(refinement: HostRefinement<T>, constants: T["constants"], me: EndPoint, thoroughness?: Thoroughness, service?: ServiceCheck<T>, sharesValues?: boolean);
   resume(state: T["state"]): void;
   get state(): T["state"];
   get stepsChecked(): number;
@@ -2892,6 +2965,7 @@ interface InductionResult {
   readonly found: CounterexampleToInduction | undefined;
   readonly initiallyFalse: string | undefined;
 }
+type Inline<A> = Schema<A> & object;
 interface Inner extends InnerMessages {
   readonly protocol: ActionProtocol<unknown, unknown, InnerMessage, ActionStep<InnerMessage>>;
   readonly image: StateImage<unknown>;
@@ -3280,24 +3354,24 @@ type KvCall = Keyed & ({
 declare class KvClient {
   #private;
   constructor(client: Requester);
-  get(key: Uint8Array, options?: RequestOptions): Result$replication<Uint8Array | null>;
-  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions & {
+  get(key: BytesOrText, options?: RequestOptions): Result$replication<Uint8Array | null>;
+  set(key: BytesOrText, value: BytesOrText, options?: RequestOptions & {
     readonly ttlMs?: number;
   }): Result$replication<void>;
-  del(key: Uint8Array, options?: RequestOptions): Result$replication<boolean>;
-  cas(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions): Result$replication<boolean>;
-  incr(key: Uint8Array, options?: RequestOptions): Result$replication<number>;
-  add(key: Uint8Array, by: number, options?: RequestOptions): Result$replication<number>;
-  length(key: Uint8Array, options?: RequestOptions): Result$replication<number | null>;
-  setIf(key: Uint8Array, value: Uint8Array, when: "absent" | "present", options?: RequestOptions): Result$replication<boolean>;
-  swap(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Result$replication<Uint8Array | null>;
-  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Result$replication<number>;
-  all(commands: readonly Command[], options?: RequestOptions): Result$replication<readonly Outcome[]>;
+  del(key: BytesOrText, options?: RequestOptions): Result$replication<boolean>;
+  cas(key: BytesOrText, old: BytesOrText | null, value: BytesOrText, options?: RequestOptions): Result$replication<boolean>;
+  incr(key: BytesOrText, options?: RequestOptions): Result$replication<number>;
+  add(key: BytesOrText, by: number, options?: RequestOptions): Result$replication<number>;
+  length(key: BytesOrText, options?: RequestOptions): Result$replication<number | null>;
+  setIf(key: BytesOrText, value: BytesOrText, when: "absent" | "present", options?: RequestOptions): Result$replication<boolean>;
+  swap(key: BytesOrText, value: BytesOrText, options?: RequestOptions): Result$replication<Uint8Array | null>;
+  append(key: BytesOrText, value: BytesOrText, options?: RequestOptions): Result$replication<number>;
+  all(commands: readonly WithText<Command>[], options?: RequestOptions): Result$replication<readonly Outcome[]>;
   size(options?: RequestOptions): Result$replication<number>;
-  keys(prefix: Uint8Array, options?: RequestOptions): Result$replication<readonly Uint8Array[]>;
+  keys(prefix: BytesOrText, options?: RequestOptions): Result$replication<readonly Uint8Array[]>;
 }
 declare class KvClient$ironrsm extends KvClient {
-  all(commands: readonly Command[], options?: RequestOptions): Promise<E.Either<CommandError$replication, readonly Outcome[]>>;
+  all(commands: readonly WithText<Command>[], options?: RequestOptions): Promise<E.Either<CommandError$replication, readonly Outcome[]>>;
   all(commands: readonly LegacyKvKeyCommand[], options?: RequestOptions): Promise<E.Either<CommandError$replication, readonly LegacyKvKeyReply[]>>;
 }
 type KvCommand = Command | {
@@ -3533,22 +3607,22 @@ declare class KvStoreClient {
   constructor(port: ClientPort, limits?: Pick<ClientOptions, "keyBytesMax" | "valueBytesMax">);
   static open(options: ClientOptions | WithGroups<ClientOptions>): Promise<E.Either<string, KvStoreClient>>;
   another(choices?: SessionChoices): KvStoreClient;
-  get(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<Uint8Array | null>;
-  length(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<number | null>;
-  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironkv & {
+  get(key: BytesOrText, options?: RequestOptions$ironkv): Answer$ironkv<Uint8Array | null>;
+  length(key: BytesOrText, options?: RequestOptions$ironkv): Answer$ironkv<number | null>;
+  set(key: BytesOrText, value: BytesOrText, options?: RequestOptions$ironkv & {
     readonly when?: When;
   }): Answer$ironkv<boolean>;
-  delete(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<boolean>;
-  compareAndSet(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<boolean>;
-  increment(key: Uint8Array, by?: number, options?: RequestOptions$ironkv): Answer$ironkv<number>;
-  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<number>;
+  delete(key: BytesOrText, options?: RequestOptions$ironkv): Answer$ironkv<boolean>;
+  compareAndSet(key: BytesOrText, old: BytesOrText | null, value: BytesOrText, options?: RequestOptions$ironkv): Answer$ironkv<boolean>;
+  increment(key: BytesOrText, by?: number, options?: RequestOptions$ironkv): Answer$ironkv<number>;
+  append(key: BytesOrText, value: BytesOrText, options?: RequestOptions$ironkv): Answer$ironkv<number>;
   all(writes: readonly [
-    KeyWrite,
-    ...KeyWrite[]
+    WithText<KeyWrite>,
+    ...WithText<KeyWrite>[]
   ], options?: RequestOptions$ironkv & {
-    readonly expected?: readonly Expected[];
+    readonly expected?: readonly WithText<Expected>[];
   }): Answer$ironkv<boolean>;
-  keys(prefix: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<readonly Uint8Array[]>;
+  keys(prefix: BytesOrText, options?: RequestOptions$ironkv): Answer$ironkv<readonly Uint8Array[]>;
   close(): Promise<void>;
 }
 interface KvTypes extends SystemTypes {
@@ -3799,6 +3873,7 @@ type LinkTypes<P> = P extends ActionProtocol<infer C, infer S, infer M, infer St
 interface LinkedRun<T extends HostTypes> extends ProtocolRun<T> {
   readonly start: (constants: Constants$tla, init?: object) => ModuleRun;
 }
+type Literal = string | number | boolean | null;
 interface LiveKey {
   readonly key: string;
   readonly untilMs: number;
@@ -4067,6 +4142,7 @@ interface LoopTransport {
   send(target: StepSend["target"], bytes: Uint8Array): void;
   flush(): void;
 }
+type Loosened = "cluster" | "simulation" | "host";
 interface Losses<S> {
   canSpare(host: EndPoint, stateOf: (host: EndPoint) => S): boolean;
   lose(host: EndPoint): void;
@@ -4087,7 +4163,10 @@ interface MachineIo<M> {
   touch(component: string, key?: string | number): void;
 }
 type MachineMessage = ClientMessage | PeerMessage | Boot;
-interface MachineParts<M> {
+interface MachineParts<A, M extends Tagged> {
+  readonly machine: StateMachine<A>;
+  readonly api?: AnyService;
+  readonly checked: <S, G, Spec, Step>(model: ClusterModel<S, M, G, Spec, Step>) => ClusterModel<S, M, G, Spec, Step>;
   readonly agreed: () => Readonly<Record<string, string>>;
   readonly asks: readonly string[];
   readonly askArguments: AskArguments;
@@ -4195,6 +4274,14 @@ interface Mapping {
   readonly indexCount: number;
   readonly read: readonly Instruction[];
   readonly write: readonly Instruction[];
+}
+interface Meaning<State, Args, Result> {
+  readonly apply?: (state: State, args: Args) => readonly [
+    State,
+    Result | (Result & "ok")
+  ] | Refusal$ironkeel;
+  readonly read?: (state: State, args: Args) => Result | Refusal$ironkeel;
+  readonly examples?: readonly Args[];
 }
 interface MeasuredLoad {
   measure(): void;
@@ -4322,6 +4409,9 @@ interface MembershipParts {
   send(target: EndPoint, message: ReplicatedMessage): void;
   log(roster: GroupRoster): void;
 }
+type Merged<T> = {
+  readonly [K in keyof T]: T[K];
+} & {};
 type Message<T extends ServiceMessage["tag"]> = Extract<ServiceMessage, {
   tag: T;
 }>;
@@ -4338,6 +4428,24 @@ type Message$wormlog2<T extends WormMessage["tag"]> = Extract<WormMessage, {
 type Message$wormtx = TypeOf<typeof txSchema>;
 type MessageDecoder = (bytes: Uint8Array) => E.Either<string, unknown>;
 type MessageIn<S, T extends Table<S>> = NonNullable<T[keyof T]["types"]>["message"];
+type MessageOf<Calls extends ServiceCalls> = {
+  [K in keyof Calls & string]: Merged<{
+    tag: K;
+    seqno: number;
+  } & Calls[K]["args"]> | {
+    readonly tag: `${K}Reply`;
+    readonly seqno: number;
+    readonly result: Calls[K]["result"];
+  };
+}[keyof Calls & string] | {
+  readonly tag: "refused";
+  readonly seqno: number;
+  readonly error: string;
+} | {
+  readonly tag: "redirect";
+  readonly seqno: number;
+  readonly leader: EndPoint;
+};
 interface Mix {
   readonly mixed?: boolean | undefined;
   readonly drawLightSteps?: boolean | undefined;
@@ -4557,6 +4665,7 @@ interface NetworkSemantics {
   readonly partitions: boolean;
   readonly crashes: boolean;
 }
+type Networks = readonly (NetworkName | NetworkSemantics)[];
 interface NewNode {
   readonly node: ClusterConfig["nodes"][number];
   readonly directory: string;
@@ -4570,6 +4679,12 @@ interface Node {
   readonly role: Role$lock;
   readonly epoch: number;
 }
+type Node$ironkeel<K extends MapKey, V> = [
+  owner: Edit,
+  dataMap: number,
+  nodeMap: number,
+  ...(K | V | Node$ironkeel<K, V>)[]
+];
 interface Node$lockserv {
   readonly place: LockServConstants & {
     readonly me: EndPoint;
@@ -4824,6 +4939,7 @@ type Open<W> = [
 ] ? unknown : {
   readonly witness: W;
 };
+type Open$tools<C> = (context: OperationContext) => Promise<E.Either<string, C>>;
 interface OpenCall {
   readonly op: "write" | "alloc" | "captureSegment" | "trim";
   readonly at: number;
@@ -4903,6 +5019,7 @@ declare class Operations {
   finishCapture(nonce: number, operation: HostOperation, ballot: number, free: number): void;
   finish(nonce: number, operation: HostOperation, found: Result$wormspace): void;
 }
+type Optional = "parameters" | "constants" | "fixed";
 type OptionalCheck = "conduct" | "detours" | "early replies" | "recovered state" | "torn writes";
 interface Order {
   readonly seqnos: PersistentMap<number, true>;
@@ -5465,7 +5582,7 @@ interface PersistentComponent<H, S> {
   readonly protocol: (state: S) => unknown;
 }
 declare class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
-  private constructor();
+  protected constructor(trie?: Node$ironkeel<K, V>, count?: number, deferred?: Deferred<K, V>);
   get size(): number;
   static empty<K extends MapKey, V>(): PersistentMap<K, V>;
   static of<K extends MapKey, V>(entries: Iterable<readonly [
@@ -5474,7 +5591,8 @@ declare class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   ]>): PersistentMap<K, V>;
   static mapValues<K extends MapKey, V, W>(map: PersistentMap<K, V>, change: (value: V) => W): PersistentMap<K, W>;
   get(key: K): V | undefined;
-  static peek<K extends MapKey, V>(map: PersistentMap<K, V>, key: K): V | undefined;
+  protected static peek<K extends MapKey, V>(map: PersistentMap<K, V>, key: K): V | undefined;
+  protected static haveSameWrites<K extends MapKey, V>(a: PersistentMap<K, V>, b: PersistentMap<K, V>, equal: (a: V, b: V) => boolean): boolean;
   has(key: K): boolean;
   set(key: K, value: V): PersistentMap<K, V>;
   put(key: K, value: V): PersistentMap<K, V>;
@@ -5606,6 +5724,7 @@ interface Possibility<S> {
   readonly effects: Readonly<Record<string, string>>;
   readonly observed: Readonly<Record<string, readonly string[]>>;
 }
+type Predicates<A> = Readonly<Record<string, (subject: A) => boolean | Evidence>>;
 type PrimaryBackupTypes<A> = Bundle<PairConstants, unknown, PairNode<A>, PairMessage, ActionStep<PairMessage>, PairHistory<A>, PairSpec<A>, Entry$transformers>;
 interface Progress {
   readonly withinSteps: number;
@@ -5658,6 +5777,13 @@ interface Promised$ironrsm {
 interface PromisedVote {
   readonly ballot: Ballot;
   readonly batch: Uint8Array;
+}
+interface Promises<S> {
+  readonly invariants?: Predicates<ReadonlyMap<EndPoint, S>>;
+  readonly eventually?: Predicates<ReadonlyMap<EndPoint, S>>;
+  readonly liveUnder?: Networks;
+  readonly safeUnder?: Networks;
+  readonly sendTo?: SendTo;
 }
 type Property<S, A> = StateProperty<S> | StepProperty<S, A>;
 interface Proposal {
@@ -6072,6 +6198,9 @@ interface RefinementSuiteOptions extends Omit<SuiteOptions, "saveRegressions"> {
 }
 type Refusal = "REQUEST_TOO_LARGE" | "SEQNO_REUSED" | "TOO_LATE" | "REPLY_GONE";
 interface Refusal$ironkeel {
+  readonly error: string;
+}
+interface Refusal$ironkeel2 {
   readonly reason: "FORGOTTEN" | "DIFFERENT_TERMS" | "OTHER_WIRE";
   readonly by: number;
 }
@@ -6316,6 +6445,7 @@ interface Reply$wormlog {
   readonly voted: number;
   readonly value: Uint8Array | null;
 }
+type ReplyOf<Calls extends ServiceCalls> = Calls[keyof Calls]["result"] | Refusal$ironkeel;
 type ReportSource = (cursor: Cursor$ironkeel, withUserData: boolean) => string;
 interface ReportedVote {
   readonly opn: number;
@@ -6379,6 +6509,11 @@ interface RequestLoad<C> {
   open(): Promise<E.Either<string, C>>;
   request(client: C, request: LoadRequest): Promise<E.Either<RequestFailure, unknown>>;
 }
+type RequestOf<Calls extends ServiceCalls> = {
+  [K in keyof Calls & string]: Merged<{
+    tag: K;
+  } & Calls[K]["args"]>;
+}[keyof Calls & string];
 interface RequestOptions {
   readonly timeoutMs?: number | undefined;
   readonly reads?: boolean;
@@ -6519,6 +6654,7 @@ type Result$wormspace = {
   readonly is: "refused";
   readonly reason: Refusal$wormspace;
 };
+type ResultAt<Returns, K> = K extends keyof Returns ? (unknown extends Returns[K] ? "ok" : TypeOf<Returns[K]>) : "ok";
 type ResultShape = "value" | "ack" | "done" | "number";
 interface Retained<T extends SystemTypes> {
   readonly history: T["history"];
@@ -6827,6 +6963,21 @@ interface RunningService {
   lost(): Promise<number>;
   judge(): HistoryVerdict["answer"];
 }
+declare const S: {
+  readonly boolean: Schema<boolean>;
+  readonly nat: Schema<number>;
+  readonly endPoint: Schema<EndPoint>;
+  readonly int: (min: number, max: number) => Schema<number>;
+  readonly text: (lengthMax: number) => Schema<string>;
+  readonly bytes: (lengthMax: number) => Schema<Uint8Array>;
+  readonly literal: <const A extends readonly [
+    Literal,
+    ...Literal[]
+  ]>(...values: A) => Inline<A[number]>;
+  readonly nullable: <A>(value: Schema<A>) => Inline<A | null>;
+  readonly list: <A>(item: Schema<A>, lengthMax: number) => Inline<readonly A[]>;
+  readonly struct: <F extends Fields>(fields: F) => Inline<Merged<ValuesOf<F>>>;
+};
 interface Saved {
   readonly facts: SnapshotFacts;
   readonly bytes: number;
@@ -6918,6 +7069,7 @@ interface SelfTestCache {
   readonly directory: string;
   readonly subject: unknown;
 }
+type SendTo = (typeof routes)[number];
 interface Sent {
   readonly flight: Flight;
   readonly index: number;
@@ -6936,6 +7088,9 @@ declare class SentPackets<M extends {
   add(packet: Packet<M>): boolean;
   has(packet: Packet<M>): boolean;
   packets(): Iterable<Packet<M>>;
+  tagged<T extends M["tag"]>(tag: T): readonly Packet<M & {
+    readonly tag: T;
+  }>[];
   tagged(tag: M["tag"]): readonly Packet<M>[];
   from(source: EndPoint): readonly Packet<M>[];
 }
@@ -7008,7 +7163,7 @@ interface ServeOptions extends NodeEvents {
   readonly join?: boolean;
   readonly journal?: string | undefined;
   readonly objection: () => string | undefined | Promise<string | undefined>;
-  readonly onExcluded: (refusal: Refusal$ironkeel, mayJoin: boolean) => void;
+  readonly onExcluded: (refusal: Refusal$ironkeel2, mayJoin: boolean) => void;
   readonly onFolderFault?: (why: string) => void;
   readonly onUnlocked?: (message: string) => void;
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
@@ -7110,8 +7265,39 @@ interface Service<S, Step, M> {
 type Service$ironrsm = ServiceHost<RsmMessage, Parameters$ironrsm, ReplicaAction>;
 type Service$raft = ServiceHost<RaftMessage, Parameters$raft>;
 type ServiceAction = ActionRecord<keyof typeof actions | "process" | "tellDigest">;
+interface ServiceApi<State = unknown, Calls extends ServiceCalls = ServiceCalls> extends AnyService {
+  readonly calls?: Calls;
+  readonly replies?: readonly ReplyOf<Calls>[];
+  readonly init: State;
+  readonly request: Schema<RequestOf<Calls>>;
+  readonly messages: Schema<MessageOf<Calls>>;
+  apply<R extends RequestOf<Calls>>(state: State, request: R): readonly [
+    State,
+    Calls[R["tag"]]["result"] | Refusal$ironkeel
+  ];
+}
+type ServiceCalls = Readonly<Record<string, {
+  readonly args: unknown;
+  readonly result: unknown;
+}>>;
 type ServiceCheck<T extends HostTypes> = (transition: Transition<T>) => Check | undefined;
 type ServiceCluster = Cluster<ServiceReplica, ServiceMessage, ServiceHistory>;
+interface ServiceDeclaration<State, Args, Returns> {
+  readonly name: string;
+  readonly init: State;
+  readonly requests: {
+    readonly [K in keyof Args]: {
+      readonly args?: Args[K] & Fields;
+    } & NoInfer<Meaning<State, Merged<ValuesOf<Args[K]>>, ResultAt<Returns, K>>>;
+  } & {
+    readonly [K in keyof Returns]: {
+      readonly returns?: Returns[K];
+    };
+  };
+  readonly invariants?: Predicates<NoInfer<State>>;
+  readonly linearizable?: boolean;
+  readonly version?: number;
+}
 declare class ServiceHistory {
   #private;
   readonly configuration: Configuration;
@@ -7254,7 +7440,17 @@ type ServiceMessage = {
   readonly version: number;
   readonly quotaBytes?: number;
 };
+type ServiceMethods<Calls extends ServiceCalls> = {
+  readonly [Name in Exclude<keyof Calls, keyof Connection>]: (...args: keyof Calls[Name]["args"] extends never ? [
+    args?: Record<string, never>
+  ] : [
+    args: Calls[Name]["args"]
+  ]) => Promise<Calls[Name]["result"]>;
+};
 type ServiceNodes<T extends EngineTypes> = Required<Pick<NodeDefinition<T>, SharedPart$refinement>> & Pick<NodeDefinition<T>, "openerOf" | "acceptsByteViews">;
+interface ServiceOver<State> extends AnyService {
+  readonly init: State;
+}
 type ServiceParameters = ParametersIn<typeof serviceParameterTable>;
 type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>> & Pick<SystemParts<T>, "changesAdministrators">;
 interface ServiceRefinement<S, M extends Tagged, G, Spec, SpecStep> {
@@ -7590,6 +7786,10 @@ interface ShownStep$ironkeel {
 interface ShownWindow {
   readonly leftOut: number;
   readonly healedAfter: number;
+  readonly lastChanges?: readonly {
+    readonly number: number;
+    readonly step: ShownExecutedStep;
+  }[];
 }
 type Side = "host" | "judge" | "service";
 interface Sides {
@@ -7847,6 +8047,7 @@ interface StateMachine<A> {
     readonly state: A;
     readonly reply: Uint8Array;
   };
+  readonly unchecked?: boolean;
   readonly requests?: readonly (string | Uint8Array)[];
   readonly invariants?: Readonly<Record<string, (state: A) => Evidence>>;
 }
@@ -8176,6 +8377,7 @@ interface System extends SystemShape, StoredMessages {
   replay(trace: NodeTrace, onStep?: OnReplayedStep): Promise<E.Either<string, Replayed>>;
   readonly status?: (config: ClusterConfig, timeoutMs: number) => Promise<E.Either<string, readonly (StatusFields | undefined)[]>>;
   readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, Told>>;
+  readonly api?: AnyService;
   readonly asks?: readonly string[];
   readonly askArguments?: AskArguments;
   tools?(): Promise<SystemTools>;
@@ -8199,6 +8401,15 @@ interface SystemCommand<F extends CommandFlags = CommandFlags> {
   readonly args?: readonly string[];
   readonly flags?: F;
   run(context: CommandContext<F>): Promise<ToolResult>;
+}
+interface SystemDeclaration<T extends ActionTypes & SystemTypes> extends Omit<SystemParts<T>, Optional | Loosened>, Partial<Pick<SystemParts<T>, Optional>>, Promises<NoInfer<T["state"]>> {
+  readonly nodes?: readonly [
+    number,
+    number
+  ];
+  readonly cluster?: (constants: T["constants"]) => Partial<ModelOf<T>>;
+  readonly simulation?: Partial<ShortSimulation<T>> | Exclude<SystemParts<T>["simulation"], ShortSimulation<T>>;
+  readonly host?: () => Promise<Pick<Hosted<T>, "createHost"> & Partial<Hosted<T>>>;
 }
 interface SystemDefinition<T extends HostTypes> {
   readonly name: string;
@@ -8250,6 +8461,7 @@ interface SystemParts<T extends ActionTypes & SystemTypes> extends Omit<NodeDefi
   readonly members?: () => Promise<MemberOffice>;
   readonly capabilities?: Capabilities;
   readonly tools?: () => Promise<SystemTools>;
+  readonly api?: AnyService;
   readonly asks?: readonly string[];
   readonly askArguments?: AskArguments;
   readonly toleratesRetries?: boolean;
@@ -8578,6 +8790,8 @@ interface ToolResult {
   readonly exitCode?: ExitCode;
   readonly text?: string;
   readonly fields?: Readonly<Record<string, unknown>>;
+  readonly value?: unknown;
+  readonly failure?: RequestFailure;
 }
 interface Touch {
   readonly component: string;
@@ -8896,6 +9110,9 @@ interface ValueTooLarge {
   readonly message: string;
   readonly known: "not executed";
 }
+type ValuesOf<F> = {
+  readonly [K in keyof F]: TypeOf<F[K]>;
+};
 type VardState = PersistentMap<string, string>;
 interface Variable {
   readonly name: Name;
@@ -8994,6 +9211,8 @@ interface WalkOptions {
   readonly steps?: number;
   readonly stepMsMax?: number | undefined;
   readonly timeLimitMs?: number | undefined;
+  readonly nowMs?: () => number;
+  readonly priorities?: boolean | undefined;
   readonly signal?: AbortSignal;
 }
 interface Walked<S = unknown, A = unknown> extends SearchScope {
@@ -9062,6 +9281,9 @@ interface WithSystemOptions {
   readonly changes?: boolean | undefined;
   readonly handOvers?: boolean | undefined;
 }
+type WithText<C> = C extends Uint8Array ? BytesOrText : C extends object ? {
+  readonly [Field in keyof C]: WithText<C[Field]>;
+} : C;
 type Workload = "a" | "b" | "c" | "d" | "e" | "f";
 declare class WormHost implements Host<WormMessage, ActionRecord> {
   #private;
@@ -9509,6 +9731,11 @@ declare const configurationDigest: (identity: Omit<JournalIdentity, "configurati
 }) => string;
 declare const configurationOf: ({ seqno }: Ballot) => number;
 declare const configurationsMax: number;
+declare const connect: <Calls extends ServiceCalls = Record<never, never>>(configFile: string | URL, options?: ConnectOptions & {
+  readonly api?: (AnyService & {
+    readonly calls?: Calls;
+  }) | undefined;
+}) => Promise<Connection & ServiceMethods<Calls>>;
 declare const contractSuite: (system: string, options?: ContractOptions) => Promise<void>;
 declare const copied: (value: unknown) => unknown;
 declare const coreParameterTable: {
@@ -9668,7 +9895,7 @@ declare const defaultSizes$ironkv: {
 declare const defaultsIn: <T extends ParameterTable>(table: T) => ParametersIn<T>;
 declare const defineCommand: <const F extends CommandFlags>(command: SystemCommand<F>) => SystemCommand;
 declare const defineObject: <const N extends string, S, C, R>(parts: ObjectParts<N, S, C, R>) => AtomicObject<N, S, C, R>;
-declare const defineSystem: <C, H, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: SystemParts<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>) => TypedSystem<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>;
+declare const defineSystem: <C, H, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: SystemDeclaration<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>) => TypedSystem<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>;
 declare const deliverable: <M>(network: NetworkSemantics, inFlight: readonly Packet<M>[]) => readonly number[];
 declare const difference: (a: Data, b: Data) => Data;
 declare const digestBytes = 16;
@@ -9939,7 +10166,7 @@ declare const groupsOf: <N extends Assigned>(nodes: readonly N[]) => readonly No
 declare const guardOf: <A>(described: Schema<A>) => Guard.Guard<unknown, A>;
 declare const handOver: (token: Token, address: number, to: EndPoint) => Token;
 declare const handOversOption: SimulationOption;
-declare const handlers: <S, M extends Tagged = never, In = never, Out = never, const P extends ParameterTable = Record<never, never>, G = null, Spec = null, SpecStep = never>(parts: HandlerParts<S, M, In, Out, P, G, Spec, SpecStep>) => TypedSystem<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>;
+declare const handlers: <S, M extends Tagged = never, In = never, Out = never, const P extends ParameterTable = Record<never, never>, G = null, Spec = null, SpecStep = never>(parts: HandlerDeclaration<S, M, In, Out, P, G, Spec, SpecStep>) => TypedSystem<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>;
 declare const has: (set: Data, value: Data) => boolean;
 declare const hasKey: (f: Data, key: Data) => boolean;
 declare const hasKeyCount: (value: object, count: number) => boolean;
@@ -10752,6 +10979,7 @@ declare const kvModelOf: (absent: KvValue) => CallModel<KvValue, KvCall, Result>
 declare const kvReply: Schema<KvReply>;
 declare const kvSchema: Schema<KvMessage>;
 declare const kvService: ({ hosts, administrators, parameters, }: Configuration$ironkv) => Service<KvSpec, KvSpecStep, KvMessage>;
+declare const largeMessageBytes: number;
 declare const latestMembership: (hosts: readonly EndPoint[], stateOf: (host: EndPoint) => ServiceReplica) => Membership;
 declare const leadsTo: <S>(name: string, premise: (state: S) => boolean, goal: (state: S) => boolean) => StateProperty<S>;
 declare const leadsTo$ironkeel: <S>(premise: Formula$ironkeel<S>, goal: Formula$ironkeel<S>) => Formula$ironkeel<S>;
@@ -11648,6 +11876,11 @@ declare const membersOf: <T extends ParameterTable>(parameters: T, [least, most]
 declare const membershipOf: (s: ServiceReplica) => Membership;
 declare const memoryBytesMaxDefault: number;
 declare const merge: (f: Data, g: Data) => Data;
+declare const messagesOf: <T extends Readonly<Record<string, Fields>>>(table: T) => Inline<{
+  [Tag in keyof T & string]: Merged<{
+    tag: Tag;
+  } & ValuesOf<T[Tag]>>;
+}[keyof T & string]>;
 declare const middleCut: (requests: number, cuts: readonly Cut$ironkv[]) => Cut$ironkv | undefined;
 declare const modelNames: readonly [
   "register",
@@ -12688,14 +12921,14 @@ declare const primaryBackup: TypedSystem<Bundle<Members<{
 } & {
   readonly timeMs: number;
 }), CounterHistory, CounterSpec, Request$primary_backup>>;
-declare const primaryBackup$transformers: <A>(machine: StateMachine<A>) => TypedSystem<PrimaryBackupTypes<A>>;
+declare const primaryBackup$transformers: <A>(given: StateMachine<A> | ServiceOver<A>) => TypedSystem<PrimaryBackupTypes<A>>;
 declare const processActions: (toSelf: boolean) => ((index: number) => ServiceAction);
 declare const processTransfer: <S extends ServiceReplica>(s: S, source: EndPoint, message: {
   readonly tag: string;
 }) => Effect<S>;
 declare const projectedComponent: <H, S, OH, OS>(component: Component<H, S>, hostOf: (host: OH) => H, stateOf: (state: OS) => S) => Component<OH, OS>;
 declare const protocolModel: <C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) => ActionModel<ExploredCluster<S, M, G>, HostStep<Step>>;
-declare const protocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
+declare const protocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T & Table<S>) => ActionProtocol<C, S, M, StepsIn<T, M>>;
 declare const protocolVersion: number;
 declare const proveTla: (path: string, options: TlaProofOptions) => Promise<TlaProofResult>;
 declare const provedModule: <T extends HostTypes>(file: string | URL, { link, ...claims }: ProvedModuleOptions<T>) => SystemProof<T>;
@@ -12706,7 +12939,7 @@ declare const queueModel: CallModel<QueueState, QueueCall, Value>;
 declare const queueOf: <T>(first: number, items?: readonly T[]) => Queue<T>;
 declare const quorumOf: (s: ServiceReplica) => number;
 declare const quorumSize: (replicas: number) => number;
-declare const raft: <A>(machine: StateMachine<A>, options?: RaftOptions) => TypedSystem<RaftTypes<A>>;
+declare const raft: <A>(given: StateMachine<A> | Pick<ServiceApi<A>, "kind" | "name" | "init">, options?: RaftOptions) => TypedSystem<RaftTypes<A>>;
 declare const raftSystem: TypedSystem<ReplicaTypes>;
 declare const ran: (c: Configuration, before: Machine, opn: number, { stamp, measured, requests }: Batch) => {
   readonly machine: Machine;
@@ -12835,6 +13068,11 @@ declare const rolesOf: <T extends ParameterTable, const R extends RoleTable>(par
   constants: (cluster: ClusterDescription) => E.Either<readonly string[], RoleMembers<T, R>>;
   plain: PlainConstants<RoleMembers<T, R>>;
 };
+declare const routes: readonly [
+  "one node",
+  "any node",
+  "first node"
+];
 declare const rsmCodec: Codec<RsmMessage>;
 declare const rsmLoading: ({ firstQuorum, executor, }: {
   readonly firstQuorum: FirstQuorum;
@@ -12864,6 +13102,12 @@ declare const seqNum: <T extends ActionTypes & SystemTypes>(system: TypedSystem<
 declare const seqNum$transformers: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, aboveMax?: number) => TypedSystem<SeqNumTypes<T>>;
 declare const seqnoAfter: (seqno: number) => number;
 declare const sequenceOf: (items: readonly Data[]) => Data;
+declare const service: <State, Args, Returns>(declaration: ServiceDeclaration<State, Args, Returns>) => ServiceApi<State, {
+  [K in keyof Args]: {
+    args: Merged<ValuesOf<Args[K]>>;
+    result: ResultAt<Returns, K>;
+  };
+}>;
 declare const serviceAudit: <T extends EngineTypes & {
   readonly specStep: RsmStep;
 }>() => Pick<AuditedSystem<T>, "clientMessages" | "requestsIn">;
@@ -13578,7 +13822,7 @@ declare const startRequests: <C extends {
 declare const stateKey: typeof textOfKey;
 declare const stateMachineParts: <A, M extends {
   readonly tag: string;
-}>(transformer: string, machine: StateMachine<A>, replyIn: (message: M | MachineRequest) => MachineReply | undefined) => MachineParts<M | MachineRequest>;
+}>(transformer: string, given: StateMachine<A> | ServiceOver<A>, replyIn: (message: M | MachineRequest) => MachineReply | undefined) => MachineParts<A, M | MachineRequest>;
 declare const stateOffered: <S extends ServiceReplica>(s: S, source: EndPoint, opn?: number) => Effect<S>;
 declare const statusOf: (s: ServiceReplica, nonce: number, { view, leading, truncationPoint }: Pick<Message<"status">, "view" | "leading" | "truncationPoint">) => Message<"status">;
 declare const storageGoals: {
@@ -14024,6 +14268,7 @@ declare const txSchema: Schema<Boot | CallMessage<"register", Call$wormspace> | 
   readonly decided: number;
   readonly remembered: number;
 }>;
+declare const uncheckedProtocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
 declare const union: (a: Data, b: Data) => Data;
 declare const unionOf: (sets: Data) => Data;
 declare const unreachable: (x: never) => never;
@@ -15369,6 +15614,7 @@ declare const withClient: <C extends {
 }, A>(opening: Promise<E.Either<string, C>>, use: (client: C) => Promise<A>) => Promise<A>;
 declare const withDecided: ({ opsComplete, machine, log, logStart, logBytes }: Executor$protocol, decided: Decided$protocol) => Executor$protocol;
 declare const withItems: <T>({ multiset }: Multiset<T>, ...items: readonly T[]) => Multiset<T>;
+declare const withSharedClient: <C extends Closable, A>(context: OperationContext, open: Open$tools<C>, use: (client: C) => Promise<A>) => Promise<A>;
 declare const without: (f: Data, keys: Data) => Data;
 declare const withoutItem: <T>(items: Multiset<T>, item: T) => Multiset<T>;
 declare const wordsOf: (asked: string) => readonly string[];
@@ -17616,6 +17862,7 @@ declare namespace entry_ironkeel {
   export type { Bundle };
   export { BytePool };
   export type { Call };
+  export { CallError };
   export type { CallId };
   export type { CallMessage };
   export type { CallModel };
@@ -17655,6 +17902,8 @@ declare namespace entry_ironkeel {
   export type { Codec };
   export type { Component };
   export type { Conduct };
+  export type { ConnectOptions };
+  export type { Connection };
   export type { ConstantsFor };
   export type { CounterCall };
   export type { CounterexampleToInduction };
@@ -17913,6 +18162,7 @@ declare namespace entry_ironkeel {
   export type { Runner };
   export type { RunningAudit };
   export { RunningNode };
+  export { S };
   export type { ScheduledClients };
   export { Scheduler };
   export type { Schema };
@@ -17924,6 +18174,7 @@ declare namespace entry_ironkeel {
   export type { SeqNumTypes };
   export { SequenceMap };
   export type { Service };
+  export type { ServiceApi };
   export type { ServiceCheck };
   export type { ServiceRefinement };
   export type { SessionChoices };
@@ -18074,6 +18325,7 @@ declare namespace entry_ironkeel {
   export { commonDigest };
   export { compact };
   export { configurationDigest };
+  export { connect };
   export { copied };
   export { counterModel };
   export { counterexamplesOf };
@@ -18150,6 +18402,7 @@ declare namespace entry_ironkeel {
   export { kindOf };
   export { kvModel };
   export { kvModelOf };
+  export { largeMessageBytes };
   export { leadsTo };
   export { letsForgottenIn };
   export { libraryCaller };
@@ -18157,6 +18410,7 @@ declare namespace entry_ironkeel {
   export { memberMistakes };
   export { membersOf };
   export { memoryBytesMaxDefault };
+  export { messagesOf };
   export { modelNames };
   export { monitorOf };
   export { monotonicNowMs };
@@ -18213,6 +18467,7 @@ declare namespace entry_ironkeel {
   export { seedsOf };
   export { selectFaults };
   export { seqNum };
+  export { service };
   export { serviceUsers };
   export { sessionExpired };
   export { showValue };
@@ -18239,6 +18494,7 @@ declare namespace entry_ironkeel {
   export { traceItf };
   export { traceStepsMax };
   export { traceTest };
+  export { uncheckedProtocolOf };
   export { unreachable };
   export { valueTooLarge };
   export { versionSource };
@@ -18500,6 +18756,7 @@ declare namespace entry_ironkeel_checks {
   export { kindOf };
   export { kvModel };
   export { kvModelOf };
+  export { largeMessageBytes };
   export { leadsTo };
   export { libraryCaller };
   export { lockModel };
@@ -18648,6 +18905,7 @@ declare namespace entry_ironkeel_client {
   export { isAnnouncedSize };
   export { isGroupName };
   export { keyTooLong };
+  export { largeMessageBytes };
   export { libraryCaller };
   export { memberMistakes };
   export { namelessProblem };
@@ -18706,6 +18964,7 @@ declare namespace entry_ironkeel_host {
   export type { RoleGroup };
   export type { RoleMembers };
   export type { RoleTable };
+  export { S };
   export { Scheduler };
   export type { Schema };
   export type { SentSet };
@@ -18746,8 +19005,10 @@ declare namespace entry_ironkeel_host {
   export { isInt };
   export { isText };
   export { joinSchemas };
+  export { largeMessageBytes };
   export { libraryCaller };
   export { memberMistakes };
+  export { messagesOf };
   export { namelessProblem };
   export { natMax };
   export { nodesWithRole };
@@ -18910,6 +19171,7 @@ declare namespace entry_ironkeel_protocol {
   export { ignoring };
   export { isAnnouncedSize };
   export { isGroupName };
+  export { largeMessageBytes };
   export { libraryCaller };
   export { memberMistakes };
   export { namelessProblem };
@@ -18926,6 +19188,7 @@ declare namespace entry_ironkeel_protocol {
   export { roleGroups };
   export { successor };
   export { temporal };
+  export { uncheckedProtocolOf };
   export { unreachable };
   export { versionSource };
   export { violated };
@@ -19045,6 +19308,7 @@ declare namespace entry_ironkeel_refinement {
   export { isGroupName };
   export { itfNone };
   export { itfSome };
+  export { largeMessageBytes };
   export { letsForgottenIn };
   export { libraryCaller };
   export { memberMistakes };
@@ -19855,6 +20119,7 @@ declare namespace entry_ironkeel_tools {
   export { startRequests };
   export { toolResultOf };
   export { withClient };
+  export { withSharedClient };
 }
 export { entry_ironkeel_tools as "ironkeel/tools" };
 declare namespace entry_ironkeel_transformers {
