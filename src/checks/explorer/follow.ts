@@ -2,7 +2,7 @@
 
 import { equalValues } from '../../refinement/values/index.js';
 import type { ActionValue, StateModel } from './model.js';
-import { initialStatesOf, listedStepsOf, orderedSteps, type Emission } from './steps.js';
+import { type Emission, initialStatesOf, listedStepsOf, orderedSteps } from './steps.js';
 
 /**
  * The states on the way along `actions`, the initial one first; `undefined` where one of them is not possible. Where

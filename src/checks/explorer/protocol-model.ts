@@ -169,7 +169,7 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
       ],
       notChecked: [
         ...(this.#requests?.labels.unchecked ?? []).map((label) => `the reply to ${label} (no client sends it)`),
-        ...(service.unspecified === true ? ['refinement (the system has no spec)'] : []),
+        ...(service.unspecified === true ? ['refinement (the system has no spec of packets)'] : []),
         ...(clients !== undefined && this.#requests?.model === undefined ? [`linearizability (${whyNot})`] : []),
       ],
     };

@@ -19,7 +19,7 @@ describe('the default model of a service', () => {
     expect(result).toMatchObject({ complete: true, found: [] });
     expect(scopeLines(result)).toEqual([
       'checked: replies are linearizable (register)',
-      'not checked: refinement (the system has no spec)',
+      'not checked: refinement (the system has no spec of packets)',
     ]);
   });
 

@@ -41,14 +41,14 @@ describe('a replica of IronRSM is reported that', () => {
   it.each([
     [
       'says too soon that it has left',
-      /^TOLD_WRONG.*has left/,
+      /^TOLD_WRONG.*removed members/,
       () => vi.spyOn(host, 'hasLeft', 'get').mockReturnValue(true),
     ],
     ['sleeps through its timers', /^POLICY_BROKEN.*next timer/, () => vi.spyOn(host, 'wakeAtMs').mockReturnValue(1e9)],
     ['never hands over', /^POLICY_BROKEN.*a stopping leader/, () => vi.spyOn(host, 'handOver').mockReturnValue(true)],
     [
       'sleeps with work left',
-      /^POLICY_BROKEN.*can go on/,
+      /^POLICY_BROKEN.*work to do/,
       () => vi.spyOn(Learner.prototype, 'batchOf').mockReturnValue(undefined),
     ],
     [
@@ -73,7 +73,7 @@ describe('a host of IronKV is reported that', () => {
   it.each([
     [
       'never says that it has left',
-      /^TOLD_WRONG.*has left/,
+      /^TOLD_WRONG.*removed members/,
       () => vi.spyOn(Members.prototype, 'hasLeft', 'get').mockReturnValue(false),
     ],
     [

@@ -22,7 +22,7 @@ const shares = { breadthFirst: 0.1, random: 0.35 };
 const modelShare = shares.breadthFirst + shares.random;
 
 const specPhase = async (path: string, ms: number, isAlone: boolean): Promise<Phase> =>
-  (await import('./spec-phase.js')).specPhase(path, ms, isAlone);
+  (await import('./tla/spec-phase.js')).specPhase(path, ms, isAlone);
 
 /** A string says why there is nothing to explore. */
 const exploreSystem = async (name: string, ms: number, seed: number): Promise<readonly Phase[] | string> => {

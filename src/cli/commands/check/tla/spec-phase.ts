@@ -1,12 +1,12 @@
 /** The model checking of `ironkeel check` for a TLA+ or PlusCal spec, with the `.cfg` file beside it. */
-import { UsageError } from '../../../system/tools/outcome.js';
-import { PreparedSpec } from '../../../tla/model/check.js';
-import { headlineOf, traceLines } from '../../../tla/model/report.js';
-import { withSpecErrors } from '../../systems/deployed.js';
-import { violationJson } from '../explore/tla/output.js';
-import { preparedWithin } from '../explore/tla/run.js';
-import { searchPhase } from './model-phase.js';
-import { type Phase, workClock } from './phase.js';
+import { UsageError } from '../../../../system/tools/outcome.js';
+import { PreparedSpec } from '../../../../tla/model/check.js';
+import { headlineOf, traceLines } from '../../../../tla/model/report.js';
+import { withSpecErrors } from '../../../systems/deployed.js';
+import { violationJson } from '../../explore/tla/output.js';
+import { preparedWithin } from '../../explore/tla/run.js';
+import { searchPhase } from '../model-phase.js';
+import { type Phase, workClock } from '../phase.js';
 
 /** Parsing a spec and computing its initial states may take this long, besides the time of the search. */
 const prepareSeconds = 30;
