@@ -51,7 +51,19 @@ const liftedClient = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM 
 });
 
 const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
-  { constants, hosts, roles, clients, progress, history, losses, tally, judgeTiming, handsOver }: SimulatedCluster<T>,
+  {
+    constants,
+    hosts,
+    roles,
+    clients,
+    progress,
+    history,
+    losses,
+    tally,
+    judgeTiming,
+    handsOver,
+    isolatesLeader,
+  }: SimulatedCluster<T>,
   layer: Layer<T, OS, OM, OH>,
   retryKey: PacketKey<T['message']> | undefined,
 ): SimulatedCluster<Lifted<T, OS, OM, OH>> => {
@@ -62,6 +74,7 @@ const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM ex
     roles,
     judgeTiming,
     handsOver,
+    isolatesLeader,
     clients: clients.map((client) => liftedClient(client, layer, numbering(retryKey))),
     ...(progress && {
       progress: ({ running, stateOf }) => progress({ running, stateOf: (host) => stateOf(host).inner }),

@@ -130,6 +130,8 @@ export interface SimulatedCluster<T extends HostTypes> {
   readonly hasQuotas?: boolean | undefined;
   /** Whether leaders transfer leadership periodically, unless the run sets the option `handOvers`. */
   readonly handsOver?: boolean | undefined;
+  /** For a light run: a few long partitions of the busiest node, in place of many short outages. */
+  readonly isolatesLeader?: boolean | undefined;
 }
 
 /** Options of a system's own, such as the number of nodes. */
@@ -147,6 +149,8 @@ export interface DrawOptions extends WithSystemOptions {
   readonly workloadVersion?: number | undefined;
   /** By default `full`. A light run has few steps, so a small workload suits it. */
   readonly tier?: 'light' | 'full' | undefined;
+  /** The seed of a light run. */
+  readonly seed?: number | undefined;
   /** Whether nodes lose their memory in this run. */
   readonly forgets?: boolean | undefined;
   /** Whether the `date` or the `reboot` fault is on in this run. */

@@ -228,7 +228,9 @@ class Run<T extends SystemTypes> {
       control: this.#control(),
       deliver: (datagram) => this.#deliver(datagram),
     };
-    this.#scheduler = this.#isLight ? new LightScheduler(faultParts, this.#participants, codec) : undefined;
+    this.#scheduler = this.#isLight
+      ? new LightScheduler(faultParts, this.#participants, codec, this.#cluster.isolatesLeader)
+      : undefined;
     this.#faults = this.#scheduler ?? new Faults(faultParts);
     this.#versions = VersionOffers.of(system.definition, options, this.#random, (packet) => this.#offer(packet));
     this.#upgrades = this.#upgradesOfRun();

@@ -121,6 +121,7 @@ const drawStack = (
     store: above.store,
     hasQuotas: above.hasQuotas,
     handsOver: above.handsOver,
+    isolatesLeader: above.isolatesLeader,
     ...observers(stack, above),
   };
 };

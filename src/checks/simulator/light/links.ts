@@ -14,6 +14,8 @@ export interface LinkParts extends Pick<FaultParts, 'strengths' | 'random' | 'ti
 
 /** Links that do not deliver. A `clog` holds their packets and keeps the order; the other faults lose them. */
 export interface Cut {
+  /** By default, clients reach both sides. */
+  readonly appliesToClients?: boolean;
   readonly fault: 'partition' | 'one-way' | 'clog';
   readonly blocks: (source: EndPoint, target: EndPoint) => boolean;
 }
@@ -67,7 +69,8 @@ export class Links {
   send(datagram: SimulatedDatagram): void {
     const isInternal = this.#participants.has(datagram.source) && this.#participants.has(datagram.target);
     if (this.#healed) this.#schedule(datagram);
-    else if (isInternal && this.#cut?.blocks(datagram.source, datagram.target)) this.#block(datagram, this.#cut);
+    else if ((isInternal || this.#cut?.appliesToClients) && this.#cut?.blocks(datagram.source, datagram.target))
+      this.#block(datagram, this.#cut);
     else this.#transmit(datagram);
   }
 

@@ -33,14 +33,42 @@ const epochMsMax = 1_500;
 /** What can happen to a victim, each listed as often as it should be chosen. */
 const outages = ['partition', 'partition', 'partition', 'partition', 'one-way', 'clog', 'pause'] as const;
 
-/** Each run has its own mix, as in swarm testing. */
-const drawStyle = (random: Random) => ({
-  epochSteps: random.pick([20, 50, 120]),
+/** The time for an isolated leader's last writes. */
+const drainMs = 15;
+
+interface Style {
+  readonly epochSteps: number;
   /** The probabilities that a rare action ends the epoch, and that it attracts old packets. */
+  readonly strikeChance: number;
+  readonly staleChance: number;
+  readonly jumpChance: number;
+  readonly jumpMsMax: number;
+  /** Clocks jump within this time after an outage begins. */
+  readonly jumpDelayMs: readonly [number, number];
+  /** Whether every outage cuts off the busiest node. */
+  readonly isolatesLeader: boolean;
+}
+
+/** Few and long outages. During one, the others can elect a leader, and clients can find it. */
+const failoverStyle: Style = {
+  epochSteps: 300,
+  strikeChance: 0,
+  staleChance: 0.2,
+  jumpChance: 1,
+  jumpMsMax: 700,
+  jumpDelayMs: [drainMs, 50],
+  isolatesLeader: true,
+};
+
+/** Each run has its own mix, as in swarm testing. */
+const drawStyle = (random: Random): Style => ({
+  epochSteps: random.pick([20, 50, 120]),
   strikeChance: random.pick([0.03, 0.1, 0.3]),
   staleChance: random.pick([0.05, 0.2, 0.6]),
   jumpChance: random.pick([0.3, 1, 1]),
   jumpMsMax: random.pick([200, 700, 700, 3_000]),
+  jumpDelayMs: [2, 8],
+  isolatesLeader: false,
 });
 
 /** The scheduler of one run. It injects a fault only if its strength is above 0. */
@@ -51,9 +79,10 @@ export class LightScheduler implements RunFaults {
   healed = false;
   readonly #parts: FaultParts;
   readonly #random: Random;
-  readonly #style: ReturnType<typeof drawStyle>;
+  readonly #style: Style;
   readonly #links: Links;
   readonly #activity: ReadonlyMap<EndPoint, Activity>;
+  readonly #clients = new Set<EndPoint>();
   readonly #crashed = new Set<EndPoint>();
   /** These end the faults of the current epoch. */
   #repairs: (() => void)[] = [];
@@ -63,11 +92,16 @@ export class LightScheduler implements RunFaults {
   #epochStart = 0;
   #epochEnd: number;
 
-  constructor(parts: FaultParts, participants: readonly EndPoint[], { decode }: Pick<Codec<unknown>, 'decode'>) {
+  constructor(
+    parts: FaultParts,
+    participants: readonly EndPoint[],
+    { decode }: Pick<Codec<unknown>, 'decode'>,
+    isolatesLeader = false,
+  ) {
     this.strengths = parts.strengths;
     this.#parts = parts;
     this.#random = parts.random;
-    this.#style = drawStyle(parts.random);
+    this.#style = isolatesLeader ? failoverStyle : drawStyle(parts.random);
     this.#activity = new Map(participants.map((node) => [node, { steps: 0, sent: 0, lastAt: new Map() }]));
     this.#links = new Links({
       ...parts,
@@ -79,7 +113,7 @@ export class LightScheduler implements RunFaults {
         return E.isRight(message) ? kindOf(message.right) : '';
       },
     });
-    this.#epochEnd = parts.random.int(0, 2 * this.#style.epochSteps);
+    this.#epochEnd = isolatesLeader ? parts.random.int(60, 120) : parts.random.int(0, 2 * this.#style.epochSteps);
   }
 
   get isPartitioned(): boolean {
@@ -87,6 +121,7 @@ export class LightScheduler implements RunFaults {
   }
 
   send(datagram: SimulatedDatagram): void {
+    if (!this.#activity.has(datagram.source)) this.#clients.add(datagram.source);
     this.#links.send(datagram);
   }
 
@@ -125,15 +160,15 @@ export class LightScheduler implements RunFaults {
   #nextEpoch(): void {
     const { time } = this.#parts;
     const random = this.#random;
-    const { epochSteps, jumpChance } = this.#style;
+    const { epochSteps, jumpChance, isolatesLeader } = this.#style;
     this.#epochStart = this.#steps;
     this.#epochEnd = this.#steps + random.int(epochSteps >> 1, 2 * epochSteps);
     const victim = this.#chooseVictim();
     this.#victim = victim;
-    const possible = outages.filter((fault) => this.strengths[fault] > 0);
+    const possible = outages.filter((fault) => this.strengths[fault] > 0 && (!isolatesLeader || fault === 'partition'));
     const outage = victim === undefined || possible.length === 0 ? undefined : random.pick(possible);
     const cut = victim && outage && outage !== 'pause' ? this.#cutAround(victim, outage) : undefined;
-    this.#links.change(cut, random.chance(0.25));
+    this.#links.change(cut, !isolatesLeader && random.chance(0.25));
     // A link can fail in the middle of a step, but a process can only stop or resume after it.
     this.#later(0, () => {
       for (const repair of this.#repairs.splice(0)) repair();
@@ -158,12 +193,33 @@ export class LightScheduler implements RunFaults {
   #chooseVictim(): EndPoint | undefined {
     const [busiest] = [...this.#activity].reduce((a, b) => (b[1].sent > a[1].sent ? b : a));
     for (const activity of this.#activity.values()) activity.sent = 0;
+    if (this.#style.isolatesLeader) return busiest;
     const victim = this.#nextVictim ?? [busiest, busiest, this.#random.pick(this.#alive)][this.#random.int(0, 3)];
     this.#nextVictim = undefined;
     return victim;
   }
 
+  /**
+   * One client stays with the victim. The other clients lose it before its peers do, so that it finishes their writes:
+   * a leader with an unfinished write answers nothing, right or wrong.
+   */
+  #isolate(victim: EndPoint): Cut {
+    const side = new Set([victim, this.#clients.size === 0 ? victim : this.#random.pick([...this.#clients])]);
+    let reachesPeers = true;
+    this.#later(drainMs, () => {
+      reachesPeers = false;
+    });
+    return {
+      fault: 'partition',
+      appliesToClients: true,
+      blocks: (source, target) =>
+        side.has(source) !== side.has(target) &&
+        !(reachesPeers && this.#activity.has(source) && this.#activity.has(target)),
+    };
+  }
+
   #cutAround(victim: EndPoint, fault: Cut['fault']): Cut {
+    if (this.#style.isolatesLeader) return this.#isolate(victim);
     const random = this.#random;
     const alive = this.#alive;
     const side = new Set(alive.length > 3 && random.chance(0.4) ? [victim, random.pick(alive)] : [victim]);
@@ -207,11 +263,11 @@ export class LightScheduler implements RunFaults {
   /** Jumps clocks, so that nodes react to the outage without many steps of heartbeats and retries. */
   #expireTimeouts(victim: EndPoint): void {
     const random = this.#random;
-    const { jumpMsMax } = this.#style;
+    const { jumpMsMax, jumpDelayMs } = this.#style;
     for (const node of this.#alive) {
       if (node === victim && random.chance(0.8)) continue;
       for (let jumps = random.int(1, 2); jumps > 0; jumps--)
-        this.#later(random.between(2, 8), () => {
+        this.#later(random.between(...jumpDelayMs), () => {
           const ms = random.between(jumpMsMax / 7, jumpMsMax);
           this.#parts.control.jumpClock(node, ms);
           this.clockGainMs += ms;

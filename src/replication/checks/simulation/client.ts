@@ -19,6 +19,8 @@ export interface SessionHabits extends UserHabits {
   readonly window: number;
   readonly retryMs: number;
   readonly retryMsMax: number;
+  /** Whether every read bypasses the log. By default, four in five do. */
+  readonly readsBypassLog?: boolean;
 }
 
 /** What all machines of a run share. */
@@ -39,9 +41,10 @@ export interface MachineParts {
  * How often an operation is asked as one that reads. Most that read are, and some that do not. What those of a module
  * do is not tried here: it may break its contract.
  */
-const readShareOf = (app: AnyApplication, operation: Uint8Array): number => {
+const readShareOf = (app: AnyApplication, operation: Uint8Array, readsBypassLog = false): number => {
   if (app.requests !== undefined) return 0.5;
-  return app.apply(app.initial, operation, 0).state === app.initial ? 0.8 : 0.05;
+  if (app.apply(app.initial, operation, 0).state !== app.initial) return 0.05;
+  return readsBypassLog ? 1 : 0.8;
 };
 
 /** The users of a session for each of `habits`. They have a key if `opener` names one. */
@@ -66,7 +69,7 @@ export const usersOf = (
     },
     next: (random) => {
       const value = nextValue(random);
-      return random.chance(readShareOf(app, value)) ? { reads: value } : value;
+      return random.chance(readShareOf(app, value, one.readsBypassLog)) ? { reads: value } : value;
     },
     record: ({ me, nowMs }, _, asked) => history.asked(me, operationIn(asked), nowMs()).settled,
   }));

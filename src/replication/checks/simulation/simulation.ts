@@ -54,6 +54,8 @@ export interface Scenario<P = ServiceParameters> extends Omit<RsmSteering, 'chan
   readonly parameters?: Partial<P>;
   /** An application of the user's, whose requests clients then ask, in place of the built-in ones. */
   readonly application?: AnyApplication;
+  /** These replace the drawn habits of every session. */
+  readonly habits?: Partial<SessionHabits>;
 }
 
 /**
@@ -72,7 +74,7 @@ const drawHabits = (
   window: number,
   thinkMsMax: number,
   requestsMax: number,
-  { slowness = 1, unknownMax = Infinity, users, impatientShare = 0.2 }: Scenario,
+  { slowness = 1, unknownMax = Infinity, users, impatientShare = 0.2, habits }: Scenario,
 ): SessionHabits => ({
   ordered: random.chance(0.4),
   window: random.int(1, window),
@@ -85,6 +87,7 @@ const drawHabits = (
   timeoutMs: slowness > 1 ? Infinity : random.chance(impatientShare) ? random.int(30, 150) : random.int(800, 3_000),
   unknownMax,
   changeShare: 0.05,
+  ...habits,
 });
 
 type Cluster = SimulatedCluster<ServiceTypes>;
@@ -169,6 +172,31 @@ export interface SimulatedEngine<T extends EngineTypes>
   readonly applicationGoals?: readonly string[];
 }
 
+/** The `workloadVersion` from which some light runs have clients that only read. */
+const readersWorkload = 4;
+
+/**
+ * A client that writes soon times out at a deposed leader, and leaves it. One that only reads stays for as long as it
+ * gets replies, and so exposes stale reads.
+ */
+const withReaders: Scenario = {
+  app: 'kv',
+  workload: 'readers and writers',
+  machines: 4,
+  sessions: 4,
+  users: 1,
+  wellBehaved: true,
+  // An outage of a light run is short, and the writers must find the new leader before it ends.
+  habits: { retryMs: 15, retryMsMax: 30, changeShare: 0, readsBypassLog: true },
+  parameters: { sessionsMax: 64 },
+};
+
+/** If nothing was chosen, one light seed in six has readers. These seeds check no liveness, and draw no bounds. */
+const scenarioOf = (chosen: Scenario, { tier, seed = 1, workloadVersion = readersWorkload }: DrawOptions): Scenario => {
+  const isDefault = Object.values(chosen).every((value) => value === undefined);
+  return isDefault && tier === 'light' && workloadVersion >= readersWorkload && seed % 6 === 0 ? withReaders : chosen;
+};
+
 const drawCluster = (
   engine: SimulatedEngine<ServiceTypes>,
   fixed: Scenario,
@@ -176,10 +204,10 @@ const drawCluster = (
   options: DrawOptions,
 ): Cluster => {
   const wanted = systemOptionsOf(options) as RsmSteering;
-  const scenario: Scenario = { ...fixed, ...wanted };
+  const scenario = scenarioOf({ ...fixed, ...wanted }, options);
   // Few runs are long enough to shrink to one member and grow again.
   const least = wanted.changes === true && options.forgets !== true ? 1 : 3;
-  const size = options.nodes ?? random.pick([least, 3, 3, 4, 5]);
+  const size = options.nodes ?? (scenario === withReaders ? 3 : random.pick([least, 3, 3, 4, 5]));
   const replicas = hostsFrom(0, size);
   const counts =
     scenario.app === undefined ? random.chance(0.3) || scenario.counts === true : scenario.app === 'counter';
@@ -209,8 +237,8 @@ const drawCluster = (
   const { clients, misusers } = clientsOf(scenario, founded, random, parts, options);
   // Drawn last, so that the rest of a run is the same with and without them. Whoever forgot is let in by itself, in
   // other runs.
-  const changes =
-    engine.changes !== false && options.forgets !== true && (wanted.changes ?? random.chance(0.4)) === true;
+  const mayChange = scenario !== withReaders && engine.changes !== false && options.forgets !== true;
+  const changes = mayChange && (wanted.changes ?? random.chance(0.4)) === true;
   const joined: readonly EndPoint[] = changes ? hostsFrom(size, Math.max(2, 6 - size)) : [];
   const hosts = [...replicas, ...joined];
   const losses = new MemberLosses(hosts);
@@ -229,6 +257,7 @@ const drawCluster = (
     constants: { ...constants, sizes: drawSizes(random) },
     ...{ hosts, history, clients: [...clients, ...misusers, ...operators] },
     losses: operator && losses,
+    isolatesLeader: scenario === withReaders,
     progress: (healed) => {
       if (operator !== undefined) operator.running = healed.running;
       return (engine.progress ?? serviceProgress)(
@@ -281,7 +310,7 @@ export const serviceSimulationOf = <T extends EngineTypes>(
       ...drawCluster(general, fixed, random, options),
       handsOver: (options.workloadVersion ?? handOverWorkload) >= handOverWorkload && random.chance(0.2),
     }),
-    workloadVersion: handOverWorkload,
+    workloadVersion: readersWorkload,
     claims: { safeUnder: networks, liveUnder: networks },
     scheduledClients: (constants) => new RsmScheduledClients(constants),
     strangers: arbitraryOf(general.schema).map(unauthorized),

@@ -79,13 +79,13 @@ export const readPlants: readonly RsmPlant[] = [
     id: 'RD2',
     title: 'a confirmation round that started before a read arrived counts for it',
     seenIn: "Ongaro's thesis, section 6.4, warns of it",
-    planted: bothSides,
+    planted: 'protocol and host',
     checks: ['INV'],
     patches: [
       { file: protocol('reads'), find: 'round: successor(round), opn', replace: 'round: Math.max(round, 1), opn' },
       { file: host('reads'), find: 'round: this.round + 1, opn', replace: 'round: Math.max(this.round, 1), opn' },
     ],
-    hunt: isolatedLeader,
+    hunt: defaults,
   },
   {
     id: 'RD3',
