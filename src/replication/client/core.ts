@@ -142,10 +142,17 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     const sent = this.#window?.size ?? 0;
     const requested = this.#window === undefined ? [] : takeOverdue(this.#window, nowMs);
     this.clock.gaveUp(sent - (this.#window?.size ?? 0), nowMs);
-    return [...requested, ...this.#reads.takeOverdue(nowMs)].map(({ id, timeoutMs }) => [
-      id,
-      failed(timedOut(timeoutMs, true)),
-    ]);
+    const overdue = [...requested, ...this.#reads.takeOverdue(nowMs)];
+    if (overdue.length > 0) this.#suspectLeader();
+    return overdue.map(({ id, timeoutMs }) => [id, failed(timedOut(timeoutMs, true))]);
+  }
+
+  /**
+   * A timeout can come before the first retry, and is then the only sign of a dead leader. Simulated clients, which are
+   * not paced, ignore it, so that saved runs replay unchanged.
+   */
+  #suspectLeader(): void {
+    if (this.#options.paced === true) this.#leader.isSilent();
   }
 
   protected override unsent(timeoutMs: number): Outcome {
@@ -350,6 +357,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
    */
   protected askAgain(nowMs: number): void {
     if (!this.busy) {
+      if (this.#opener.underWay !== undefined) this.#suspectLeader();
       this.#opener.end();
       return;
     }

@@ -138,10 +138,16 @@ const deadlines = async (cluster: ContractCluster): Promise<void> => {
   if (store === undefined) throw new Error('the test of deadlines needs a `store` among the tools of the system');
   const opened = await store.open(contextOf(await loadCluster(cluster.processes.configFile)), requestTimeoutMs);
   if (E.isLeft(opened)) throw new Error(opened.left);
-  const write = async (value: string): Promise<boolean> =>
-    E.isRight(await opened.right.set(Buffer.from('deadline'), Buffer.from(value)));
+  let lastError: unknown;
+  const write = async (value: string): Promise<boolean> => {
+    const outcome = await opened.right.set(Buffer.from('deadline'), Buffer.from(value));
+    if (E.isLeft(outcome)) lastError = outcome.left;
+    return E.isRight(outcome);
+  };
   try {
-    await eventually('a write succeeds', () => write('in time'));
+    await eventually('a write succeeds', () => write('in time')).catch((cause: unknown) => {
+      throw new Error(`${cluster.subject.configured} accepted no write: ${JSON.stringify(lastError)}`, { cause });
+    });
     // The request waits in the socket of a paused node until its client has given up.
     for (const node of cluster.running) node.pause();
     await sleep(100);

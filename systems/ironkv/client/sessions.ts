@@ -129,8 +129,14 @@ export class Sessions {
     this.#ask(opening.message);
   }
 
-  /** Nobody needs the answer to the question under way. */
+  /**
+   * Stops opening a session, because all requests have timed out. The next attempt goes to another host, since short
+   * timeouts leave no time for the retries that would. Simulated clients, which are not paced, keep their saved runs.
+   */
   endQuestion(): void {
+    const { paced, reliableHost } = this.#options;
+    if (paced === true && reliableHost === undefined && this.#opener.underWay !== undefined)
+      this.#anyHost = this.#directory.after(this.#anyHost, 1);
     this.#opener.end();
   }
 
