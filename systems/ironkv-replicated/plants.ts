@@ -140,7 +140,7 @@ export const plants: readonly Plant[] = [
     checks: ['RC'],
     simulatedOnly: true,
     patches: [hostFollowerSends],
-    hunt,
+    hunt: defaults,
   },
 ];
 

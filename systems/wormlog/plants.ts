@@ -1,11 +1,12 @@
 /** Bugs of shared logs on write-once registers, planted one at a time. */
 import type { ExplorationPlant, Hunt, Plant } from '../../src/checks/index.js';
 
+/** What plain `simulate` does. */
+const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
+
 const hostFile = 'systems/wormlog/host.js';
 const protocolFile = 'systems/wormlog/protocol.js';
 const seenIn = 'a design that trusts a failed write or a capture of a write-once register';
-
-const hunt: Hunt = { runs: 40, steps: 400 };
 
 export const plants: readonly Plant[] = [
   {
@@ -15,7 +16,7 @@ export const plants: readonly Plant[] = [
     planted: 'host',
     checks: ['RC'],
     patches: [{ file: hostFile, find: 'if (writer !== null) { q.next++;', replace: 'if (writer !== null) {' }],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'WL4',
@@ -30,7 +31,7 @@ export const plants: readonly Plant[] = [
         replace: 'resultOf(pending.asked, 0,',
       },
     ],
-    hunt: { runs: 40, steps: 300, faults: ['reorder'] },
+    hunt: defaults,
   },
 ];
 

@@ -56,7 +56,7 @@ export const plants: readonly Plant[] = [
     planted: 'host',
     checks: ['RC'],
     patches: [inHost(...unknownWins)],
-    hunt,
+    hunt: defaults,
   },
 ];
 

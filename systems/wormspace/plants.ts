@@ -1,6 +1,9 @@
 /** Plausible bugs of WormSpace. The register bugs are in the protocol, so only the register's monitor sees them. */
 import type { ExplorationPlant, Hunt, Patch, Plant } from '../../src/checks/index.js';
 
+/** What plain `simulate` does. */
+const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
+
 const inFile =
   (name: string) =>
   (find: string, replace: string): Patch => ({ file: `systems/wormspace/${name}.js`, find, replace });
@@ -209,7 +212,7 @@ export const plants: readonly Plant[] = [
         replace: 'request.state.wasUnknown',
       },
     ],
-    hunt: { runs: 40, steps: 600 },
+    hunt: defaults,
   },
 ];
 

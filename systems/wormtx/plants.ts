@@ -1,6 +1,9 @@
 /** Bugs of atomic commit on write-once registers, and a wrong spec of the registers, planted one at a time. */
 import type { ExplorationPlant, Hunt, Patch, Plant } from '../../src/checks/index.js';
 
+/** What plain `simulate` does. */
+const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
+
 const hostFile = 'systems/wormtx/host.js';
 const protocolFile = 'systems/wormtx/protocol.js';
 const seenIn = 'a design that trusts a failed write or a capture of a write-once register';
@@ -85,7 +88,7 @@ export const plants: readonly Plant[] = [
     planted: 'client',
     checks: ['LIN'],
     patches: [{ file: 'systems/wormtx/client-core.js', find: '&& pending.state === undefined', replace: '' }],
-    hunt: { runs: 40, steps: 200, faults: ['duplicate', 'delay'], strengths: 1 },
+    hunt: defaults,
   },
 ];
 

@@ -1,6 +1,6 @@
 /** Bugs of what a host answers where it executes nothing. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { defaults, host, hostFile, hunt, protocol } from './places.js';
+import { defaults, host, hostFile, protocol } from './places.js';
 
 /** In the order of their numbers. */
 export const answerPlants: readonly Plant[] = [
@@ -42,7 +42,7 @@ export const answerPlants: readonly Plant[] = [
         replace: '',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K34',
@@ -107,6 +107,6 @@ export const answerPlants: readonly Plant[] = [
         replace: 'keys += Math.max(0, to - from - 1);',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
 ];

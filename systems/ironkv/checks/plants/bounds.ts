@@ -1,6 +1,6 @@
 /** Bugs of what is bounded or shared, which no comparison of host and protocol shows: both do the same. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { defaults, host, hunt, protocol } from './places.js';
+import { defaults, host, protocol } from './places.js';
 
 /** In the order of their numbers. */
 export const boundPlants: readonly Plant[] = [
@@ -19,7 +19,7 @@ export const boundPlants: readonly Plant[] = [
         replace: 'shortTexts[bytes[from] >= 65 ? Math.min(length, 2) : length]',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K29',

@@ -3,7 +3,7 @@
  * noticed.
  */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { amongHosts, host, hostFile, hunt, live } from './places.js';
+import { defaults, host, hostFile, hunt, live } from './places.js';
 
 const seenIn = "the judge's semantics";
 
@@ -30,7 +30,7 @@ const hostFaults: readonly Plant[] = [
         replace: 'if (seqno <= peer.acked || seqno > peer.sent) { peer.ackedAtCheck = 0; return false; }',
       },
     ],
-    hunt: amongHosts,
+    hunt: defaults,
   },
   {
     id: 'KF3',

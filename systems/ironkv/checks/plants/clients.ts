@@ -2,7 +2,7 @@
  * Bugs of the client, which the simulation drives: no host does anything wrong, and only what clients saw, or did not
  * get, tells.
  */
-import { control, hunt, type KvHunt, type KvPlant, live } from './places.js';
+import { control, defaults, hunt, type KvHunt, type KvPlant } from './places.js';
 
 const core = 'systems/ironkv/client/core.js';
 const sessionWindow = 'src/client/session-window.js';
@@ -106,7 +106,7 @@ export const clientPlants: readonly KvPlant[] = [
     planted: 'client',
     checks: ['LIVE'],
     patches: [{ file: core, find: 'this.#lane.backTo(pending.seqno);', replace: '' }],
-    hunt: live,
+    hunt: defaults,
   },
   {
     id: 'KL5',

@@ -1,6 +1,6 @@
 /** Bugs of single commands, which only some values show. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { amongHosts, host } from './places.js';
+import { defaults, host } from './places.js';
 
 /** In the order of their numbers. */
 export const commandPlants: readonly Plant[] = [
@@ -18,7 +18,7 @@ export const commandPlants: readonly Plant[] = [
       },
     ],
     simulatedOnly: true,
-    hunt: amongHosts,
+    hunt: defaults,
   },
   {
     id: 'K45',
@@ -34,7 +34,7 @@ export const commandPlants: readonly Plant[] = [
       },
     ],
     simulatedOnly: true,
-    hunt: amongHosts,
+    hunt: defaults,
   },
   {
     id: 'K46',
@@ -50,6 +50,6 @@ export const commandPlants: readonly Plant[] = [
       },
     ],
     simulatedOnly: true,
-    hunt: amongHosts,
+    hunt: defaults,
   },
 ];

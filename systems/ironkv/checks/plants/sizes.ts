@@ -1,6 +1,6 @@
 /** Bugs of host code that only show where something has grown to a size: simulations draw these sizes small. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hunt } from './places.js';
+import { defaults, host, hunt } from './places.js';
 
 /** In the order of their numbers. */
 export const sizePlants: readonly Plant[] = [
@@ -18,7 +18,7 @@ export const sizePlants: readonly Plant[] = [
         replace: 'this.#los.splice(c + 1, 0, upper.keys[1] ?? upper.keys[0]);',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'K31',
@@ -50,6 +50,6 @@ export const sizePlants: readonly Plant[] = [
         replace: 'this.#used = 0; } const own',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
 ];

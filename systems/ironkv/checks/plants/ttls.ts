@@ -44,7 +44,7 @@ export const ttlPlants: readonly Plant[] = [
         replace: 'for (let i = 1; done &&',
       },
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'KV4',

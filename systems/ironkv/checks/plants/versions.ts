@@ -18,7 +18,7 @@ export const versionPlants: readonly KvPlant[] = [
         replace: "this.#scope.touchAt('table', key);",
       },
     ],
-    hunt: fewKeys,
+    hunt: defaults,
   },
   {
     id: 'KW2',

@@ -3,7 +3,7 @@
  * themselves.
  */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, library, quick } from './places.js';
+import { defaults, host, library, quick } from './places.js';
 
 const changes: readonly Plant[] = [
   {
@@ -43,7 +43,7 @@ const changes: readonly Plant[] = [
         replace: "value.fill(0); return { tag: 'execute',",
       },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
 ];
 

@@ -1,13 +1,6 @@
 /** Bugs of leaders that hand over. */
-import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
+import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, protocol } from './places.js';
-
-const hunt: Hunt = {
-  runs: 60,
-  steps: 1000,
-  handOvers: true,
-  faults: ['loss', 'delay', 'reorder', 'partition'],
-};
 
 const inHost = {
   file: host('election'),
@@ -23,7 +16,7 @@ export const handOverPlants: readonly Plant[] = [
     planted: 'host',
     checks: ['RC'],
     patches: [inHost],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'HO2',

@@ -74,7 +74,7 @@ const truncation: readonly RsmPlant[] = [
         replace: 'this.truncateTo(point); this.truncationPoint = point;',
       },
     ],
-    hunt: long,
+    hunt: defaults,
   },
 ];
 
@@ -83,7 +83,7 @@ const stateTransfer: readonly RsmPlant[] = [
     id: 'R29',
     title: 'a state transfer overwrites a newer state, because positions are not compared',
     seenIn: 'etcd 1763, hashicorp/raft 248',
-    planted: 'host; immediate log truncation',
+    planted: 'host',
     checks: ['RC'],
     patches: [
       { file: library('host/transfer'), find: 'if (opn <= this.#executor.opsComplete) return undefined;', replace: '' },
@@ -93,7 +93,7 @@ const stateTransfer: readonly RsmPlant[] = [
         replace: 'false',
       },
     ],
-    hunt: { ...long, parameters: smallPieces },
+    hunt: defaults,
   },
   {
     id: 'R31',

@@ -1,7 +1,7 @@
 /** Bugs of host code that only show where something has grown to a size: simulations draw these sizes small. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { crashes } from '../../../../src/checks/plants/storage.js';
-import { library, quick } from './places.js';
+import { defaults, library } from './places.js';
 
 /** In the order of their numbers. */
 export const sizePlants: readonly Plant[] = [
@@ -20,7 +20,7 @@ export const sizePlants: readonly Plant[] = [
         replace: 'this.#items = this.#items.slice(this.#head + 1); this.#head = 0;',
       },
     ],
-    hunt: { ...quick, faults: ['loss', 'delay'] },
+    hunt: defaults,
   },
   {
     id: 'R67',
@@ -36,7 +36,7 @@ export const sizePlants: readonly Plant[] = [
         replace: 'new Uint8Array(bytes.buffer.slice(0, bytes.length))',
       },
     ],
-    hunt: quick,
+    hunt: defaults,
   },
   {
     id: 'R68',

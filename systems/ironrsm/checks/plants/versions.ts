@@ -1,12 +1,9 @@
 /** Bugs of key versions, and of the switch to the protocol version that has them. */
-import { library, quick, type RsmHunt, type RsmPlant } from './places.js';
+import { defaults, library, type RsmPlant } from './places.js';
 
 const application = 'src/replication/shared/applications/kv.js';
 
 const shared = 'the key-value application, which host and judge share';
-
-/** One key and no faults, so that many commands meet on a watched key. */
-const oneKey: RsmHunt = { ...quick, faults: [], systemOptions: { app: 'kv', oneKey: true, changes: false } };
 
 export const versionPlants: readonly RsmPlant[] = [
   {
@@ -28,7 +25,7 @@ export const versionPlants: readonly RsmPlant[] = [
       },
       { file: application, find: 'swept, withoutVersion(watched, key),', replace: 'swept, watched,' },
     ],
-    hunt: oneKey,
+    hunt: defaults,
   },
   {
     id: 'RW2',
@@ -43,7 +40,7 @@ export const versionPlants: readonly RsmPlant[] = [
         replace: '? void (this.members.current = { ...this.members.current, version: message.version }) :',
       },
     ],
-    hunt: oneKey,
+    hunt: defaults,
   },
   {
     id: 'RW3',
@@ -54,6 +51,6 @@ export const versionPlants: readonly RsmPlant[] = [
     patches: [
       { file: library('host/members'), find: 'this.current = { ...this.#current,', replace: 'this.current = {' },
     ],
-    hunt: { ...quick, systemOptions: { changes: true } },
+    hunt: defaults,
   },
 ];
