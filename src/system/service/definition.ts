@@ -6,7 +6,7 @@ import { showValue } from '../../refinement/values/index.js';
 import { ModuleFault } from '../modules.js';
 import type { Predicates } from '../predicates.js';
 import { type AnyService, isRefusal, isService, type Request } from './api.js';
-import { failure, jsonOf, type Language, refusal, replyBytesMax, type Signature } from './language.js';
+import { failure, jsonOf, type Language, refusal, resultBytesMax, type Signature } from './language.js';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
@@ -51,8 +51,8 @@ const returnMistake = (language: Language, tag: string, returned: unknown): stri
     return `${tag} returned ${showValue(returned)}: return [nextState, result], or { error: 'why' } to refuse`;
   if (isRefusal(returned[1])) return `${tag} returned a state and an error: to refuse, return only { error: 'why' }`;
   const mistake = language.resultMistake(tag, returned[1]);
-  if (mistake !== undefined || Buffer.byteLength(jsonOf(returned[1])) <= replyBytesMax) return mistake;
-  return `the result of ${tag} is larger than ${replyBytesMax} bytes: return it in pages`;
+  if (mistake !== undefined || Buffer.byteLength(jsonOf(returned[1])) <= resultBytesMax) return mistake;
+  return `the result of ${tag} is larger than ${resultBytesMax} bytes: return it in pages`;
 };
 
 /**

@@ -13,7 +13,7 @@ export interface Signature {
   readonly returns: FieldType;
 }
 
-export const replyBytesMax = 1024 * 1024;
+export const resultBytesMax = 1024 * 1024;
 export const errorLengthMax = 1024;
 
 const failurePrefix = 'internal error: ';
