@@ -7,10 +7,10 @@ import type { ParameterTable } from '../../spec/constants.js';
 import { isRefusal, type Request } from '../../system/service/api.js';
 import type { Carrier } from '../../system/service/clients.js';
 import type { Timeless } from '../../system/service/exploration.js';
-import { failure, fromJson, jsonOf, refusal, replyBytesMax } from '../../system/service/language.js';
+import { failure, fromJson, jsonOf, refusal, resultBytesMax } from '../../system/service/language.js';
 import type { HandlerContext, Handlers } from './protocol.js';
 
-export const outputSchema: Schema<string> = S.text(replyBytesMax);
+export const outputSchema: Schema<string> = S.text(resultBytesMax);
 
 export const handlerCarrier: Carrier<Tagged & { readonly input?: Request; readonly output?: string }> = {
   request: (input, seqno) => ({ tag: 'input', seqno, input }),
@@ -23,8 +23,8 @@ const outputOf = (reply: unknown): string => {
   if (reply === undefined) return jsonOf(failure("a handler replied with undefined: pass the result, null or 'ok'"));
   try {
     const json = jsonOf(isRefusal(reply) ? refusal(reply.error) : reply);
-    if (Buffer.byteLength(json) <= replyBytesMax) return json;
-    return jsonOf(failure(`a result is larger than ${replyBytesMax} bytes: return it in pages`));
+    if (Buffer.byteLength(json) <= resultBytesMax) return json;
+    return jsonOf(failure(`a result is larger than ${resultBytesMax} bytes: return it in pages`));
   } catch (error) {
     if (!(error instanceof UnsupportedValue)) throw error;
     return jsonOf(failure('a result holds a Map, a Set or an instance of a class: use arrays and plain objects'));
