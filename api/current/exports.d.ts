@@ -1668,6 +1668,7 @@ interface DrawOptions extends WithSystemOptions {
   readonly holdVersion?: number | undefined;
   readonly workloadVersion?: number | undefined;
   readonly tier?: "light" | "full" | undefined;
+  readonly seed?: number | undefined;
   readonly forgets?: boolean | undefined;
   readonly wrongDates?: boolean | undefined;
   readonly parameters?: ParameterChoices | undefined;
@@ -6988,6 +6989,7 @@ interface Scenario<P = ServiceParameters> extends Omit<RsmSteering, "changes" | 
   readonly unknownMax?: number;
   readonly parameters?: Partial<P>;
   readonly application?: AnyApplication;
+  readonly habits?: Partial<SessionHabits>;
 }
 interface ScheduledClients<M> {
   sends(packet: Packet<M>): boolean;
@@ -7541,6 +7543,13 @@ interface SessionExpired {
   readonly known: "unknown";
 }
 type SessionFailure = Timeout | SessionExpired | Closed;
+interface SessionHabits extends UserHabits {
+  readonly ordered: boolean;
+  readonly window: number;
+  readonly retryMs: number;
+  readonly retryMsMax: number;
+  readonly readsBypassLog?: boolean;
+}
 declare class SessionOpener<M, T> {
   #private;
   constructor(options: RetryOptions, clock: RetryClock);
@@ -7815,6 +7824,7 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly store?: StoreUnderTest | undefined;
   readonly hasQuotas?: boolean | undefined;
   readonly handsOver?: boolean | undefined;
+  readonly isolatesLeader?: boolean | undefined;
 }
 interface SimulatedDatagram {
   readonly source: EndPoint;
