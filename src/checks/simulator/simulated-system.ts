@@ -121,7 +121,7 @@ export interface SimulatedCluster<T extends HostTypes> {
   readonly tally?: Tally<T> | undefined;
   /**
    * Judges what clients observed against simulated time, once, at the end of a run of `runMs`. `clockGainMs` bounds the
-   * time that the hosts' clocks gained through `skew` and `jump`.
+   * time that the hosts' clocks gained through `skew` and `jump`. It is `Infinity` in a light run.
    */
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
   /** Present if the run checks a key-value store's TTLs against real time, and restores it. */

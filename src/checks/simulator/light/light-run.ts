@@ -96,8 +96,12 @@ export const drawLightCluster = <T extends SystemTypes>(
   options: RunOptions,
 ): SimulatedCluster<T> => {
   const atBounds = options.seed % 3 === 2 ? drawAtBounds(system, random.fork(), options) : undefined;
-  // The checks against real time assume that delays are bounded.
-  const { progress, store: _store, judgeTiming: _timing, ...cluster } = atBounds ?? system.draw(random, options);
+  const { progress, store: _store, judgeTiming, ...drawn } = atBounds ?? system.draw(random, options);
+  // Light runs bound neither delays nor clocks. That waives the rules about real time, but not the rest of the verdict.
+  const cluster = {
+    ...drawn,
+    judgeTiming: judgeTiming && ((_: number, runMs: number) => judgeTiming(Infinity, runMs)),
+  };
   return checksLiveness(options) && progress !== undefined ? { ...cluster, progress } : cluster;
 };
 
