@@ -7,6 +7,15 @@ import { writeJsonHistory } from '../../src/checks/linearizability/json.js';
 import { saveRegression } from '../../src/checks/suite/regressions.js';
 import { systemDisk } from '../../src/host/disk.js';
 import { writeClockAnchor } from '../../src/node/clock-file.js';
+import { writeManifest } from '../../src/system/snapshots/backup-directory.js';
+import {
+  type CopyMessage,
+  chunkBytes,
+  encodeCopyMessage,
+  listingType,
+  pageBytes,
+} from '../../src/system/snapshots/copy-messages.js';
+import type { SnapshotFile } from '../../src/system/snapshots/snapshot-file.js';
 import type { Format } from './formats.js';
 
 const historySample = (): string => {
@@ -22,7 +31,27 @@ const sampled = (name: string, writer: string, text: string): Format => ({
   parts: { sample: text.trimEnd() },
 });
 
-/** `clock.json`, regressions, plant seeds and histories. */
+const copyMessages: readonly CopyMessage[] = [
+  { tag: 'open', nonce: 1, padding: Uint8Array.of(0) },
+  { tag: 'opened', nonce: 1, token: 2, listingBytes: 3 },
+  { tag: 'refused', nonce: 1, why: 'why' },
+  { tag: 'read', token: 2, file: 3, chunk: 4 },
+  { tag: 'page', nonce: 1, file: 3, page: 4, bytes: Uint8Array.of(5) },
+  { tag: 'close', token: 2 },
+];
+
+/** During an upgrade, the backup command and the nodes are of different releases. */
+const withCopyMessages = (manifest: Format): Format => ({
+  ...manifest,
+  parts: {
+    ...manifest.parts,
+    messages: copyMessages.map((one) => `${one.tag} ${Buffer.from(encodeCopyMessage(one)).toString('hex')}`).join('\n'),
+    listing: listingType.name,
+    sizes: JSON.stringify({ pageBytes, chunkBytes }),
+  },
+});
+
+/** `clock.json`, regressions, plant seeds, histories and backups. */
 export const sampledFormats = (): readonly Format[] => {
   const directory = mkdtempSync(join(tmpdir(), 'ironkeel-formats-'));
   const pathOf = (name: string): string => join(directory, `${name}.json`);
@@ -35,7 +64,9 @@ export const sampledFormats = (): readonly Format[] => {
     );
     const seed = { seed: 1, steps: 2, scope: { faultKinds: 3, protocolVersion: 4 }, digest: 'digest' };
     writeSeeds(pathOf('plant-seeds'), new Map([['P1', seed]]));
+    writeManifest(directory, [{ path: 'a.snapshot', digest: 'digest' } as SnapshotFile]);
     return [
+      withCopyMessages(written('backup', 'writeManifest')),
       written('clock', 'writeClockAnchor'),
       written('regressions', 'saveRegression'),
       written('plant-seeds', 'writeSeeds'),

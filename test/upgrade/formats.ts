@@ -27,6 +27,7 @@ import { requestsSchema, sessionsSchema } from '../../systems/ironrsm/shared/mes
 import { etcdFormat } from '../etcd/format.js';
 import { sampledFormats } from './file-formats.js';
 import { formsOfFields, inBraces } from './form-of-type.js';
+import { serviceFormat } from './service-format.js';
 
 declare module 'fp-ts/HKT.js' {
   interface URItoKind<A> {
@@ -184,6 +185,7 @@ export const formatsOfThisBuild = async (): Promise<readonly Format[]> => {
     ...checkerFormats(stored),
     ...sampledFormats(),
     etcdFormat(),
+    serviceFormat(),
   ];
 };
 

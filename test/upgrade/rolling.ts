@@ -6,7 +6,7 @@ import { rollingUpgrade, upgradedSystems } from '../../bench/upgrade/rolling-upg
 const upgrades = [
   { release: '4e1366ef', system: 'ironrsm' },
   { release: '4e1366ef', system: 'ironkv' },
-  ...upgradedSystems.map((system) => ({ release: '0.2.0', system }) as const),
+  ...(['0.2.0', '0.3.0'] as const).flatMap((release) => upgradedSystems.map((system) => ({ release, system }))),
 ] as const;
 
 export const itUpgrades = (operations: number, inFlight: number): void =>
