@@ -71,7 +71,7 @@ const applicationOperations = async (api: AnyService, request: ClientOperation):
     args,
     run: async (context) => {
       const line = E.tryCatch(
-        () => language.lineOf(language.parse(askedOf([name, ...context.args]))),
+        () => language.lineOf(language.asWritten(askedOf([name, ...context.args]))),
         (error) => (error as Error).message,
       );
       if (E.isLeft(line)) throw new UsageError(`The arguments are not valid for ${api.name}: ${line.left}.`);

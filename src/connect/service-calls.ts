@@ -5,6 +5,7 @@ import { wordsOf } from '../client/request-words.js';
 import { E } from '../spec/prelude.js';
 import type { Definition } from '../system/service/definition.js';
 import { isFailure } from '../system/service/language.js';
+import { fitsArguments } from '../system/tools/operations.js';
 import { CallError } from './call-error.js';
 import type { Caller } from './caller.js';
 
@@ -23,7 +24,8 @@ export const withService =
   ({ requests, language }: Definition, call: Call): Call =>
   async (tag, args, settings) => {
     const names = requests.get(tag)?.args;
-    if (names === undefined || names.size !== args.length) return call(tag, args, settings);
+    if (names === undefined || !fitsArguments(language.askArguments[tag] ?? [], args.length))
+      return call(tag, args, settings);
     const request = { ...Object.fromEntries([...names.keys()].map((name, i) => [name, args[i]])), tag };
     const line = E.tryCatch(
       () => language.lineOf(request),

@@ -44,6 +44,8 @@ export const codePoints: fc.Arbitrary<string> = fc.nat({ max: 0x10_ffff - surrog
   },
 );
 
+const optionalFields = new WeakSet<object>();
+
 const arbitraryWords: IronSchemable1<'IronArbitrary'> = {
   URI: 'IronArbitrary',
   literal: (...values) => fc.constantFrom(...values),
@@ -53,7 +55,21 @@ const arbitraryWords: IronSchemable1<'IronArbitrary'> = {
     type Member = fc.Arbitrary<never>;
     return fc.oneof(...(Object.values(members) as Member[]));
   },
-  struct: (fields) => fc.record(fields, { noNullPrototype: true }),
+  struct: (fields) => {
+    const all: Readonly<Record<string, fc.Arbitrary<unknown>>> = fields;
+    const requiredKeys = Object.entries(all).flatMap(([name, field]) => (optionalFields.has(field) ? [] : [name]));
+    const hasOptional = requiredKeys.length < Object.keys(all).length;
+    return fc.record(all, { noNullPrototype: true, ...(hasOptional && { requiredKeys }) }) as fc.Arbitrary<never>;
+  },
+  omittable: (present) => {
+    // A copy, because required fields may share the generator.
+    const field = present.map((value) => value);
+    optionalFields.add(field);
+    return field;
+  },
+  firstOf: (members) => fc.oneof(...members),
+  // A float has no declared bounds, and sums of the largest ones would overflow in any service.
+  float: fc.double({ min: -natMax, max: natMax, noNaN: true }).map((value) => (value === 0 ? 0 : value)),
   int,
   nat: int(0, natMax),
   bytes: (lengthMax) => fc.uint8Array({ maxLength: Math.min(lengthMax, generatedMax) }),

@@ -1,12 +1,47 @@
 /** Schemas as plain values, for the fields of messages and requests. */
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { IronSchemable, Schema, TypeOf } from './schema.js';
+import { normalizerOf } from './conversion.js';
+import { guardOf, type IronSchemable, type Schema, type TypeOf } from './schema.js';
 
 /** Schemas by field name. */
 export type Fields = Readonly<Record<string, Schema<unknown>>>;
 
-/** The object that `F` describes. */
+/** The mark of `S.optional`. */
+interface Optional<HasDefault extends boolean> {
+  readonly hasDefault: HasDefault;
+}
+
+/** The names of the optional fields of `F`. */
+type OptionalIn<F, HasDefault extends boolean> = {
+  [K in keyof F]: F[K] extends Optional<HasDefault> ? K : never;
+}[keyof F];
+
+/** The object that `F` describes, if it has no optional field. */
 export type ValuesOf<F> = { readonly [K in keyof F]: TypeOf<F[K]> };
+
+type WithOptional<T, Names> = [Names] extends [never]
+  ? Merged<T>
+  : Merged<Omit<T, Names & keyof T> & { readonly [K in Names & keyof T]?: T[K] | undefined }>;
+
+/** The object that `F` describes. */
+export type ObjectOf<F> = WithOptional<ValuesOf<F>, OptionalIn<F, false>>;
+
+/** A schema whose callers may omit fields that have defaults. */
+interface Accepting<Input> {
+  /** Never present. It carries the type. */
+  readonly input: Input;
+}
+
+type InputOf<T> = T extends Accepting<infer Input> ? Input : TypeOf<T>;
+
+/** `ObjectOf` before the defaults are filled in. */
+export type InputsOf<F> = WithOptional<{ readonly [K in keyof F]: InputOf<F[K]> }, OptionalIn<F, boolean>>;
+
+/**
+ * Fields without `S.optional`. They have overloads of their own, because generic code cannot see through the
+ * conditional types above.
+ */
+type PlainFields = Readonly<Record<string, Schema<unknown> & { readonly hasDefault?: never; readonly input?: never }>>;
 
 /** Merges an intersection, so that editors and type errors show one object. */
 export type Merged<T> = { readonly [K in keyof T]: T[K] } & {};
@@ -21,9 +56,26 @@ type Literal = string | number | boolean | null;
 
 /** Modules load without a type check, so `S.text` can arrive in the place of `S.text(64)`. Throws a `TypeError`. */
 export const assertSchema = (place: string, given: unknown): void => {
-  const builders: readonly unknown[] = [S.text, S.int, S.bytes, S.literal, S.nullable, S.list, S.struct];
+  const builders: readonly unknown[] = [
+    S.text,
+    S.int,
+    S.bytes,
+    S.literal,
+    S.nullable,
+    S.list,
+    S.struct,
+    S.optional,
+    S.union,
+  ];
   if (typeof given !== 'function' || builders.includes(given))
     throw new TypeError(`${place} is not a schema: use one such as S.nat, S.text(64) or S.struct({ ... })`);
+};
+
+/** `assertSchema` for a value that cannot be omitted. */
+export const assertRequired = (place: string, given: unknown): void => {
+  assertSchema(place, given);
+  if ('hasDefault' in (given as object))
+    throw new TypeError(`${place} cannot be S.optional, which is for arguments and fields: use S.nullable`);
 };
 
 const assertRange = (example: string, min: number, max: number): void => {
@@ -34,11 +86,76 @@ const assertRange = (example: string, min: number, max: number): void => {
 const interpreted = <W>(words: IronSchemable<W>, fields: Fields): never =>
   Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, field(words)])) as never;
 
+const missingWord = (name: string): never => {
+  throw new TypeError(`this interpreter of schemas lacks the word "${name}": add it`);
+};
+
+function nullable<A, Input>(value: Schema<A> & Accepting<Input>): Inline<A | null> & Accepting<Input | null>;
+function nullable<A>(value: Schema<A>): Inline<A | null>;
+function nullable<A>(value: Schema<A>): Schema<A | null> {
+  assertRequired('the argument of S.nullable', value);
+  return (words) => words.nullable(value(words));
+}
+
+function list<A, Input>(
+  item: Schema<A> & Accepting<Input>,
+  lengthMax: number,
+): Inline<readonly A[]> & Accepting<readonly Input[]>;
+function list<A>(item: Schema<A>, lengthMax: number): Inline<readonly A[]>;
+function list<A>(item: Schema<A>, lengthMax: number): Schema<readonly A[]> {
+  assertRequired('the first argument of S.list', item);
+  assertRange('S.list(S.nat, 100)', 0, lengthMax);
+  return (words) => words.list(item(words), lengthMax);
+}
+
+function struct<F extends PlainFields>(fields: F): Inline<Merged<ValuesOf<F>>>;
+function struct<F extends Fields>(fields: F): Inline<ObjectOf<F>> & Accepting<InputsOf<F>>;
+function struct(fields: Fields): Schema<unknown> {
+  for (const [name, field] of Object.entries(fields)) assertSchema(`the field "${name}"`, field);
+  return (words) => words.struct(interpreted(words, fields));
+}
+
+function optional<T extends Schema<unknown>>(
+  value: T,
+): Inline<TypeOf<T> | undefined> & Optional<false> & Accepting<InputOf<T>>;
+function optional<T extends Schema<unknown>>(
+  value: T,
+  fallback: NoInfer<InputOf<T>>,
+): Inline<TypeOf<T>> & Optional<true> & Accepting<InputOf<T>>;
+function optional(value: Schema<unknown>, given?: unknown): Schema<unknown> {
+  assertRequired('the first argument of S.optional', value);
+  const hasDefault = given !== undefined;
+  const fallback = normalizerOf(value)(given);
+  if (hasDefault && !guardOf(value).is(fallback))
+    throw new TypeError('the default of S.optional does not fit its type: write it like S.optional(S.nat, 0)');
+  const field: Schema<unknown> = hasDefault
+    ? (words) => words.defaulted?.(value(words), fallback) ?? value(words)
+    : (words) => (words.omittable ?? missingWord('omittable'))(value(words));
+  return Object.assign(field, { hasDefault });
+}
+
+const union = <Members extends readonly [Schema<unknown>, ...Schema<unknown>[]]>(
+  ...members: Members
+): Inline<TypeOf<Members[number]>> & Accepting<InputOf<Members[number]>> => {
+  if (members.length === 0) throw new TypeError('S.union has no members: write it like S.union(S.nat, S.text(64))');
+  for (const [i, member] of members.entries()) assertRequired(`argument ${i + 1} of S.union`, member);
+  const guards = members.map((member) => guardOf(member));
+  const indexOf = (value: unknown): number => guards.findIndex((guard) => guard.is(value));
+  const described: Schema<unknown> = (words) =>
+    (words.firstOf ?? missingWord('firstOf'))(
+      members.map((member) => member(words)),
+      indexOf,
+    );
+  return described as never;
+};
+
 /** The types of fields, for `service` and `messagesOf`. Every type has a bound, and each is a `Schema`. */
 export const S = {
   boolean: ((words) => words.boolean) as Schema<boolean>,
   /** A whole number from 0. */
   nat: ((words) => words.nat) as Schema<number>,
+  /** A finite number. */
+  float: ((words) => words.float ?? missingWord('float')) as Schema<number>,
   /** The address of a node or a client. */
   endPoint: ((words) => words.endPoint) as Schema<EndPoint>,
   /** A whole number from `min` to `max`. */
@@ -60,34 +177,32 @@ export const S = {
     <const A extends readonly [Literal, ...Literal[]]>(...values: A): Inline<A[number]> =>
     (words) =>
       words.literal(...values),
-  nullable: <A>(value: Schema<A>): Inline<A | null> => {
-    assertSchema('the argument of S.nullable', value);
-    return (words) => words.nullable(value(words));
-  },
-  list: <A>(item: Schema<A>, lengthMax: number): Inline<readonly A[]> => {
-    assertSchema('the first argument of S.list', item);
-    assertRange('S.list(S.nat, 100)', 0, lengthMax);
-    return (words) => words.list(item(words), lengthMax);
-  },
-  /** An object with exactly these fields. */
-  struct: <F extends Fields>(fields: F): Inline<Merged<ValuesOf<F>>> => {
-    for (const [name, field] of Object.entries(fields)) assertSchema(`the field "${name}"`, field);
-    return (words) => words.struct(interpreted(words, fields)) as never;
-  },
+  nullable,
+  list,
+  /** An object with these fields and no others. */
+  struct,
+  /** An argument or a field that may be omitted. A default replaces it in the arguments of a request. */
+  optional,
+  /** A value of any of these types. Members are numbered by position on the wire, so add new ones at the end. */
+  union,
 } as const;
 
 /**
  * The schema of a set of messages, from the fields of each: `messagesOf({ ping: { epoch: S.nat } })` describes
  * `{ tag: 'ping', epoch: 1 }`. Messages are numbered by position on the wire, so add new ones at the end.
  */
-export const messagesOf = <T extends Readonly<Record<string, Fields>>>(
+export function messagesOf<T extends Readonly<Record<string, PlainFields>>>(
   table: T,
-): Inline<{ [Tag in keyof T & string]: Merged<{ tag: Tag } & ValuesOf<T[Tag]>> }[keyof T & string]> => {
+): Inline<{ [Tag in keyof T & string]: Merged<{ tag: Tag } & ValuesOf<T[Tag]>> }[keyof T & string]>;
+export function messagesOf<T extends Readonly<Record<string, Fields>>>(
+  table: T,
+): Inline<{ [Tag in keyof T & string]: Merged<{ tag: Tag } & ObjectOf<T[Tag]>> }[keyof T & string]>;
+export function messagesOf(table: Readonly<Record<string, Fields>>): Schema<unknown> {
   const members = Object.entries(table).map(([tag, fields]) => {
     if (typeof fields !== 'object' || fields === null)
       throw new TypeError(`the message "${tag}" needs an object of fields, such as { epoch: S.nat }`);
     if ('tag' in fields) throw new TypeError(`the message "${tag}" has a field "tag", which is reserved: rename it`);
     return [tag, S.struct({ tag: S.literal(tag), ...fields })] as const;
   });
-  return (words) => words.sum('tag')(interpreted(words, Object.fromEntries(members))) as never;
-};
+  return (words) => words.sum('tag')(interpreted(words, Object.fromEntries(members)));
+}

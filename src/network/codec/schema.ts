@@ -36,6 +36,11 @@ export interface IronSchemable<S> extends Pick<Schemable<S>, 'URI' | 'literal' |
   readonly list: <A>(item: HKT<S, A>, lengthMax: number) => HKT<S, readonly A[]>;
   /** Use it through `withOptional`. */
   readonly extended?: <A>(base: HKT<S, A>, longer: HKT<S, A>, field: string) => HKT<S, A>;
+  /** Use this word and the following ones through `S.float`, `S.optional` and `S.union`. */
+  readonly float?: HKT<S, number>;
+  readonly omittable?: <A>(present: HKT<S, A>) => HKT<S, A | undefined>;
+  readonly defaulted?: <A>(present: HKT<S, A>, fallback: A) => HKT<S, A>;
+  readonly firstOf?: <A>(members: readonly HKT<S, A>[], indexOf: (value: unknown) => number) => HKT<S, A>;
 }
 
 /** What an interpreter of schemas supplies: a meaning for each word. */
@@ -50,6 +55,14 @@ export interface IronSchemable1<S extends URIS>
   readonly list: <A>(item: Kind<S, A>, lengthMax: number) => Kind<S, readonly A[]>;
   /** A member of a sum that is `longer` if it has `field`. An interpreter without this word sees only `base`. */
   readonly extended?: <A>(base: Kind<S, A>, longer: Kind<S, A>, field: string) => Kind<S, A>;
+  /** A finite number. -0 equals 0. */
+  readonly float?: Kind<S, number>;
+  /** A field of a struct that may be missing or `undefined`. */
+  readonly omittable?: <A>(present: Kind<S, A>) => Kind<S, A | undefined>;
+  /** A field that callers may omit. An interpreter without this word sees only `present`. */
+  readonly defaulted?: <A>(present: Kind<S, A>, fallback: A) => Kind<S, A>;
+  /** A union. `indexOf` returns the first member that allows a value, or -1. */
+  readonly firstOf?: <A>(members: readonly Kind<S, A>[], indexOf: (value: unknown) => number) => Kind<S, A>;
 }
 
 /** The shape of a value of type `A`, to be read by any interpreter. */
@@ -111,6 +124,11 @@ const guardWords: IronSchemable1<Guard.URI> = {
   literal: Guard.literal,
   boolean: Guard.boolean,
   nullable: Guard.nullable,
+  float: { is: (u): u is number => Number.isFinite(u) },
+  omittable: <A>(present: Guard.Guard<unknown, A>) => ({
+    is: (u: unknown): u is A | undefined => u === undefined || present.is(u),
+  }),
+  firstOf: <A>(_: unknown, indexOf: (value: unknown) => number) => ({ is: (u: unknown): u is A => indexOf(u) >= 0 }),
   extended: (base, longer) => Guard.union(base, longer),
   sum:
     <T extends string>(tag: T) =>
@@ -123,9 +141,14 @@ const guardWords: IronSchemable1<Guard.URI> = {
     },
   struct: <A>(fields: { [K in keyof A]: Guard.Guard<unknown, A[K]> }) => {
     const guards = Object.entries<Guard.Guard<unknown, unknown>>(fields);
+    const optional = guards.filter(([, guard]) => guard.is(undefined)).map(([key]) => key);
     return {
       is: (u: unknown): u is { readonly [K in keyof A]: A[K] } => {
-        if (typeof u !== 'object' || u === null || Array.isArray(u) || !hasKeyCount(u, guards.length)) return false;
+        if (typeof u !== 'object' || u === null || Array.isArray(u)) return false;
+        let keyCount = guards.length;
+        for (const key of optional) if (!(key in u)) keyCount--;
+        // Empty bytes have no keys either, and may be another member of the same union.
+        if (!hasKeyCount(u, keyCount) || u instanceof Uint8Array) return false;
         return guards.every(([key, guard]) => guard.is((u as Record<string, unknown>)[key]));
       },
     };
@@ -154,6 +177,10 @@ const eqWords: IronSchemable1<EqSchema.URI> = {
       const isLonger = field in (a as object);
       return isLonger === field in (b as object) && (isLonger ? longer : base).equals(a, b);
     }),
+  float: Eq.eqStrict,
+  omittable: (present) => Eq.fromEquals((a, b) => a !== undefined && b !== undefined && present.equals(a, b)),
+  firstOf: (members, indexOf) =>
+    Eq.fromEquals((a, b) => indexOf(a) === indexOf(b) && members[indexOf(a)]?.equals(a, b) === true),
   int: () => Eq.eqStrict,
   nat: Eq.eqStrict,
   bytes: () => Eq.fromEquals(sameBytes),

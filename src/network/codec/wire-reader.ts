@@ -27,6 +27,7 @@ export interface WireReader<A> {
   readonly only?: Literal;
   /** The reader of a sum's member when it has its optional field. */
   readonly longer?: WireReader<A>;
+  readonly isOptional?: true;
 }
 
 type Field = readonly [name: string, reader: WireReader<unknown>];
@@ -186,6 +187,35 @@ const nullable = <A>(or: WireReader<A>): WireReader<A | null> => ({
   },
 });
 
+const float: WireReader<number> = {
+  read: () => {
+    if (readBytesLength() !== 8) return FAIL;
+    double.setUint32(0, uint32());
+    double.setUint32(4, uint32());
+    const value = double.getFloat64(0);
+    return Number.isFinite(value) && !Object.is(value, -0) ? value : FAIL;
+  },
+};
+
+const omittable = <A>(present: WireReader<A>): WireReader<A | undefined> => ({
+  read: () => {
+    const length = readArrayLength();
+    if (length === 0) return undefined;
+    return length === 1 ? present.read() : FAIL;
+  },
+  isOptional: true,
+});
+
+const firstOf = <A>(members: readonly WireReader<A>[], indexOf: (value: unknown) => number): WireReader<A> => ({
+  read: () => {
+    const index = readArrayLength() === 2 ? readNumber() : -1;
+    const member = members[index];
+    const value = member === undefined ? FAIL : member.read();
+    // Members may overlap, and a value must have only one encoding.
+    return value !== FAIL && indexOf(value) === index ? value : FAIL;
+  },
+});
+
 const boolean: WireReader<boolean> = {
   read: () => {
     const token = source[at++];
@@ -216,7 +246,10 @@ const list = <A>(item: WireReader<A>, lengthMax: number): WireReader<readonly A[
 const compiled = (constant: string, fields: readonly Field[]): Read<unknown> => {
   const lines = fields.map((_, i) => `const v${i} = r${i}(); if (v${i} === FAIL) return FAIL;`);
   const readers = fields.map((_, i) => `const r${i} = readers[${i}];`);
-  const object = `{ ${constant}${fields.map(([name], i) => `${name}: v${i}`).join(', ')} }`;
+  const entries = fields.map(([name, { isOptional }], i) =>
+    isOptional ? `...(v${i} !== undefined && { ${name}: v${i} })` : `${name}: v${i}`,
+  );
+  const object = `{ ${constant}${entries.join(', ')} }`;
   const body = `${readers.join('\n')}\nreturn () => {\n${lines.join('\n')}\nreturn ${object};\n};`;
   const make = new Function('readers', 'FAIL', body);
   return make(
@@ -294,6 +327,9 @@ const readerWords: IronSchemable1<'IronWireReader'> = {
   literal: (...values) => literal(values),
   boolean,
   nullable,
+  float,
+  omittable,
+  firstOf,
   sum,
   struct,
   int,

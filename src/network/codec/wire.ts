@@ -1,7 +1,8 @@
 /**
  * The wire form of a schema: positional arrays of whole numbers, booleans, nulls and byte strings. A sum is
  * `[member's index, ...its other fields]`, a struct the array of its fields, both in declared order; a literal is its
- * index, text its UTF-8 bytes, an IPv4 endpoint one number and any other its text. wire-reader.ts reads this form.
+ * index, text its UTF-8 bytes, an IPv4 endpoint one number and any other its text. A float is its eight bytes, an
+ * optional field `[]` or `[value]`, and a union `[member's index, value]`. wire-reader.ts reads this form.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
@@ -29,6 +30,7 @@ export interface Wire<A> {
   readonly only?: Literal;
   /** The form of a sum's member when it has its optional field. */
   readonly extension?: Field;
+  readonly isOptional?: true;
 }
 
 type Field = readonly [name: string, wire: Wire<unknown>];
@@ -48,6 +50,16 @@ const int = (min: number, max: number): Wire<number> => {
   return {
     toWire: (value) => (isInt(value, min, max) ? value : refuse(`a whole number from ${min} to ${max}`)),
   };
+};
+
+/** Written as bytes, because msgpackr chooses the token of a number by its value. */
+const float: Wire<number> = {
+  toWire: (value) => {
+    if (!Number.isFinite(value)) return refuse('a finite number');
+    const encoded = Buffer.allocUnsafe(8);
+    encoded.writeDoubleBE(value === 0 ? 0 : (value as number));
+    return new Bin(encoded);
+  },
 };
 
 const bytes = (lengthMax: number): Wire<Uint8Array> => {
@@ -101,11 +113,15 @@ type ToArray = (value: unknown) => unknown[];
 const compiled = (first: string, fields: readonly Field[], keyCount: number): ToArray => {
   const writers = fields.map((_, i) => `const w${i} = writers[${i}];`);
   const items = fields.map(([name], i) => `w${i}(value[${JSON.stringify(name)}])`);
+  const missing = fields
+    .filter(([, wire]) => wire.isOptional)
+    .map(([name]) => `if (!(${JSON.stringify(name)} in value)) keys++;`);
   const body = `${writers.join('\n')}
 return (value) => {
   if (typeof value !== 'object' || value === null || isArray(value)) return refuse();
   let keys = 0;
   for (const _ in value) keys++;
+  ${missing.join('\n')}
   if (keys !== ${keyCount}) return refuse();
   return [${first === '' ? items.join(', ') : [first, ...items].join(', ')}];
 };`;
@@ -174,6 +190,17 @@ const wireWords: IronSchemable1<'IronWire'> = {
     toWire: (value) => (typeof value === 'boolean' ? value : refuse('a boolean')),
   },
   nullable,
+  float,
+  omittable: (present) => ({
+    toWire: (value) => (value === undefined ? [] : [present.toWire(value)]),
+    isOptional: true,
+  }),
+  firstOf: (members, indexOf) => ({
+    toWire: (value) => {
+      const index = indexOf(value);
+      return [index, (members[index] ?? refuse('a member of the union')).toWire(value)];
+    },
+  }),
   sum,
   struct,
   int,

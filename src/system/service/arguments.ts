@@ -80,7 +80,7 @@ export class ArgumentSource {
       const habit = this.#habits.get(name) as Habit;
       const isUnique = habit.isUnique && mayBeUnique && !isRead;
       if (!isUnique && example !== undefined) return [name, example[name]];
-      const given = all.map((one) => one[name]).filter(fits);
+      const given = all.map((one) => one[name]).filter((value) => value !== undefined && fits(value));
       if (!isUnique && given.length > 0 && random.chance(0.7)) return [name, random.pick(given)];
       return [name, this.#value(random, shape, { isUnique, refersBack: habit.refersBack || habit.isUnique })];
     });
@@ -100,6 +100,10 @@ export class ArgumentSource {
         return Array.from({ length: Math.min(shape.lengthMax, random.pick([0, 1, 2, 2, 3])) }, () => part(shape.item));
       case 'struct':
         return Object.fromEntries(Object.entries(shape.fields).map(([name, field]) => [name, part(field)]));
+      case 'optional':
+        return random.chance(0.3) ? undefined : part(shape.present);
+      case 'float':
+        return (part({ kind: 'int', min: -edgeMax, max: edgeMax }) as number) + random.pick([0, 0, 0.5, -0.25, -0.9]);
       case 'union':
         return part(random.pick(random.chance(0.4) ? shape.members.slice(0, 1) : shape.members));
       default:

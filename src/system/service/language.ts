@@ -30,9 +30,13 @@ export const isFailure = (reply: unknown): reply is Refusal =>
 const sortingFields = (_: string, value: unknown): unknown =>
   typeof value !== 'object' || value === null || Array.isArray(value)
     ? value
-    : Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+    : Object.fromEntries(
+        Object.entries(value)
+          .filter(([, field]) => field?.['#undefined'] !== true)
+          .sort(([a], [b]) => (a < b ? -1 : 1)),
+      );
 
-/** JSON with sorted fields, so that equal values have equal text. */
+/** JSON with sorted fields and without `undefined` ones, so that equal values have equal text. */
 export const jsonOf = (value: unknown): string => JSON.stringify(toPlain(value), sortingFields);
 
 /** The inverse of `jsonOf`; `undefined` for other text. */
@@ -41,20 +45,47 @@ export const fromJson = (text: string): unknown => {
   return E.isRight(value) ? value.right : undefined;
 };
 
-/** A linearizability history holds only scalars, so other values become their JSON. */
-const scalarOf = (value: unknown): Value =>
-  typeof value === 'object' && value !== null ? jsonOf(value) : (value as Value);
+/** Stands for an optional argument that is omitted. */
+const omitted = '_';
 
-const argumentIn = ({ shape, fits }: FieldType, word: string): unknown => {
+/** Whether a history holds values other than strings as strings. */
+const hasEncodedValues = ({ shape }: FieldType): boolean =>
+  alternativesOf(shape).some(({ kind }) => ['struct', 'list', 'bytes', 'optional'].includes(kind));
+
+/** The inverse of `scalarOf`. */
+const typed = (type: FieldType, value: Result): unknown => {
+  if (typeof value !== 'string' || !hasEncodedValues(type)) return value;
+  if (value === omitted && type.shape.kind === 'optional') return undefined;
+  return /^["[{]/.test(value) ? fromJson(value) : value;
+};
+
+/** A linearizability history holds only scalars. Other values become their JSON, as do strings that look like it. */
+const scalarOf = (type: FieldType, value: unknown): Value => {
+  if (value === undefined) return omitted;
+  if (typeof value === 'string') return typed(type, value) === value ? value : jsonOf(value);
+  return typeof value === 'object' && value !== null ? jsonOf(value) : (value as Value);
+};
+
+const argumentIn = ({ shape, fits, normalize }: FieldType, word: string): unknown => {
   if (shape.kind === 'text') return word;
+  if (shape.kind === 'optional' && word === omitted) return undefined;
   const value = fromJson(word);
-  if (fits(value)) return value;
-  if (shape.kind === 'bytes') return new TextEncoder().encode(word);
+  if (value !== undefined && fits(normalize(value))) return value;
+  if ((shape.kind === 'optional' ? shape.present : shape).kind === 'bytes') return new TextEncoder().encode(word);
   return value === undefined || fits(word) ? word : value;
 };
 
-const wordFor = (type: FieldType, value: unknown): string =>
-  typeof value === 'string' && argumentIn(type, value) === value ? value : jsonOf(value);
+const wordFor = (type: FieldType, value: unknown): string => {
+  if (value === undefined) return omitted;
+  return typeof value === 'string' && argumentIn(type, value) === value ? value : jsonOf(value);
+};
+
+/** A line may end after its last required argument. */
+const wordsMinOf = (args: Signature['args']): number =>
+  [...args.values()].findLastIndex(({ shape }) => shape.kind !== 'optional') + 1;
+
+const usageOf = (args: Signature['args']): readonly string[] =>
+  [...args.keys()].map((name, i) => (i < wordsMinOf(args) ? name : `[${name}]`).toUpperCase());
 
 /** The methods that take a request throw a `RangeError` if it is invalid. */
 export class Language {
@@ -66,40 +97,49 @@ export class Language {
   constructor(service: string, signatures: ReadonlyMap<string, Signature>) {
     this.#service = service;
     this.#signatures = signatures;
-    this.askArguments = Object.fromEntries(
-      [...signatures].map(([tag, { args }]) => [tag, [...args.keys()].map((name) => name.toUpperCase())]),
-    );
+    this.askArguments = Object.fromEntries([...signatures].map(([tag, { args }]) => [tag, usageOf(args)]));
   }
 
-  /** The declared arguments of `request`, without any other field. */
+  /** The declared arguments of `request` with their defaults, without any other field. */
   argumentsOf(request: Request): Readonly<Record<string, unknown>> {
     const args: Record<string, unknown> = {};
-    for (const [name, { fits, shape }] of this.#signatureOf(request.tag).args) {
-      if (!fits(request[name]))
+    for (const [name, { fits, shape, normalize }] of this.#signatureOf(request.tag).args) {
+      const value = normalize(request[name]);
+      if (!fits(value))
         throw new RangeError(`"${name}" of ${request.tag} must be ${describe(shape)}, not ${showValue(request[name])}`);
-      args[name] = request[name];
+      if (value !== undefined) args[name] = value;
     }
     return args;
   }
 
+  /** Omitted arguments stay omitted, so a version of the service that lacks them also accepts the line. */
   lineOf(request: Request): string {
-    const values = this.argumentsOf(request);
-    const { args } = this.#signatureOf(request.tag);
-    return askedOf([request.tag, ...[...args].map(([name, type]) => wordFor(type, values[name]))]);
+    this.argumentsOf(request);
+    const args = [...this.#signatureOf(request.tag).args];
+    const given = args.slice(0, args.findLastIndex(([name]) => request[name] !== undefined) + 1);
+    return askedOf([request.tag, ...given.map(([name, type]) => wordFor(type, request[name]))]);
   }
 
   parse(line: string): Request {
+    const request = this.asWritten(line);
+    return { tag: request.tag, ...this.argumentsOf(request) };
+  }
+
+  /** `parse` without defaults, and without a check of the arguments' types. */
+  asWritten(line: string): Request {
     const [tag = '', ...words] = wordsOf(line);
     const { args } = this.#signatureOf(tag);
-    if (words.length !== args.size)
+    if (words.length !== args.size && (words.length > args.size || words.length < wordsMinOf(args)))
       throw new RangeError(`wrong number of arguments: use ${[tag, ...(this.askArguments[tag] ?? [])].join(' ')}`);
-    const values = [...args].map(([name, type], i) => [name, argumentIn(type, words[i] as string)]);
-    return { tag, ...this.argumentsOf({ tag, ...Object.fromEntries(values) }) };
+    const values = [...args].map(([name, type], i) => [name, argumentIn(type, words[i] ?? omitted)]);
+    return { tag, ...Object.fromEntries(values) };
   }
 
   /** A request as an operation of a history. */
   callOf(request: Request): Call {
-    return { op: request.tag, args: Object.values(this.argumentsOf(request)).map(scalarOf) };
+    const values = this.argumentsOf(request);
+    const { args } = this.#signatureOf(request.tag);
+    return { op: request.tag, args: [...args].map(([name, type]) => scalarOf(type, values[name])) };
   }
 
   /** The inverse of `callOf`. */
@@ -119,7 +159,7 @@ export class Language {
   resultOf(tag: string, reply: unknown): Result {
     if (isRefusal(reply)) return reply;
     const mistake = this.resultMistake(tag, reply);
-    return mistake === undefined ? scalarOf(reply) : failure(mistake);
+    return mistake === undefined ? scalarOf(this.#signatureOf(tag).returns, reply) : failure(mistake);
   }
 
   /** `resultOf` for a reply in JSON. */
@@ -139,9 +179,3 @@ export class Language {
     throw new RangeError(`${this.#service} has no request ${showValue(tag)}: use one of ${known}`);
   }
 }
-
-/** The inverse of `scalarOf`. No schema allows both strings and compound values. */
-const typed = ({ shape }: FieldType, value: Result): unknown =>
-  typeof value === 'string' && alternativesOf(shape).some(({ kind }) => ['struct', 'list', 'bytes'].includes(kind))
-    ? fromJson(value)
-    : value;

@@ -1,5 +1,7 @@
 /** A schema as data, from which a service derives its generated arguments and its error messages. */
+import { normalizerOf } from '../../network/codec/conversion.js';
 import { guardOf, type Schema } from '../../network/codec/schema.js';
+import { toPlain } from '../../protocol/values/plain.js';
 import { natMax } from '../../spec/nat.js';
 
 export type Shape =
@@ -7,6 +9,9 @@ export type Shape =
   | { readonly kind: 'int'; readonly min: number; readonly max: number }
   | { readonly kind: 'text' | 'bytes'; readonly lengthMax: number }
   | { readonly kind: 'endPoint' }
+  | { readonly kind: 'float' }
+  /** `fallback` is the default, in its plain form. */
+  | { readonly kind: 'optional'; readonly present: Shape; readonly fallback?: unknown }
   | { readonly kind: 'list'; readonly item: Shape; readonly lengthMax: number }
   | { readonly kind: 'struct'; readonly fields: Readonly<Record<string, Shape>> }
   | { readonly kind: 'union'; readonly members: readonly Shape[] };
@@ -24,6 +29,10 @@ const words = {
   list: (item: Shape, lengthMax: number): Shape => ({ kind: 'list', item, lengthMax }),
   struct: (fields: Record<string, Shape>): Shape => ({ kind: 'struct', fields }),
   nullable: (value: Shape): Shape => ({ kind: 'union', members: [value, literal(null)] }),
+  float: { kind: 'float' },
+  omittable: (present: Shape): Shape => ({ kind: 'optional', present }),
+  defaulted: (present: Shape, fallback: unknown): Shape => ({ kind: 'optional', present, fallback: toPlain(fallback) }),
+  firstOf: (members: readonly Shape[]): Shape => ({ kind: 'union', members }),
   sum:
     () =>
     (members: Record<string, Shape>): Shape => ({ kind: 'union', members: Object.values(members) }),
@@ -33,16 +42,28 @@ const words = {
 export interface FieldType {
   readonly shape: Shape;
   readonly fits: (value: unknown) => boolean;
+  /** Fills in the defaults, which `fits` requires. */
+  readonly normalize: (value: unknown) => unknown;
 }
 
 export const typeOf = (schema: Schema<unknown>): FieldType => ({
   shape: (schema as unknown as (given: typeof words) => Shape)(words),
   fits: guardOf(schema).is,
+  normalize: normalizerOf(schema),
 });
 
 /** The members of a union, or the shape itself. */
 export const alternativesOf = (shape: Shape): readonly Shape[] =>
   shape.kind === 'union' ? shape.members.flatMap(alternativesOf) : [shape];
+
+/** Whether the shape allows an object whose only field is `error`. */
+export const allowsRefusal = (shape: Shape): boolean =>
+  alternativesOf(shape).some(
+    (one) =>
+      one.kind === 'struct' &&
+      'error' in one.fields &&
+      Object.entries(one.fields).every(([name, { kind }]) => name === 'error' || kind === 'optional'),
+  );
 
 /** Completes the phrase "must be". */
 export const describe = (shape: Shape): string => {
@@ -51,6 +72,10 @@ export const describe = (shape: Shape): string => {
       return shape.values.map((value) => JSON.stringify(value)).join(' or ');
     case 'int':
       return `a whole number from ${shape.min} to ${shape.max}`;
+    case 'float':
+      return 'a finite number';
+    case 'optional':
+      return `${describe(shape.present)}${'fallback' in shape ? '' : ' (optional)'}`;
     case 'text':
       return `text of at most ${shape.lengthMax} characters`;
     case 'bytes':

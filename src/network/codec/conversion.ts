@@ -1,0 +1,56 @@
+/** Rewrites values along their schema. Anything that does not fit is left for a guard or the codec to refuse. */
+import { type IronSchemable1, interpret } from './schema.js';
+
+type Convert = (value: unknown) => unknown;
+
+declare module 'fp-ts/HKT.js' {
+  interface URItoKind<A> {
+    readonly IronConversion: Convert;
+  }
+}
+
+const unchanged: Convert = (value) => value;
+
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
+
+const struct = (fields: Readonly<Record<string, Convert>>): Convert => {
+  const changing = Object.entries(fields).filter(([, convert]) => convert !== unchanged);
+  if (changing.length === 0) return unchanged;
+  return (value) => {
+    if (!isRecord(value)) return value;
+    const copy = { ...value };
+    for (const [name, convert] of changing) {
+      copy[name] = convert(value[name]);
+      if (copy[name] === undefined) delete copy[name];
+    }
+    return copy;
+  };
+};
+
+/** The words of `normalizerOf`, for other conversions to override. */
+export const conversionWords: IronSchemable1<'IronConversion'> = {
+  URI: 'IronConversion',
+  literal: () => unchanged,
+  boolean: unchanged,
+  int: () => unchanged,
+  nat: unchanged,
+  text: () => unchanged,
+  bytes: () => unchanged,
+  endPoint: unchanged,
+  float: (value) => (value === 0 ? 0 : value),
+  nullable: (or) => or,
+  omittable: (present) => (value) => (value === undefined ? value : present(value)),
+  defaulted: (present, fallback) => (value) => present(value === undefined ? fallback : value),
+  list: (item) => (item === unchanged ? item : (value) => (Array.isArray(value) ? value.map(item) : value)),
+  struct,
+  sum: (tag) => (members) => {
+    const byTag = new Map<unknown, Convert>(Object.entries(members));
+    return (value) => (isRecord(value) ? (byTag.get(value[tag]) ?? unchanged)(value) : value);
+  },
+  firstOf: (members, indexOf) => (value) =>
+    (members[indexOf(value)] ?? members.find((convert) => indexOf(convert(value)) >= 0) ?? unchanged)(value),
+};
+
+/** Fills in defaults, removes optional fields that are `undefined`, and turns -0 into 0. */
+export const normalizerOf = interpret(conversionWords);
