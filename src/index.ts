@@ -131,7 +131,7 @@ export { membersOf, rolesOf } from './system/members.js';
 export type { ExploredHosts, ExploredProtocol, Models, ProtocolModel } from './system/models.js';
 export { ModuleFault } from './system/modules.js';
 export type { GatewayParts, RespStoreParts } from './system/serve.js';
-export type { ServiceApi } from './system/service/api.js';
+export type { ServiceApi, ServiceContext } from './system/service/api.js';
 export { service } from './system/service/service.js';
 export type { ShortExploration } from './system/short-exploration.js';
 export type { ShortSimulation } from './system/short-simulation.js';

@@ -18,7 +18,7 @@ import { ModuleFault } from './modules.js';
 import { evidenceOf, type Predicates } from './predicates.js';
 import { isService } from './service/api.js';
 import { type Carrier, clientsOf, plainCarrier, type SendTo, serviceInvariants } from './service/clients.js';
-import { type Definition, definitionOf } from './service/definition.js';
+import { assertNeedsNoEngine, type Definition, definitionOf } from './service/definition.js';
 import { defaultExplorations } from './service/exploration.js';
 import { exampleLines } from './service/workload.js';
 import { nodesOf } from './short-exploration.js';
@@ -159,6 +159,7 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
   const { nodes, invariants = {}, eventually, liveUnder, safeUnder, sendTo, host, parameters = {}, ...parts } = given;
   const { name } = parts.protocol;
   const service = parts.api && definitionOf(parts.api);
+  if (service) assertNeedsNoEngine(service, 'a protocol of your own');
   const isChecked = Object.keys({ ...invariants, ...eventually }).length > 0 || parts.cluster !== undefined;
   if (service?.linearizable === false && !isChecked)
     throw new ModuleFault(

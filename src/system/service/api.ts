@@ -29,6 +29,16 @@ export type MessageOf<Calls extends ServiceCalls> =
   | { readonly tag: 'refused'; readonly seqno: number; readonly error: string }
   | { readonly tag: 'redirect'; readonly seqno: number; readonly leader: EndPoint };
 
+/** The third argument of a `timed` request, and the second of `migrate`. Timers change only if the call succeeds. */
+export interface ServiceContext<R = Request> {
+  /** The log's time, which is the same on every replica. It never goes back, and it is not a date. */
+  readonly nowMs: number;
+  /** Executes `request` once, at least `afterMs` from now. It replaces a pending timer that has the same key. */
+  schedule(key: string, afterMs: number, request: R): void;
+  /** Removes the pending timer with this key, if there is one. */
+  cancel(key: string): void;
+}
+
 /** A service whose types are hidden. */
 export interface AnyService {
   readonly kind: 'service';
@@ -51,8 +61,15 @@ export interface ServiceApi<State = unknown, Calls extends ServiceCalls = Servic
   readonly request: Schema<RequestOf<Calls>>;
   /** The schema of the messages between clients and a protocol, for `defineSystem`. */
   readonly messages: Schema<MessageOf<Calls>>;
-  /** Executes one request, and returns the next state and the reply. A request that fails leaves the state as it is. */
-  apply<R extends RequestOf<Calls>>(state: State, request: R): readonly [State, Calls[R['tag']]['result'] | Refusal];
+  /**
+   * Executes one request, and returns the next state and the reply. A request that fails leaves the state as it is.
+   * A `timed` request gets the time of `context`, by default 0, and its timers are passed on to `context`.
+   */
+  apply<R extends RequestOf<Calls>>(
+    state: State,
+    request: R,
+    context?: Partial<ServiceContext>,
+  ): readonly [State, Calls[R['tag']]['result'] | Refusal];
 }
 
 /** A request of a service whose types are hidden. */

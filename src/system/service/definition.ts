@@ -3,17 +3,21 @@
 import { isWriteRefused } from '../../protocol/purity/pure.js';
 import { freeze, storageMistake } from '../../protocol/purity/storable.js';
 import { showValue } from '../../refinement/values/index.js';
+import { E } from '../../spec/prelude.js';
 import { ModuleFault } from '../modules.js';
 import type { Predicates } from '../predicates.js';
-import { type AnyService, isRefusal, isService, type Request } from './api.js';
+import { type AnyService, isRefusal, isService, type Refusal, type Request, type ServiceContext } from './api.js';
+import { recordingContext, type TimerChange } from './context.js';
 import { failure, jsonOf, type Language, refusal, resultBytesMax, type Signature } from './language.js';
+import { isStackOverflow, warmedUp } from './stack.js';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
 export interface RequestDefinition extends Signature {
   readonly isRead: boolean;
   readonly examples: readonly Arguments[];
-  readonly apply: (state: unknown, args: Arguments) => unknown;
+  readonly isTimed: boolean;
+  readonly apply: (state: unknown, args: Arguments, context?: ServiceContext) => unknown;
 }
 
 export interface Definition {
@@ -24,7 +28,27 @@ export interface Definition {
   readonly invariants: Predicates<unknown>;
   readonly linearizable: boolean;
   readonly language: Language;
+  /** The version that this one upgrades. */
+  readonly previous?: Definition;
+  /** Converts a state of `previous`. */
+  readonly migrate?: (state: unknown, context: ServiceContext) => unknown;
 }
+
+/** The versions of a service, oldest first. The oldest one's number identifies the cluster. */
+export const versionsOf = (service: Definition): readonly [Definition, ...Definition[]] =>
+  service.previous === undefined ? [service] : [...versionsOf(service.previous), service];
+
+/** Whether a request of any version uses the time. */
+export const isTimed = (service: Definition): boolean =>
+  versionsOf(service).some(({ requests }) => [...requests.values()].some((request) => request.isTimed));
+
+/** Throws a `ModuleFault` if the service needs a replication engine. `form` names the system that it was given to. */
+export const assertNeedsNoEngine = (service: Definition, form: string): void => {
+  if (service.previous === undefined && !isTimed(service)) return;
+  throw new ModuleFault(
+    `${service.name} uses "${service.previous ? 'upgrade' : 'timed'}", which ${form} does not support: export the service as the module's default, and name the module as the cluster's "application"`,
+  );
+};
 
 /** A registered symbol, because a test runner and the command line may each load a copy of this module. */
 export const definitionKey = Symbol.for('ironkeel.service');
@@ -43,10 +67,29 @@ export interface Executed {
   readonly reply: unknown;
   /** The exception, if there was one. Its stack differs between nodes, so the reply does not include it. */
   readonly thrown?: unknown;
+  /** What a timed request that succeeded did to timers, in order. */
+  readonly timerChanges?: readonly TimerChange[];
 }
 
+/** Whether `value` is a promise. Its rejection is then ignored, because an unhandled one would end the process. */
+export const dismissPromise = (value: unknown): boolean => {
+  if (value instanceof Promise) value.catch(() => undefined);
+  return value instanceof Promise;
+};
+
+/** The reply to a request that overflowed the stack. */
+export const overflowFailure = (tag: string): Refusal =>
+  failure(
+    `${tag} overflowed the call stack: use a loop in place of recursion, or of spreading a long list into a call`,
+  );
+
+/** `String` itself throws for an object without a prototype. */
+export const thrownText = (thrown: unknown): string =>
+  E.getOrElse(() => 'a value that is not an Error')(E.tryCatch(() => String(thrown), String));
+
 const returnMistake = (language: Language, tag: string, returned: unknown): string | undefined => {
-  if (returned instanceof Promise) return `${tag} returned a promise: it must not be asynchronous`;
+  if (Array.isArray(returned)) returned.forEach(dismissPromise);
+  if (dismissPromise(returned)) return `${tag} returned a promise: it must not be asynchronous`;
   if (!Array.isArray(returned) || returned.length !== 2 || returned[0] === undefined)
     return `${tag} returned ${showValue(returned)}: return [nextState, result], or { error: 'why' } to refuse`;
   if (isRefusal(returned[1])) return `${tag} returned a state and an error: to refuse, return only { error: 'why' }`;
@@ -59,25 +102,40 @@ const returnMistake = (language: Language, tag: string, returned: unknown): stri
  * Executes one request. A bug in the service fails only that request: an exception would stop every replica, and stop
  * it again when it replays its log. Throws a `RangeError` if the request is invalid.
  */
-export const execute = ({ requests, language }: Definition, state: unknown, request: Request): Executed => {
+export const execute = (
+  service: Definition,
+  state: unknown,
+  request: Request,
+  { nowMs = 0 }: { readonly nowMs?: number } = {},
+): Executed => {
+  const { requests, language } = service;
   const { tag } = request;
   const args = language.argumentsOf(request);
   freeze(args);
   freeze(state);
   try {
-    const returned = (requests.get(tag) as RequestDefinition).apply(state, args);
+    const { apply, isTimed, isRead } = requests.get(tag) as RequestDefinition;
+    const timerChanges: TimerChange[] = [];
+    const returned = warmedUp(() => {
+      timerChanges.length = 0;
+      return isTimed ? apply(state, args, recordingContext(service, nowMs, timerChanges)) : apply(state, args);
+    });
     if (isRefusal(returned)) return { state, reply: refusal(returned.error) };
     const mistake = returnMistake(language, tag, returned);
     if (mistake !== undefined) return { state, reply: failure(mistake) };
     const [next, reply] = returned as readonly [unknown, unknown];
     const unstorable = storageMistake(state, next);
-    return unstorable === undefined ? { state: next, reply } : { state, reply: failure(`after ${tag}, ${unstorable}`) };
+    if (unstorable !== undefined) return { state, reply: failure(`after ${tag}, ${unstorable}`) };
+    if (timerChanges.length === 0) return { state: next, reply };
+    if (isRead) return { state, reply: failure(`the read ${tag} changed a timer: declare it with "apply"`) };
+    return { state: next, reply, timerChanges };
   } catch (thrown) {
-    // Another replica may have enough stack or memory, and would then reach another state.
-    if (thrown instanceof RangeError && /call stack|allocation failed/.test(thrown.message)) throw thrown;
+    if (isStackOverflow(thrown)) return { state, reply: overflowFailure(tag), thrown };
+    // Another replica may have enough memory, and would then reach another state.
+    if (thrown instanceof RangeError && thrown.message.includes('allocation failed')) throw thrown;
     const why = isWriteRefused(thrown)
       ? 'changed its state in place: return a changed copy'
-      : `threw ${String(thrown)} (to refuse a request, return { error })`;
+      : `threw ${thrownText(thrown)} (to refuse a request, return { error })`;
     return { state, reply: failure(`${tag} ${why}`), thrown };
   }
 };

@@ -5,6 +5,7 @@ import { E } from '../../spec/prelude.js';
 import { evidenceOf } from '../predicates.js';
 import type { AnyService, Request } from './api.js';
 import { definitionOf, execute } from './definition.js';
+import { reportFailure } from './failures.js';
 import { jsonOf, type Language, refusal } from './language.js';
 
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
@@ -42,10 +43,10 @@ export const machineOf = <A>(api: AnyService): ServiceMachine<A> => {
     initial: service.init as A,
     apply: (before, bytes) => {
       const request = requestIn(service.language, bytes);
-      const { state, reply } = E.isLeft(request)
-        ? { state: before, reply: refusal(request.left) }
-        : execute(service, before, request.right);
-      return { state: state as A, reply: bytesOf(jsonOf(reply)) };
+      if (E.isLeft(request)) return { state: before, reply: bytesOf(jsonOf(refusal(request.left))) };
+      const executed = execute(service, before, request.right);
+      reportFailure(service.name, request.right.tag, executed);
+      return { state: executed.state as A, reply: bytesOf(jsonOf(executed.reply)) };
     },
     invariants: Object.fromEntries(invariants),
   };

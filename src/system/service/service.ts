@@ -6,32 +6,49 @@ import { storageMistake } from '../../protocol/purity/storable.js';
 import { assertFields } from '../known-fields.js';
 import { ModuleFault } from '../modules.js';
 import type { Predicates } from '../predicates.js';
-import { isRefusal, type Refusal, type Request, type ServiceApi } from './api.js';
-import { type Definition, definitionKey, execute, type RequestDefinition } from './definition.js';
+import {
+  isRefusal,
+  isService,
+  type Refusal,
+  type Request,
+  type ServiceApi,
+  type ServiceContext,
+  type ServiceOver,
+} from './api.js';
+import { type Definition, definitionKey, definitionOf, execute, type RequestDefinition } from './definition.js';
+import { reportFailure } from './failures.js';
 import { errorLengthMax, Language } from './language.js';
 import { alternativesOf, typeOf } from './shape.js';
 
 type ResultAt<Returns, K> = K extends keyof Returns ? (unknown extends Returns[K] ? 'ok' : TypeOf<Returns[K]>) : 'ok';
 
+/** A request that is not timed gets no third argument, so it may have a third parameter with a default. */
+type ContextAt<Timed, K> = K extends keyof Timed ? (unknown extends Timed[K] ? undefined : ServiceContext) : undefined;
+
 /** Without the mention of `'ok'`, TypeScript would widen it to `string` in a function without parameters. */
-interface Meaning<State, Args, Result> {
+interface Meaning<State, Args, Result, Context = never> {
   /** Returns the next state and the result, or `{ error }` to refuse. It must be pure. */
-  readonly apply?: (state: State, args: Args) => readonly [State, Result | (Result & 'ok')] | Refusal;
+  readonly apply?: (state: State, args: Args, context: Context) => readonly [State, Result | (Result & 'ok')] | Refusal;
   /** In the place of `apply`, for a request that changes nothing: returns the result. */
-  readonly read?: (state: State, args: Args) => Result | Refusal;
+  readonly read?: (state: State, args: Args, context: Context) => Result | Refusal;
   /** Arguments for simulated clients, if the service would refuse generated ones. */
   readonly examples?: readonly Args[];
 }
 
-/** The argument of `service`. TypeScript infers one type per mapped type, so `requests` is an intersection of two. */
-interface ServiceDeclaration<State, Args, Returns> {
+/** The argument of `service`. TypeScript infers one type per mapped type, so `requests` is an intersection of three. */
+interface ServiceDeclaration<State, Args, Returns, Timed, Old> {
   readonly name: string;
   readonly init: State;
   readonly requests: {
     readonly [K in keyof Args]: {
       /** The type of each argument. The command line takes them in this order. */
       readonly args?: Args[K] & Fields;
-    } & NoInfer<Meaning<State, Merged<ValuesOf<Args[K]>>, ResultAt<Returns, K>>>;
+    } & NoInfer<Meaning<State, Merged<ValuesOf<Args[K]>>, ResultAt<Returns, K>, ContextAt<Timed, K>>>;
+  } & {
+    readonly [K in keyof Timed]: {
+      /** Passes the log's time, `schedule` and `cancel` to the request as its third argument. */
+      readonly timed?: Timed[K] & boolean;
+    };
   } & {
     readonly [K in keyof Returns]: {
       /** The type of the result. Without it, the result is `'ok'`. */
@@ -42,11 +59,19 @@ interface ServiceDeclaration<State, Args, Returns> {
   readonly invariants?: Predicates<NoInfer<State>>;
   /** `false` for a service whose replies may be stale, such as a CRDT. Replies are then checked only for their type. */
   readonly linearizable?: boolean;
-  /** Raise it when a request changes its meaning. Nodes with different versions do not form a cluster. Default 1. */
+  /** By default 1, or one more than that of `upgrade.from`. Without `upgrade`, different versions form no cluster. */
   readonly version?: number;
+  /** Makes this the next version of a service. A cluster switches to it once all its members have this code. */
+  readonly upgrade?: {
+    /** The previous version, unchanged. */
+    readonly from: ServiceOver<Old>;
+    /** Converts the state at the switch. It must be pure. Without it, the state stays as it is. */
+    readonly migrate?: (state: Old, context: ServiceContext) => NoInfer<State>;
+  };
 }
 
-interface Declared extends Meaning<unknown, Readonly<Record<string, unknown>>, unknown> {
+interface Declared extends Meaning<unknown, Readonly<Record<string, unknown>>, unknown, ServiceContext | undefined> {
+  readonly timed?: boolean;
   readonly args?: Fields;
   readonly returns?: Schema<unknown>;
 }
@@ -56,8 +81,9 @@ const identifier = /^[A-Za-z][\w-]*$/;
 
 const requestOf = (tag: string, declared: Declared): RequestDefinition => {
   const place = `the request "${tag}"`;
-  const { args = {}, returns = ok, apply, read, examples = [] } = declared;
-  assertFields(place, declared, ['args', 'returns', 'apply', 'read', 'examples']);
+  const { args = {}, returns = ok, apply, read, examples = [], timed = false } = declared;
+  assertFields(place, declared, ['args', 'returns', 'apply', 'read', 'examples', 'timed']);
+  if (typeof timed !== 'boolean') throw new ModuleFault(`"timed" of ${place} must be true or false`);
   if (typeof declared !== 'object' || typeof (apply ?? read) !== 'function' || (apply && read))
     throw new ModuleFault(`${place} needs exactly one of the functions "apply" and "read"`);
   if (read && declared.returns === undefined) throw new ModuleFault(`${place} needs "returns", such as S.nat`);
@@ -71,17 +97,41 @@ const requestOf = (tag: string, declared: Declared): RequestDefinition => {
   const result = typeOf(returns);
   if (alternativesOf(result.shape).some((one) => one.kind === 'struct' && `${Object.keys(one.fields)}` === 'error'))
     throw new ModuleFault(`the result of ${place} looks like a refusal: rename its field "error"`);
-  const reading: RequestDefinition['apply'] = (state, given) => {
-    const value = read?.(state, given);
+  const reading: RequestDefinition['apply'] = (state, given, context) => {
+    const value = read?.(state, given, context);
     return isRefusal(value) ? value : [state, value];
   };
   return {
     args: new Map(Object.entries(args).map(([name, field]) => [name, typeOf(field)])),
     returns: result,
     isRead: read !== undefined,
+    isTimed: timed,
     examples,
     apply: apply ?? reading,
   };
+};
+
+type Lineage = Pick<Definition, 'version' | 'previous' | 'migrate'>;
+
+const lineageOf = ({
+  name,
+  version,
+  upgrade,
+}: ServiceDeclaration<unknown, unknown, unknown, unknown, unknown>): Lineage => {
+  if (upgrade === undefined) return { version: version ?? 1 };
+  if (!isService(upgrade?.from))
+    throw new ModuleFault(`"upgrade" of ${name} needs "from": the previous version's result of service({ ... })`);
+  assertFields(`"upgrade" of ${name}`, upgrade, ['from', 'migrate']);
+  const { from, migrate = (state) => state } = upgrade;
+  const previous = definitionOf(from);
+  if (typeof migrate !== 'function')
+    throw new ModuleFault(`"upgrade.migrate" of ${name} must be a function from the old state to the new one`);
+  if (previous.name !== name)
+    throw new ModuleFault(`${name} cannot upgrade ${previous.name}: give both versions the same name`);
+  const next = version ?? Math.floor(previous.version) + 1;
+  if (!Number.isSafeInteger(next) || next <= Math.max(0, previous.version))
+    throw new ModuleFault(`${name} upgrades version ${previous.version}: give it a higher whole "version", or none`);
+  return { version: next, previous, migrate };
 };
 
 /** New requests come last, so that adding one does not renumber the other messages. */
@@ -102,11 +152,19 @@ const clientMessages = (declared: readonly (readonly [string, Declared])[]): Sch
  * `ironkeel client`, the simulated clients and the linearizability model are derived from it. Throws if the declaration
  * is invalid.
  */
-export const service = <State, Args, Returns>(
-  declaration: ServiceDeclaration<State, Args, Returns>,
+export const service = <State, Args, Returns, Timed = unknown, Old = unknown>(
+  declaration: ServiceDeclaration<State, Args, Returns, Timed, Old>,
 ): ServiceApi<State, { [K in keyof Args]: { args: Merged<ValuesOf<Args[K]>>; result: ResultAt<Returns, K> } }> => {
-  const { name, init, invariants = {}, linearizable = true, version = 1 } = declaration;
-  assertFields('a service', declaration, ['name', 'init', 'requests', 'invariants', 'linearizable', 'version']);
+  const { name, init, invariants = {}, linearizable = true } = declaration;
+  assertFields('a service', declaration, [
+    'name',
+    'init',
+    'requests',
+    'invariants',
+    'linearizable',
+    'version',
+    'upgrade',
+  ]);
   const declared = Object.entries((declaration.requests ?? {}) as Readonly<Record<string, Declared>>);
   if (typeof name !== 'string' || name === '' || init === undefined || declared.length === 0)
     throw new ModuleFault('a service needs "name", "init" and at least one entry in "requests"');
@@ -122,7 +180,7 @@ export const service = <State, Args, Returns>(
   for (const [tag, { examples }] of requests) for (const args of examples) language.argumentsOf({ ...args, tag });
   const definition: Definition = {
     name,
-    version,
+    ...lineageOf(declaration as never),
     init,
     requests,
     invariants: invariants as Predicates<unknown>,
@@ -135,9 +193,13 @@ export const service = <State, Args, Returns>(
     init,
     request: messagesOf(Object.fromEntries(declared.map(([tag, { args = {} }]) => [tag, args]))),
     messages: clientMessages(declared),
-    apply: (before: unknown, request: Request) => {
-      const { state, reply } = execute(definition, before, request);
-      return [state, reply];
+    apply: (before: unknown, request: Request, context?: Partial<ServiceContext>) => {
+      const executed = execute(definition, before, request, { nowMs: context?.nowMs ?? 0 });
+      reportFailure(name, request.tag, executed);
+      for (const { key, timer } of executed.timerChanges ?? [])
+        if (timer === undefined) context?.cancel?.(key);
+        else context?.schedule?.(key, timer.afterMs, timer.request);
+      return [executed.state, executed.reply];
     },
     [definitionKey]: definition,
   } as never;

@@ -1,0 +1,127 @@
+/**
+ * Splits any storable value into pieces of a bounded size, and joins them again. A piece has the shape of the value,
+ * with a run of its entries. An entry that is too large is split in the same way, so a cursor is a path of positions.
+ */
+import { E } from '../../spec/prelude.js';
+import { MapValue } from '../maps/map-value.js';
+import { OrderedMap } from '../maps/ordered-map.js';
+import { type MapKey, PersistentMap } from '../maps/persistent-map.js';
+import { bytesOfValue } from './footprint.js';
+import { kindOf, type PlainObject } from './kind.js';
+import { fromPlain, plainText } from './plain.js';
+
+type Cursor = readonly number[];
+type Entry = readonly [MapKey, unknown];
+
+/** Starts each piece. No JSON text starts with it, so a piece differs from a whole value in its plain form. */
+const pieceMark = '+';
+
+/** JSON needs up to six bytes for a character, and the largest message holds 64 MiB. */
+const roomMax = 8 * 2 ** 20;
+
+/** A hash map and an object cannot seek to a position, so their keys are listed once for all pieces. */
+const listedKeys = new WeakMap<object, readonly MapKey[]>();
+
+function* entriesFrom(container: object, position: number): Generator<Entry> {
+  if (Array.isArray(container)) for (let i = position; i < container.length; i++) yield [i, container[i]];
+  else if (container instanceof OrderedMap) {
+    const first = container.keyAt(position);
+    if (first !== undefined) yield* container.entriesFrom(first);
+  } else {
+    const isMap = container instanceof MapValue;
+    const keys = listedKeys.get(container) ?? (isMap ? [...container.keys()] : Object.keys(container));
+    listedKeys.set(container, keys);
+    for (let i = position; i < keys.length; i++) {
+      const key = keys[i] as MapKey;
+      yield [key, isMap ? container.get(key) : (container as PlainObject)[key]];
+    }
+  }
+}
+
+const containerLike = (model: object, entries: readonly Entry[]): unknown => {
+  if (Array.isArray(model)) return entries.map(([, item]) => item);
+  if (model instanceof OrderedMap) return OrderedMap.of(entries as readonly [string, unknown][]);
+  return model instanceof MapValue ? PersistentMap.of(entries) : Object.fromEntries(entries);
+};
+
+/** The part of `value` that starts at the cursor, and the next cursor. It always makes progress. */
+const slice = (value: unknown, [start = 0, ...inner]: Cursor, room: number): readonly [unknown, Cursor | null] => {
+  if (typeof value === 'string' || value instanceof Uint8Array)
+    return [value.slice(start, start + room), start + room < value.length ? [start + room] : null];
+  if (typeof value !== 'object' || value === null) return [value, null];
+  const entries: Entry[] = [];
+  let left = room;
+  for (const [key, item] of entriesFrom(value, start)) {
+    const position = start + entries.length;
+    const isFirst = entries.length === 0;
+    const bytes = isFirst && inner.length > 0 ? Infinity : bytesOfValue(item, left) + bytesOfValue(key);
+    if (bytes <= left) entries.push([key, item]);
+    else if (!isFirst) return [containerLike(value, entries), [position]];
+    else {
+      const [part, next] = slice(item, inner, room);
+      entries.push([key, part]);
+      if (next !== null) return [containerLike(value, entries), [position, ...next]];
+    }
+    left -= bytes;
+  }
+  return [containerLike(value, entries), null];
+};
+
+/** Appends `part` to `into`. A `depth` above 1 means that its first entry continues the last one of `into`. */
+const merge = (into: unknown, part: unknown, depth: number): unknown => {
+  if (depth <= 0) return part;
+  if (typeof into === 'string' && typeof part === 'string') return into + part;
+  if (into instanceof Uint8Array && part instanceof Uint8Array) return new Uint8Array(Buffer.concat([into, part]));
+  if (Array.isArray(into) && Array.isArray(part))
+    return depth === 1 ? into.concat(part) : into.with(-1, merge(into.at(-1), part[0], depth - 1));
+  if ((into instanceof OrderedMap || into instanceof PersistentMap) && part instanceof MapValue)
+    return (into as OrderedMap<unknown>).withMutations((draft) => {
+      for (const [key, item] of part) draft.set(key, depth === 1 ? item : merge(into.get(key), item, depth - 1));
+    });
+  if (kindOf(into).kind !== 'object' || kindOf(part).kind !== 'object')
+    throw new TypeError('the piece does not continue the state');
+  const fields = Object.entries(part as PlainObject);
+  const merged = fields.map(([key, item]) => [key, merge((into as PlainObject)[key], item, depth - 1)]);
+  return { ...(into as PlainObject), ...Object.fromEntries(merged) };
+};
+
+const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+
+/** The piece of `value` at the cursor `after`, which is null for the first. `undefined` for an invalid cursor. */
+export const pieceOf = (
+  value: unknown,
+  after: Uint8Array | null,
+  bytesMax: number,
+): { readonly bytes: Uint8Array; readonly next: Uint8Array | null } | undefined => {
+  const positions = after === null ? [] : decoder.decode(after).split(',');
+  if (!positions.every((position) => /^\d{1,10}$/.test(position))) return undefined;
+  const [part, next] = slice(value, positions.map(Number), Math.max(1, Math.min(bytesMax, roomMax)));
+  return {
+    bytes: encoder.encode(pieceMark + plainText([positions.length, part])),
+    next: next && encoder.encode(next.join()),
+  };
+};
+
+/** `state` with the next piece. The first piece replaces it, and so does a whole value as `plainText`. */
+export const joinPiece = (state: unknown, bytes: Uint8Array): E.Either<string, unknown> => {
+  const text = decoder.decode(bytes);
+  const isPiece = text.startsWith(pieceMark);
+  const decoded = E.chain(fromPlain)(E.tryCatch(() => JSON.parse(isPiece ? text.slice(1) : text), String));
+  if (!isPiece || E.isLeft(decoded)) return decoded;
+  const [depth, part] = Array.isArray(decoded.right) ? decoded.right : [];
+  return Number.isInteger(depth) ? E.tryCatch(() => merge(state, part, depth), String) : E.left('not a piece');
+};
+
+/**
+ * Like `pieceOf`, for a peer that may only read whole values: the value goes in one piece if that has at most
+ * `wholeBytesMax` bytes.
+ */
+export const wholeOrPieceOf =
+  (wholeBytesMax: number): typeof pieceOf =>
+  (value, after, bytesMax) => {
+    if (after !== null) return pieceOf(value, after, bytesMax);
+    // A text beyond V8's limit for strings throws.
+    const text = E.tryCatch(() => plainText(value), String);
+    const fits = E.isRight(text) && Buffer.byteLength(text.right) <= wholeBytesMax;
+    return fits ? { bytes: encoder.encode(text.right), next: null } : pieceOf(value, null, bytesMax);
+  };

@@ -1,0 +1,43 @@
+/** Reports a service's bugs to the node's log. A reply cannot carry the stack, which differs between replicas. */
+import { channel } from 'node:diagnostics_channel';
+import type { Executed } from './definition.js';
+import { isFailure } from './language.js';
+
+/** A request that failed with an internal error. */
+export interface RequestFailure {
+  readonly service: string;
+  readonly request: string;
+  readonly error: string;
+  readonly stack: string | undefined;
+}
+
+/** A channel reaches the node even if the service's module has loaded another copy of this package. */
+const failures = channel('ironkeel.service.failure');
+
+/** Does nothing unless `executed` is an internal error. */
+export const reportFailure = (service: string, request: string, { reply, thrown }: Omit<Executed, 'state'>): void => {
+  if (!isFailure(reply)) return;
+  const stack = thrown instanceof Error ? thrown.stack : undefined;
+  failures.publish({ service, request, error: reply.error, stack } satisfies RequestFailure);
+};
+
+/** Host and judge each execute a request twice, and a client may repeat it without a pause. */
+const quietMs = 10_000;
+
+/** Calls `listener` at most once in ten seconds for each request name and place in the code. Returns how to stop. */
+export const onRequestFailure = (listener: (failure: RequestFailure) => void): (() => void) => {
+  const recent = new Set<string>();
+  const receive = (message: unknown): void => {
+    const failure = message as RequestFailure;
+    const key = `${failure.service} ${failure.request} ${/\n +at .*(:\d+):\d+/.exec(failure.stack ?? '')?.[1]}`;
+    if (recent.has(key)) return;
+    recent.add(key);
+    // Clocks are replaced while a step is checked for purity, so the log line is written after it.
+    queueMicrotask(() => {
+      setTimeout(() => recent.delete(key), quietMs).unref();
+      listener(failure);
+    });
+  };
+  failures.subscribe(receive);
+  return () => void failures.unsubscribe(receive);
+};

@@ -1,0 +1,51 @@
+/**
+ * Stack overflows in a service's code. Whether a call overflows depends on the depth of its caller and on what V8 has
+ * compiled, so it can differ between replicas (docs/adr/0070-services-on-engines.md).
+ */
+
+export const isStackOverflow = (error: unknown): error is RangeError =>
+  error instanceof RangeError && error.message.includes('call stack');
+
+/** Calls `run` with `slots` fewer words of stack. Arguments take the same space whether or not a function is compiled. */
+export const withLessStack = <A>(slots: number, run: () => A): A => {
+  if (padding.length !== slots) padding = new Array(slots).fill(0);
+  return Reflect.apply(run, undefined, padding);
+};
+
+let padding: readonly number[] = [];
+let measuredSlots: number | undefined;
+
+/** About how many words the stack of this thread holds. */
+export const stackSlots = (): number => {
+  if (measuredSlots !== undefined) return measuredSlots;
+  measuredSlots = 0;
+  for (let step = 2 ** 19; step >= 256; step /= 2) {
+    try {
+      measuredSlots += withLessStack(measuredSlots + step, () => step);
+    } catch (error) {
+      if (!isStackOverflow(error)) throw error;
+    }
+  }
+  return measuredSlots;
+};
+
+const isRecursion = ({ stack = '' }: Error): boolean => {
+  const frames = stack.split('\n');
+  return new Set(frames).size < frames.length;
+};
+
+const attemptsMax = 32;
+
+/**
+ * Calls `run`, and repeats a recursion that overflows. Compiled code has smaller frames, so a process that has just
+ * started would otherwise fail on a request that the others executed.
+ */
+export const warmedUp = <A>(run: () => A): A => {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return run();
+    } catch (error) {
+      if (attempt === attemptsMax || !isStackOverflow(error) || !isRecursion(error)) throw error;
+    }
+  }
+};
