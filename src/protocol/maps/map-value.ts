@@ -60,3 +60,16 @@ export abstract class MapValue<K extends MapKey, V> implements Iterable<readonly
     return true;
   }
 }
+
+/**
+ * Calls `prepare` before a map of this class is compared by `util.isDeepStrictEqual` or `assert.deepStrictEqual`. They
+ * offer no hook, but they read `Symbol.toStringTag` before they compare the fields.
+ */
+export const beforeDeepComparison = <M extends object>(prototype: M, prepare: (map: M) => unknown): void => {
+  Object.defineProperty(prototype, Symbol.toStringTag, {
+    get(this: M): undefined {
+      if (Object.keys(this).length > 0) prepare(this);
+      return undefined;
+    },
+  });
+};

@@ -3,7 +3,7 @@
  * a hash array mapped trie (Bagwell, Ideal Hash Trees, 2001) in canonical form. Its structural `diff` is why this is
  * not a library: docs/adr/0003-persistent-map.md.
  */
-import { type ChangedKeys, MapValue, type OnReplaced } from './map-value.js';
+import { beforeDeepComparison, type ChangedKeys, MapValue, type OnReplaced } from './map-value.js';
 import { hashOf, type MapKey } from './persistent-map/hash.js';
 import { bucketLevel, Edit, emptyNode, lookup, type Node } from './persistent-map/node.js';
 import { PairedDiff } from './persistent-map/paired-diff.js';
@@ -276,6 +276,9 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return this.entries();
   }
 }
+
+// Reading the size completes the deferred writes, after which the fields depend only on the entries.
+beforeDeepComparison(PersistentMap.prototype, (map) => map.size);
 
 /** A subclass keeps its entries elsewhere. */
 const hasTrie = <K extends MapKey, V>(map: MapValue<K, V>): map is PersistentMap<K, V> =>

@@ -1,5 +1,5 @@
 /** The items of a queue, by position (docs/adr/0003-persistent-map.md, "Queues"). */
-import { MapValue } from './map-value.js';
+import { beforeDeepComparison, MapValue } from './map-value.js';
 
 /** Positions of a page. */
 const width = 128;
@@ -107,3 +107,10 @@ export class SequenceMap<V> extends MapValue<number, V> {
     return this.#pages[pageOf(key) - pageOf(this.first)];
   }
 }
+
+const comparedValues = Symbol('values');
+
+// The pages are private, so any two maps with the same keys would otherwise be deeply equal.
+beforeDeepComparison(SequenceMap.prototype, (map) =>
+  Reflect.defineProperty(map, comparedValues, { enumerable: true, get: () => [...map.values()] }),
+);

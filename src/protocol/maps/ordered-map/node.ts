@@ -11,6 +11,9 @@ export const leafKeysMax = 32;
 /** The right to change the nodes of one draft in place. */
 export class Edit {}
 
+/** Unlike `undefined`, this is deeply equal to every other owner, so maps with the same entries are deeply equal. */
+const noOwner = new Edit();
+
 // Nodes are instances and no literals. Where most objects of one literal have survived for a while, as nodes do while a
 // table is filled, V8 makes all later ones among the old objects; and there each node that is replaced keeps its
 // version of the whole path, and with it what is young, until the next full collection.
@@ -20,12 +23,12 @@ export class Edit {}
  * values is the leaf's own; that of the keys is shared by all versions that have the same ones.
  */
 export class Leaf<V> {
-  readonly owner: Edit | undefined;
+  readonly owner: Edit;
   readonly keys: readonly string[];
   readonly values: V[];
 
   constructor(owner: Edit | undefined, keys: readonly string[], values: V[]) {
-    this.owner = owner;
+    this.owner = owner ?? noOwner;
     this.keys = keys;
     this.values = values;
   }
@@ -36,7 +39,7 @@ export class Leaf<V> {
  * two on that one.
  */
 export class Branch<V> {
-  readonly owner: Edit | undefined;
+  readonly owner: Edit;
   readonly place: number;
   /** Bit `d` is set if there is a child with digit `d`. */
   digits: number;
@@ -45,7 +48,7 @@ export class Branch<V> {
   size: number;
 
   constructor(owner: Edit | undefined, place: number, digits: number, children: Node<V>[], size: number) {
-    this.owner = owner;
+    this.owner = owner ?? noOwner;
     this.place = place;
     this.digits = digits;
     this.children = children;

@@ -11,14 +11,27 @@ import { compareKeys, type MapKey } from './hash.js';
 
 /**
  * One change, or the changes of one draft. Nodes made by a draft are its own: it changes them in place. Nodes made by a
- * single change are never changed again.
+ * single change are never changed again. The fields are private, so that a deep comparison of two maps ignores them.
  */
 export class Edit {
-  /** How many entries the changes have added, less those removed. */
-  growth = 0;
-  readonly inPlace: boolean;
+  #growth = 0;
+  readonly #inPlace: boolean;
+
   constructor(inPlace: boolean) {
-    this.inPlace = inPlace;
+    this.#inPlace = inPlace;
+  }
+
+  get inPlace(): boolean {
+    return this.#inPlace;
+  }
+
+  /** How many entries the changes have added, less those removed. */
+  get growth(): number {
+    return this.#growth;
+  }
+
+  set growth(growth: number) {
+    this.#growth = growth;
   }
 }
 
