@@ -1,4 +1,4 @@
-/** Seat booking, replicated with Raft. Try `npx ironkeel check ./examples/seats.ts`. */
+/** Seat booking, as a replicated service. Try `npx ironkeel check ./examples/seats.ts`. */
 import { PersistentMap, S, service } from 'ironkeel';
 import { raft } from 'ironkeel/systems/raft';
 
@@ -26,4 +26,8 @@ export const api = service({
   invariants: { 'no guest has two seats': (seats) => new Set(seats.values()).size === seats.size },
 });
 
+// For `application: seats.ts` in a cluster configuration, which is the recommended form.
+export default api;
+
+/** For `system: seats.ts`: the same service on a fixed set of Raft nodes. */
 export const seats = raft(api);

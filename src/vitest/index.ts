@@ -13,6 +13,7 @@ import type { HostRefinement } from '../refinement/host/host-refinement.js';
 import type { Packet } from '../spec/packet.js';
 import { E } from '../spec/prelude.js';
 import type { Service } from '../spec/service.js';
+import { placeFrom } from '../system/modules.js';
 import { readTextFile } from '../text/file.js';
 import { readJsonFile } from '../text/json.js';
 import { fileKinds } from '../text/limits.js';
@@ -65,16 +66,24 @@ export interface RefinementSuiteOptions extends Omit<SuiteOptions, 'saveRegressi
   readonly timeoutMs?: number;
 }
 
+const simulatedAt = async <T extends SystemTypes>(path: string): Promise<SimulatedSystem<T>> => {
+  const { system, application } = await (await import('../cli/systems/subject.js')).subjectNamed(path);
+  const loaded = await checkedAlone(await (await import('../cli/systems/systems.js')).systemNamed(system));
+  const typed = loaded as unknown as { simulated(application?: string): Promise<SimulatedSystem<T>> };
+  return typed.simulated(application && placeFrom(process.cwd(), application));
+};
+
 /**
  * Declares the generic tests of `system` in the calling test file. Call it with `await`. Environment variables override
  * the options: IRONKEEL_SEED sets the first seed, and IRONKEEL_SAVE_REGRESSIONS=1 adds each failing run to the
- * regressions file.
+ * regressions file. A string names a system or the module of a service, as on the command line.
  */
 export const refinementSuite = async <T extends SystemTypes>(
-  system: SimulatedSystem<T> | { simulated(): Promise<SimulatedSystem<T>> },
+  system: SimulatedSystem<T> | { simulated(): Promise<SimulatedSystem<T>> } | string,
   { timeoutMs = 120_000, ...options }: RefinementSuiteOptions = {},
 ): Promise<void> => {
-  const simulated = 'simulated' in system ? await (await checkedAlone(system)).simulated() : system;
+  const given = typeof system === 'string' ? await simulatedAt<T>(system) : system;
+  const simulated = 'simulated' in given ? await (await checkedAlone(given)).simulated() : given;
   const suite = suiteOf(simulated, {
     ...options,
     seed: seedFromEnvironment() ?? options.seed,

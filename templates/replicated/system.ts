@@ -1,6 +1,5 @@
-/** A bank, replicated with Raft. You write the sequential code, and Ironkeel adds the log, the disk and the clients. */
+/** A replicated bank. You write the sequential code, and Ironkeel adds the log, the disk and the clients. */
 import { PersistentMap, S, service } from 'ironkeel';
-import { raft } from 'ironkeel/systems/raft';
 
 const account = S.text(32);
 const amount = S.int(1, 1000);
@@ -31,4 +30,5 @@ export const api = service({
   invariants: { 'no account is overdrawn': (balances) => [...balances.values()].every((balance) => balance >= 0) },
 });
 
-export const system = raft(api);
+// cluster.yaml names this file as its application.
+export default api;

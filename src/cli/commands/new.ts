@@ -16,7 +16,7 @@ interface NewFlags {
 const templates = {
   layers: { directory: 'project', system: './system.ts', summary: 'a spec, a protocol and host code' },
   handlers: { directory: 'handlers', system: './system.ts', summary: 'a protocol as event handlers' },
-  replicated: { directory: 'replicated', system: './system.ts', summary: 'sequential code that Raft replicates' },
+  replicated: { directory: 'replicated', system: './system.ts', summary: 'sequential code that an engine replicates' },
   pluscal: { directory: 'pluscal', system: './Counter.tla', summary: 'a Modular PlusCal spec' },
 } as const;
 

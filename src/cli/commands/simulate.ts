@@ -17,6 +17,7 @@ import { cacheDirectory } from '../cache-directory.js';
 import { withJunit } from '../output/junit.js';
 import { violationWords } from '../output/violation-words.js';
 import { plantNamed, steeringOf } from '../plants/plants.js';
+import { subjectNamed } from '../systems/subject.js';
 import { simulationNamed, systemArgumentHelp, systemNamed } from '../systems/systems.js';
 import {
   makeCounterexample,
@@ -260,7 +261,7 @@ export const registerSimulate = (program: Command): void => {
     .option('--run <who>', runHelp)
     .option(
       '--application <module>',
-      'for ironrsm: the module of your own application, including its simulated requests; or etcd',
+      'for a replication engine: the module of your own application, including its simulated requests; or etcd',
     )
     .option('--plant <bug>', 'inject a known bug (a plant), by ID')
     .option('--out <file>', 'shrink the counterexample of a violation, and save it for replay and trace export')
@@ -271,7 +272,9 @@ export const registerSimulate = (program: Command): void => {
       wholeFlag('--shrink-limit', 1),
     )
     .option('--json', 'print one JSON object as the last line')
-    .action(async (system: string, flags: SimulateFlags) => {
+    .action(async (subject: string, given: SimulateFlags) => {
+      const { system, application } = await subjectNamed(subject, given.application);
+      const flags = { ...given, application };
       await simulationNamed(system, runnerOf(flags.run), flags.application);
       if (flags.run === 'protocol' && flags.out !== undefined)
         throw new UsageError('--out records steps of the host code, so it cannot be combined with --run protocol.');

@@ -9,6 +9,7 @@ import { checkedAlone } from '../../layers/checked-alone.js';
 import { E } from '../../spec/prelude.js';
 import type { Runner, System } from '../../system/define-system.js';
 import { type Exports, importModule, isDeployed, isModulePath, packageFile, placeFrom } from '../../system/modules.js';
+import { isService } from '../../system/service/api.js';
 import { UsageError } from '../../system/tools/outcome.js';
 
 const own: Readonly<Record<string, () => Promise<System>>> = {
@@ -27,6 +28,9 @@ const own: Readonly<Record<string, () => Promise<System>>> = {
   wormlog: async () => (await import('../../../systems/wormlog/system.js')).wormlog,
   wormtx: async () => (await import('../../../systems/wormtx/system.js')).wormtx,
 };
+
+/** The engine that runs a service unless the user names another. */
+export const serviceEngine = 'ironrsm';
 
 /** The subjects of `ironkeel bench` that are short for a system. `bench judge` and `bench compare` measure these. */
 export const benchSubjects: Readonly<Record<string, string>> = { rsm: 'ironrsm', kv: 'ironkv' };
@@ -101,6 +105,8 @@ export const exportOf = async <A>(
 
 /** In the first release a system was a bare `SystemDefinition`, which lacks most of what commands need. */
 const adviceFor = (exports: Exports): string => {
+  if (isService(exports.default))
+    return `it exports a service. Configure "system: ${serviceEngine}", and name this file as the "application"`;
   const isDefinition = (value: unknown): boolean =>
     typeof value === 'object' && value !== null && 'refinement' in value && 'createHost' in value;
   const [name] = Object.entries(exports).find(([, value]) => isDefinition(value)) ?? [];
@@ -168,6 +174,8 @@ export const simulationNamed = async (
   if (application === 'etcd' && system.applications.includes(application))
     return system.simulation(runner, application, steering);
   if (!system.applicationFiles || !isModulePath(application))
-    throw new UsageError('--application applies only to ironrsm, and takes a module path such as ./application.ts.');
+    throw new UsageError(
+      '--application applies only to a replication engine, and takes a module path such as ./application.ts.',
+    );
   return system.simulation(runner, placeFrom(process.cwd(), application), steering);
 };

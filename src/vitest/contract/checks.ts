@@ -163,8 +163,9 @@ const deadlines = async (cluster: ContractCluster): Promise<void> => {
 
 const snapshots = async (cluster: ContractCluster): Promise<void> => {
   const fileOf = ({ id }: NodeProcess): string => join(cluster.directory, `${id}.snapshot`);
+  const system = ['--system', cluster.subject.configured];
   for (const node of cluster.running)
-    await command('snapshot', 'save', '--data-dir', cluster.processes.dataDirOf(node) ?? '', fileOf(node));
+    await command('snapshot', 'save', ...system, '--data-dir', cluster.processes.dataDirOf(node) ?? '', fileOf(node));
   const restored = await cluster.restore(cluster.running.map(fileOf));
   try {
     await restored.expectIntact();

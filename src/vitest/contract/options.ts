@@ -14,7 +14,7 @@ export interface ContractRound {
 export interface ContractOptions {
   /** By default 3. */
   readonly nodes?: number;
-  /** A name or an absolute path. By default the application of the system's key-value store. */
+  /** A name or a path. By default the application of the system's key-value store. */
   readonly application?: string | undefined;
   readonly parameters?: Readonly<Record<string, number | string>>;
   /** The audit must find at least this many steps of the spec in the journals; by default 0. */

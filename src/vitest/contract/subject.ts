@@ -1,9 +1,13 @@
 /** The system that the contract tests, with the settings and the workload of its cluster. */
 import { expect } from 'vitest';
+import { serviceNamed, subjectNamed } from '../../cli/systems/subject.js';
 import { configuredName, systemNamed } from '../../cli/systems/systems.js';
 import { wordsOf } from '../../system/ask-words.js';
 import type { Capability } from '../../system/capabilities.js';
 import type { System } from '../../system/define-system.js';
+import { placeFrom } from '../../system/modules.js';
+import { definitionOf } from '../../system/service/definition.js';
+import { exampleLines } from '../../system/service/workload.js';
 import type { StoreTool } from '../../system/tools/store.js';
 import type { ContractOptions, ContractRound } from './options.js';
 
@@ -24,7 +28,10 @@ const storeWorkload = async ({ client, round }: ContractRound): Promise<void> =>
   await client('set', `key${round}`, `value${round}`);
 };
 
-const defaultWorkload = ({ name, asks = [] }: System, hasOperations: boolean): Subject['workload'] => {
+const defaultWorkload = (
+  { name, asks = [] }: Pick<System, 'name' | 'asks'>,
+  hasOperations: boolean,
+): Subject['workload'] => {
   const [first] = asks;
   if (first === undefined && hasOperations)
     throw new Error(`${name} has client operations of its own. Pass contractSuite a workload that calls them.`);
@@ -38,18 +45,21 @@ const needsStore: readonly Capability[] = ['deadlines', 'ttls', 'quota', 'gatewa
 
 /** Loads the system that `name` means on the command line. */
 export const subjectOf = async (name: string, options: ContractOptions): Promise<Subject> => {
-  const system = await systemNamed(name);
+  const named = await subjectNamed(name, options.application);
+  const system = await systemNamed(named.system);
   const tools = (await system.tools?.()) ?? {};
-  const application = options.application ?? tools.store?.application;
+  const application = named.application ? placeFrom(process.cwd(), named.application) : tools.store?.application;
+  const api = options.workload === undefined ? await serviceNamed(application) : undefined;
+  const asked = api === undefined ? system : { name: api.name, asks: exampleLines(definitionOf(api)) };
   const runsOtherApplication = (tools.store?.application ?? application) !== application;
   const store = runsOtherApplication ? undefined : tools.store;
   return {
     ...options,
     system,
-    configured: configuredName(name),
+    configured: configuredName(named.system),
     application,
     store,
-    workload: options.workload ?? (store ? storeWorkload : defaultWorkload(system, tools.operations !== undefined)),
+    workload: options.workload ?? (store ? storeWorkload : defaultWorkload(asked, tools.operations !== undefined)),
     has: (capability) =>
       system.capabilities?.[capability] === true && !(runsOtherApplication && needsStore.includes(capability)),
   };

@@ -12,7 +12,7 @@ export interface Finding {
 
 /** What model checking or simulation showed. */
 export interface Phase {
-  readonly name: 'model checker' | 'random search' | 'simulator';
+  readonly name: 'service test' | 'model checker' | 'random search' | 'simulator';
   /** How much it did, such as `40 runs`. */
   readonly extent: string;
   /** Details for the report. */

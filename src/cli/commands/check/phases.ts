@@ -4,9 +4,11 @@ import { relative } from 'node:path';
 import { isSpecPath } from '../../../system/cluster-file/cluster-file.js';
 import { isDeployed } from '../../../system/modules.js';
 import { configBeside, readDeployment } from '../../systems/deployed.js';
+import { serviceNamed, subjectNamed } from '../../systems/subject.js';
 import { simulationNamed, systemNamed } from '../../systems/systems.js';
 import { modelPhase, randomPhase } from './model-phase.js';
 import { type Phase, workClock } from './phase.js';
+import { servicePhase } from './service-phase.js';
 import { simulationPhase } from './simulation-phase.js';
 import { type Verdict, verdictOf } from './verdict.js';
 
@@ -40,17 +42,28 @@ const exploreSystem = async (name: string, ms: number, seed: number): Promise<re
   return [search, await randomPhase(name, entry, ms * shares.random, seed)];
 };
 
+/** Checks an application on the engine `system`. The report calls it `name`. */
+const checkApplication = async (name: string, system: string, options: CheckOptions): Promise<Verdict> => {
+  const { application, seconds } = options;
+  const api = await serviceNamed(application);
+  const alone = api === undefined ? [] : [servicePhase(api, `ironkeel check ${system} --application ${application}`)];
+  if (alone.some(({ finding }) => finding)) return verdictOf(name, alone, []);
+  const simulated = await simulationPhase(system, options, seconds * 1000);
+  return verdictOf(name, [...alone, simulated], ['model checking: the model does not run the application']);
+};
+
 /** Model-checks and simulates the system `name`. Throws a `UsageError` if it cannot be loaded. */
 export const checkSystem = async (name: string, options: CheckOptions): Promise<Verdict> => {
-  const { application, seconds, seed } = options;
+  const { seconds, seed } = options;
+  const { system, application } = await subjectNamed(name, options.application);
   const ms = seconds * 1000;
   if (isSpecPath(name) && application === undefined && configBeside(name) === undefined)
     return verdictOf(name, [await specPhase(name, ms, true)], ['simulation: no cluster.yaml beside the spec names it']);
   // Loading is not part of the budget, and a mistake in a module or a flag should show at once.
-  await simulationNamed(name, 'host', application);
+  await simulationNamed(system, 'host', application);
+  if (application !== undefined) return checkApplication(name, system, { ...options, application });
   const clock = workClock();
-  const explored =
-    application === undefined ? await exploreSystem(name, ms, seed) : 'the model does not run the application';
+  const explored = await exploreSystem(name, ms, seed);
   if (typeof explored === 'string')
     return verdictOf(name, [await simulationPhase(name, options, ms)], [`model checking: ${explored}`]);
   if (explored.some(({ finding }) => finding)) return verdictOf(name, explored, []);

@@ -1,0 +1,8 @@
+# Three nodes on this machine. Start each with "ironkeel serve".
+cluster: NAME
+system: ironrsm
+application: ./system.ts
+nodes:
+  - { id: a, address: 127.0.0.1:7501 }
+  - { id: b, address: 127.0.0.1:7502 }
+  - { id: c, address: 127.0.0.1:7503 }
