@@ -11,7 +11,7 @@ import type { TlaObligation, TlaProofOptions, TlaProofResult } from '../../tla/p
 import { ProgressLine } from '../output/progress.js';
 import { systemNamed } from '../systems/systems.js';
 
-const claimFlags = ['invariant', 'spec', 'safety', 'refines', 'assume'] as const;
+const claimFlags = ['invariant', 'spec', 'safety', 'refines', 'liveness', 'assume'] as const;
 
 interface ProveFlags extends Partial<Record<(typeof claimFlags)[number], string>> {
   readonly library?: readonly string[];
@@ -40,11 +40,11 @@ const say = (text: string): void => {
 };
 
 const jobsFor = async (subject: string, flags: ProveFlags): Promise<Job[]> => {
-  const { invariant, spec, safety, refines, assume } = flags;
+  const { invariant, spec, safety, refines, liveness, assume } = flags;
   if (isSpecPath(subject)) {
     if (invariant === undefined)
       throw new UsageError("A proof needs an inductive invariant. Name it, as in --invariant 'TypeOK /\\ Inv'.");
-    return [{ path: subject, invariant, spec, safety, refines, assume }];
+    return [{ path: subject, invariant, spec, safety, refines, liveness, assume }];
   }
   const misplaced = claimFlags.find((name) => flags[name] !== undefined);
   if (misplaced !== undefined) throw new UsageError(`--${misplaced} applies only to a .tla file. Remove it.`);
@@ -56,6 +56,11 @@ const jobsFor = async (subject: string, flags: ProveFlags): Promise<Job[]> => {
 
 /** Prints the results of one action, with a line for each kind of result. */
 const printAction = (obligations: readonly TlaObligation[]): void => {
+  if (obligations[0]?.isLiveness) {
+    for (const { result, conjunct, at } of obligations)
+      say(`  Liveness: ${result === 'proved' ? 'ok' : result}: ${conjunct} (${basename(at)})`);
+    return;
+  }
   for (const [result] of outcomes.toReversed()) {
     const names = obligations
       .filter((obligation) => obligation.result === result)
@@ -92,7 +97,7 @@ const run = async ({ path, ...options }: Job, traces: string): Promise<Pick<TlaP
   const { text, counterexample, ...proof } = await proveTla(path, {
     ...options,
     onProgress: (obligation, done, total) => {
-      if (pending[0]?.action !== obligation.action) flush();
+      if (pending[0]?.action !== obligation.action || obligation.isLiveness) flush();
       pending.push(obligation);
       progress.show(() => `${done} of ${total} obligations`, { done, total });
     },
@@ -137,12 +142,13 @@ const once =
 export const registerProve = (program: Command): void => {
   program
     .command('prove')
-    .description('Prove an inductive invariant of a TLA+ module, for all values of its constants.')
+    .description('Prove safety and liveness of a TLA+ module, for all values of its constants.')
     .argument('<subject>', 'a .tla file, or a system that declares proved modules')
     .option('--invariant <expr>', 'the inductive invariant, as a TLA+ expression', once('--invariant'))
     .option('--spec <expr>', 'the spec, with an initial predicate and an action (default: Spec)', once('--spec'))
     .option('--safety <expr>', 'a state predicate that the invariant must imply', once('--safety'))
     .option('--refines <expr>', 'an abstract spec that the spec must refine', once('--refines'))
+    .option('--liveness <expr>', 'liveness claims with their proofs, as By(claim, steps)', once('--liveness'))
     .option('--assume <expr>', 'a further assumption about the constants', once('--assume'))
     .option('--library <dir>', 'a directory with other modules (repeatable)', (dir, dirs: string[] = []) => [
       ...dirs,

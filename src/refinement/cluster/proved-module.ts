@@ -16,6 +16,8 @@ export interface ProvedModule {
   readonly safety?: string;
   /** A behavior that the module refines, such as `Abstract!Spec`. */
   readonly refines?: string;
+  /** Liveness claims with their proofs. No link checks the fairness that they assume. */
+  readonly liveness?: string;
   /** Directories in which to look for other modules. */
   readonly libraries?: readonly string[];
 }

@@ -7,6 +7,7 @@ import { inputModules } from './community-input.js';
 import { otherModules } from './community-other.js';
 import { sequencesExt } from './community-sequences.js';
 import { coreModules } from './core.js';
+import { livenessProofs } from './liveness-proofs.js';
 import type { BuiltInModule } from './native.js';
 import { sequences } from './sequences.js';
 import { tlcModules } from './tlc.js';
@@ -38,6 +39,7 @@ export const optionalModules: ReadonlyMap<string, BuiltInModule> = new Map([
     ...graphModules,
     ...inputModules,
     SequencesExt: sequencesExt,
+    LivenessProofs: livenessProofs,
   }),
   ...Object.entries(proofLibraries).map(([name, extended]) => [name, { extends: extended }] as const),
 ]);

@@ -10,6 +10,8 @@ export interface TlaProofOptions {
   readonly safety?: string | undefined;
   /** A spec that this one must refine, such as `Abstract!Spec`. Its fairness is not proved. */
   readonly refines?: string | undefined;
+  /** Liveness claims with their proofs, such as `By(P ~> Q, WF_vars(Next))`. The module must extend LivenessProofs. */
+  readonly liveness?: string | undefined;
   /** An assumption about the constants, besides those of the module. */
   readonly assume?: string | undefined;
   /** The text of the module, instead of the contents of its file. */
@@ -37,6 +39,11 @@ export interface TlaObligation {
   /** The name of an action, `Init`, or `Invariant` for the proof that the invariant implies the safety property. */
   readonly action: string;
   readonly kind: 'invariant' | 'safety' | 'refinement';
+  /**
+   * Set on the obligations of a liveness proof. Each is about single states or steps, so its `kind` is `safety`. Its
+   * `action` is `Liveness`, except in a counterexample that is a step, and its `conjunct` says what must hold.
+   */
+  readonly isLiveness?: true;
   /** The name of a definition. `TypeOK!2` is the second conjunct of `TypeOK`. */
   readonly conjunct: string;
   /** The place of the conjunct, as `path:line:column`. */
@@ -47,6 +54,8 @@ export interface TlaObligation {
 
 /** A state or step that violates an obligation, confirmed by the model checker's evaluator. Values are in TLA+. */
 export interface TlaProofCounterexample extends Omit<TlaObligation, 'result'> {
+  /** In a liveness proof, the facts in force besides the invariant. */
+  readonly facts?: readonly string[];
   readonly constants: Readonly<Record<string, string>>;
   /** For a step, its first state. That state satisfies the invariant, but may be unreachable. */
   readonly before?: Readonly<Record<string, string>>;

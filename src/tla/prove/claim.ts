@@ -12,11 +12,14 @@ import { tokenize } from '../syntax/lexer.js';
 import { Source, TlaError } from '../syntax/source.js';
 import { Atoms } from '../values/atoms.js';
 import type { TlaProofOptions } from './api.js';
+import { hintOf } from './hints.js';
 
 /** A closed term, with a name for reports. */
 export interface Conjunct {
   readonly name: string;
   readonly term: Term;
+  /** For `By(term, hypotheses)`, the conjuncts of the invariant that its proof uses. */
+  readonly uses?: readonly Conjunct[];
 }
 
 /** A temporal formula, taken apart. */
@@ -42,8 +45,11 @@ export const termsBehind = (roots: readonly Term[]): ReadonlySet<Term> => {
 /** The terms of these conjuncts. */
 export const termsOf = (conjuncts: readonly Conjunct[]): Term[] => conjuncts.map(({ term }) => term);
 
-/** What is to be proved. Loading the same text twice gives conjuncts in the same order. */
-export class Claim {
+/** What is to be proved. A liveness proof derives further claims from the loaded one. */
+export type Claim = Pick<LoadedClaim, keyof LoadedClaim>;
+
+/** Loading the same text twice gives conjuncts in the same order. */
+export class LoadedClaim {
   readonly files: ModuleFiles;
   readonly modules: LinkedModules;
   readonly constants: readonly Operator[];
@@ -52,7 +58,8 @@ export class Claim {
   readonly safety: readonly Conjunct[];
   readonly spec: SpecParts;
   readonly abstract: SpecParts;
-  /** All terms that the proof depends on. */
+  readonly liveness: Term | undefined;
+  /** All terms that the safety proof depends on. */
   readonly terms: readonly Term[];
   readonly #analysis = new Analysis();
   readonly #variables = new Map<Term, readonly Variable[]>();
@@ -73,6 +80,7 @@ export class Claim {
     this.safety = this.#parse('safety', options.safety, levels.state);
     this.spec = this.#specParts(this.#parse('spec', options.spec ?? 'Spec', levels.temporal));
     this.abstract = this.#specParts(this.#parse('refines', options.refines, levels.temporal));
+    this.liveness = options.liveness === undefined ? undefined : this.#resolve('liveness', options.liveness);
     for (const { error } of modules.hidings) throw error;
     const { spec, abstract } = this;
     if (spec.init.length === 0)
@@ -82,10 +90,22 @@ export class Claim {
     const used = [this.assumptions, this.invariant, this.safety, spec.init, spec.next, abstract.init, abstract.next];
     this.terms = [...termsBehind(termsOf(used.flat()))];
     for (const term of this.terms) this.#checkSupported(term);
+    for (const { term } of [...this.invariant, ...this.safety, ...abstract.init, ...abstract.next].flatMap(
+      ({ uses = [] }) => uses,
+    ))
+      if (!termsOf(this.invariant).includes(term))
+        throw new TlaError(
+          term.span,
+          'By names this hypothesis, but it is no conjunct of the invariant; add its name there',
+        );
+    if (this.liveness === undefined) return;
+    this.#analysis.of(this.liveness);
+    for (const term of termsBehind([this.liveness, ...termsOf([...spec.fairness, ...spec.others])]))
+      if (term.kind !== 'enabled') this.#checkSupported(term);
   }
 
   /** The spec's variables that a closed term may read. */
-  variablesIn(term: Term): readonly Variable[] {
+  readonly variablesIn = (term: Term): readonly Variable[] => {
     const variables =
       this.#variables.get(term) ??
       [...termsBehind([term])].flatMap((inner) =>
@@ -93,13 +113,13 @@ export class Claim {
       );
     this.#variables.set(term, variables);
     return variables;
-  }
+  };
 
   /** Whether a term has no variables, primes or free locals. */
-  isConstant(term: Term): boolean {
+  readonly isConstant = (term: Term): boolean => {
     const { level, free } = this.#analysis.of(term);
     return level === levels.constant && free.size === 0 && this.variablesIn(term).length === 0;
-  }
+  };
 
   #checkSupported(term: Term): void {
     const refuse = (construct: string, advice: string): never => {
@@ -116,11 +136,14 @@ export class Claim {
   }
 
   #parse(option: string, text: string | undefined, levelMax: number): Conjunct[] {
-    if (text === undefined) return [];
+    return text === undefined ? [] : this.#checked(this.#resolve(option, text), option, levelMax);
+  }
+
+  #resolve(option: string, text: string): Term {
     const cursor = new Cursor(tokenize({ source: new Source(`--${option}`, text), start: 0, end: text.length }).tokens);
     const expression = new ExpressionParser(cursor).expression();
     if (cursor.peek().kind !== 'end') throw cursor.unexpected('the end of the expression');
-    return this.#checked(resolveExpression(expression, this.modules.scope), option, levelMax);
+    return resolveExpression(expression, this.modules.scope);
   }
 
   #checked(term: Term, name: string, levelMax: number): Conjunct[] {
@@ -133,6 +156,10 @@ export class Claim {
     if (term.kind === 'and') {
       const flattened = (part: Term): Term[] => (part.kind === 'and' ? part.args.flatMap(flattened) : [part]);
       return flattened(term).flatMap((part, i) => this.#split(part, `${name}!${i + 1}`));
+    }
+    if (hintOf(term) === 'By') {
+      const named = this.#split(argOf(term, 1), name).filter((part) => part.term.kind !== 'value');
+      return this.#split(argOf(term, 0), name).map((part) => ({ ...part, uses: [...(part.uses ?? []), ...named] }));
     }
     const isTemporal = this.#analysis.of(term).level === levels.temporal;
     if (term.kind === 'let' && isTemporal) return this.#split(argOf(term, 0), name);
@@ -155,9 +182,10 @@ export class Claim {
     const first = others[0] ?? conjuncts[0];
     if (first !== undefined && steps.length === 0)
       throw new TlaError(first.term.span, 'found no conjunct [][Next]_vars; expected Init /\\ [][Next]_vars');
-    const next = steps.map(({ name, term }) => {
+    const next = steps.map(({ name, term, ...rest }) => {
       const action = argOf(argOf(term, 0), 0);
       return {
+        ...rest,
         name: action.kind === 'call' && action.operator.body ? action.operator.name : name,
         term: argOf(term, 0),
       };

@@ -17,12 +17,20 @@ export type Decision =
 /** Each attempt uses true hypotheses and a goal that is at least as strong, so `unsat` from any of them is a proof. */
 interface Attempt {
   /** `few` drops the other forall-exists conjuncts of the invariant, and `lemmas` adds the goals proved so far. */
-  readonly hypotheses: 'few' | 'all' | 'lemmas';
+  readonly hypotheses: 'named' | 'few' | 'all' | 'lemmas';
   readonly budget: number;
   readonly relaxes?: boolean;
   readonly matches?: boolean;
   readonly hasAllAxioms?: boolean;
 }
+
+/** These come first for a conjunct that names its hypotheses. */
+const namedAttempts: readonly Attempt[] = [
+  { hypotheses: 'named', budget: 0.1, matches: true },
+  { hypotheses: 'named', budget: 0.3, relaxes: true },
+  { hypotheses: 'named', budget: 1.2, matches: true, hasAllAxioms: true },
+  { hypotheses: 'named', budget: 2, relaxes: true, hasAllAxioms: true },
+];
 
 const shortAttempts: readonly Attempt[] = [
   { hypotheses: 'few', budget: 0.1, matches: true },
@@ -59,6 +67,7 @@ export const decide = async (
   const target = remainderOf(goal.formula, given);
   if (target === TRUE) return { result: 'proved' };
   const formulasFor = ({ hypotheses }: Attempt): Expr[] => {
+    if (hypotheses === 'named') return [...problem.facts, ...(goal.named ?? []), not(target)];
     if (hypotheses === 'all') return [...given, not(target)];
     if (hypotheses === 'lemmas') return [...given, ...lemmas.map((lemma) => remainderOf(lemma, given)), not(target)];
     if (obligation.kind === 'refinement') {
@@ -79,10 +88,11 @@ export const decide = async (
       const script = relaxes ? relaxedScriptOf(formulas) : scriptOf(formulas);
       const answer = await solver.check(script, { ...attempt, label, seed: seed++ });
       if (answer === 'unsat') return true;
-      isSatisfiable = answer === 'sat' && attempt.hypotheses !== 'few' && hasAllAxioms && !relaxes;
+      isSatisfiable = answer === 'sat' && ['all', 'lemmas'].includes(attempt.hypotheses) && hasAllAxioms && !relaxes;
     }
     return false;
   };
+  if (goal.named !== undefined && (await proves(namedAttempts))) return { result: 'proved' };
   if (await proves(shortAttempts)) return { result: 'proved' };
   const search = new Search(context, obligation, goal);
   const small = await search.run(sizes.slice(0, 3));

@@ -1,13 +1,16 @@
 /** Turns a claim into proof obligations: one for each action and conjunct, with a goal for each path of the action. */
-import type { Operator, Variable } from '../modules/terms.js';
+import type { Operator, Term, Variable } from '../modules/terms.js';
 import type { TlaObligation } from './api.js';
 import { type Claim, type Conjunct, termsOf } from './claim.js';
 import { closed } from './encoding/closure.js';
 import { Restart, type Shape } from './encoding/constants.js';
-import { Encoder, frameOf, type SymbolicState } from './encoding/encoder.js';
+import { EnabledEncoder } from './encoding/enabled.js';
+import { type Encoder, frameOf, type SymbolicState } from './encoding/encoder.js';
 import { type Path, pathsOf } from './encoding/paths.js';
+import { domainsIn } from './liveness/formulas.js';
 import { and, conjuncts, type Expr, FALSE, may, resetExpressions, text } from './logic/expr.js';
 import { simplify } from './logic/rewrite.js';
+import { usedAs } from './symbolic/value.js';
 
 /** The states or steps on one path. */
 export interface Situation {
@@ -26,6 +29,8 @@ export interface Goal {
   readonly formula: Expr;
   /** The same conjunct of the invariant before the step, which is the most useful hypothesis. */
   readonly own: readonly Expr[];
+  /** If the conjunct names its hypotheses: those, with the variables' types and what a step says. */
+  readonly named?: readonly Expr[] | undefined;
 }
 
 /** It is proved if all its goals are. */
@@ -50,8 +55,11 @@ export interface Problem {
   readonly obligations: readonly Obligation[];
 }
 
-const hypothesesOf = (formulas: readonly Expr[]): Expr[] => conjuncts(simplify(may(and(...formulas))));
-const isPossible = ({ guards }: Path): boolean => !guards.includes(FALSE);
+/** The formulas as a list of hypotheses, each of which holds wherever they may. */
+export const hypothesesOf = (formulas: readonly Expr[]): Expr[] => conjuncts(simplify(may(and(...formulas))));
+
+/** Whether no guard of the path is plainly false. */
+export const isPossible = ({ guards }: Path): boolean => !guards.includes(FALSE);
 
 const situationOf = (path: Path, from?: Situation): Situation => ({
   path,
@@ -86,27 +94,43 @@ const situationsOf = (claim: Claim, encoder: Encoder): Pick<Problem, 'initial' |
   return { held, initial, actions };
 };
 
-const encode = (claim: Claim, shapes: Map<Operator, Shape>): Problem => {
+/** An encoder in which the constants have their values. It invalidates all earlier expressions. */
+export const encoderFor = (claim: Claim, shapes: Map<Operator, Shape>): Encoder => {
   resetExpressions();
   // Comparisons of strings with sequences must know from the start whether the empty string can occur.
   if (claim.modules.atoms.texts.includes('')) text('');
-  const encoder = new Encoder(termsOf(claim.assumptions), shapes, (term) => claim.isConstant(term));
+  const encoder = new EnabledEncoder(termsOf(claim.assumptions), shapes, (term) => claim.isConstant(term));
   encoder.constants.assume(claim.constants);
+  return encoder;
+};
+
+const encode = (claim: Claim, shapes: Map<Operator, Shape>): Problem => {
+  const encoder = encoderFor(claim, shapes);
+  for (const domain of domainsIn(claim)) usedAs(encoder.value(closed(domain), frameOf(new Map())), 'set');
   const { held, initial, actions } = situationsOf(claim, encoder);
   const obligations: Obligation[] = [];
-  const owned = new Map<SymbolicState, Map<Conjunct, Expr[]>>(held.map(({ path }) => [path.state, new Map()]));
+  const owned = new Map<SymbolicState, Map<Term, Expr[]>>(held.map(({ path }) => [path.state, new Map()]));
+  const heldIn = (state: SymbolicState, { term }: Conjunct): Expr[] => {
+    const known = owned.get(state)?.get(term) ?? hypothesesOf([encoder.formula(closed(term), frameOf(state))]);
+    owned.get(state)?.set(term, known);
+    return known;
+  };
   const goalsOf = (kind: Obligation['kind'], conjunct: Conjunct, situation: Situation): Goal[] => {
-    const { term } = conjunct;
-    const [before, after] = [situation.start?.state, situation.path.state];
+    const { term, uses } = conjunct;
+    const { start, path, guards } = situation;
     const holds = (state: SymbolicState, next?: SymbolicState): Expr =>
       encoder.formula(closed(term), frameOf(state, next));
-    if (before === undefined) return [{ situation, formula: holds(after), own: [] }];
+    const namedIn = ({ state, typings }: Path, more: readonly Expr[]): Expr[] | undefined =>
+      uses && hypothesesOf([...typings, ...uses.flatMap((used) => heldIn(state, used)), ...more]);
+    if (start === undefined)
+      return [
+        { situation, formula: holds(path.state), own: [], named: kind === 'safety' ? namedIn(path, []) : undefined },
+      ];
     // A step that changes none of its variables preserves a predicate, and satisfies `[A]_v`.
-    if (claim.variablesIn(term).every((v) => before.get(v) === after.get(v))) return [];
-    if (kind === 'refinement') return [{ situation, formula: holds(before, after), own: [] }];
-    const own = owned.get(before)?.get(conjunct) ?? hypothesesOf([holds(before)]);
-    owned.get(before)?.set(conjunct, own);
-    return [{ situation, formula: holds(after), own }];
+    if (claim.variablesIn(term).every((v) => start.state.get(v) === path.state.get(v))) return [];
+    const own = kind === 'refinement' ? [] : heldIn(start.state, conjunct);
+    const formula = kind === 'refinement' ? holds(start.state, path.state) : holds(path.state);
+    return [{ situation, formula, own, named: namedIn(start, [...own, ...guards]) }];
   };
   const add = (
     action: string,

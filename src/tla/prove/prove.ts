@@ -1,15 +1,18 @@
-/** Proves safety properties of a TLA+ module by induction, for all constants. docs/prove.md describes the method. */
+/** Proves safety and liveness properties of a TLA+ module for all constants. docs/prove.md describes the method. */
 import { withinStack } from '../model/spec.js';
 import { readSource } from '../modules/files.js';
 import { isStackOverflow, placeOf, Source, TlaError } from '../syntax/source.js';
 import type { TlaObligation, TlaProofCounterexample, TlaProofOptions, TlaProofResult } from './api.js';
-import { Claim } from './claim.js';
+import { type Claim, LoadedClaim } from './claim.js';
 import type { Context } from './counterexample/search.js';
 import { type Decision, decide } from './decide.js';
+import { checkCitations, citationsOf } from './liveness/assumptions.js';
+import { Plan } from './liveness/plan.js';
+import { decideTask, type TaskDecision } from './liveness/tasks.js';
 import { type Expr, resetExpressions } from './logic/expr.js';
 import { type Obligation, problemOf, type Situation } from './obligations.js';
 import { Refusal, TooLarge } from './refusal.js';
-import { assumptionsOf, counterexampleOf, doubtOf, failureOf, omissionsOf, textOf } from './report.js';
+import { assumptionsOf, counterexampleOf, doubtOf, failureOf, omissionsOf, type Subject, textOf } from './report.js';
 import { SolverFailure, SolverMissing } from './solver/process.js';
 import { Solver } from './solver/solver.js';
 import { checkInitialState, deadActions } from './vacuity.js';
@@ -50,15 +53,44 @@ const decideAll = async (
   return undecided[0] ?? { result: 'proved' };
 };
 
-const discharge = async (context: Context, options: TlaProofOptions, findings: Findings): Promise<void> => {
-  const { claim, obligations } = context.problem;
+/** An obligation that has yet to be decided. */
+interface Pending {
+  readonly subject: Subject;
+  readonly facts?: readonly string[];
+  readonly decide: (context: Context) => Promise<TaskDecision>;
+}
+
+const pendingSafety = (obligations: readonly Obligation[]): Pending[] => {
   const lemmas = new Map<Situation, Expr[]>();
+  return obligations.map((obligation) => ({
+    subject: subjectOf(obligation),
+    decide: (context) => decideAll(context, obligation, lemmas),
+  }));
+};
+
+const pendingLiveness = (plan: Plan): Pending[] =>
+  plan.tasks.map(({ name, span, tail }, index) => ({
+    subject: { action: 'Liveness', kind: 'safety', isLiveness: true, conjunct: name, at: placeOf(span) },
+    facts: [...tail.assumptions, ...tail.states, ...tail.steps].map((fact) => fact.name),
+    decide: (context) => decideTask(context, plan, index),
+  }));
+
+/** Decides the obligations that come next in `findings`, and returns whether all are proved. */
+const discharge = async (
+  context: Context,
+  list: readonly Pending[],
+  options: TlaProofOptions,
+  findings: Findings,
+): Promise<boolean> => {
+  const { claim } = context.problem;
+  const first = findings.obligations.findIndex(({ result }) => result === 'skipped');
   let undecided = 0;
-  for (const [i, obligation] of obligations.entries()) {
-    const subject = subjectOf(obligation);
-    const decision = await decideAll(context, obligation, lemmas);
-    findings.obligations[i] = { ...subject, result: decision.result };
-    options.onProgress?.({ ...subject, result: decision.result }, i + 1, obligations.length);
+  for (const [i, { subject: listed, facts, decide }] of list.entries()) {
+    const decision = await decide(context);
+    const obligation = { ...listed, result: decision.result };
+    findings.obligations[first + i] = obligation;
+    options.onProgress?.(obligation, first + i + 1, findings.obligations.length);
+    const subject = { ...listed, action: decision.action ?? listed.action, ...(facts && { facts }) };
     if (decision.result === 'unknown') {
       undecided++;
       findings.reason ??= doubtOf(claim, subject, decision);
@@ -67,26 +99,32 @@ const discharge = async (context: Context, options: TlaProofOptions, findings: F
       findings.reason = failureOf(subject, decision.confirmed.scene.before !== undefined);
       findings.counterexample = counterexampleOf(claim, subject, decision.confirmed);
     }
-    if (options.all !== true && (decision.result === 'counterexample' || undecided === undecidedMax)) return;
+    if (options.all !== true && (decision.result === 'counterexample' || undecided === undecidedMax)) break;
   }
+  return findings.reason === undefined;
 };
 
 const attempt = async (path: string, options: TlaProofOptions, findings: Findings): Promise<void> => {
   const { effort = 1, text } = options;
   if (!(effort > 0 && effort <= 1000)) throw new Refusal(`the effort is ${effort}; expected above 0, and at most 1000`);
   const source = text === undefined ? readSource(path) : new Source(path, text.replace(/\r\n?/g, '\n'));
-  const reload = (): Claim => withinStack(() => new Claim(source, options));
-  const problem = problemOf(reload());
-  findings.assumptions = assumptionsOf(problem);
+  const reload = (): Claim => withinStack(() => new LoadedClaim(source, options));
+  const claim = reload();
+  const plan = claim.liveness && new Plan(claim, claim.liveness);
+  const problem = problemOf(claim);
+  const [safety, liveness] = [pendingSafety(problem.obligations), plan ? pendingLiveness(plan) : []];
+  findings.assumptions = [...assumptionsOf(problem), ...(plan ? citationsOf(plan) : [])];
   findings.warnings = omissionsOf(problem.claim);
-  findings.obligations = problem.obligations.map((obligation) => ({ ...subjectOf(obligation), result: 'skipped' }));
+  findings.obligations = [...safety, ...liveness].map(({ subject }) => ({ ...subject, result: 'skipped' }));
   const context = { problem, solver: new Solver(options), reload };
   try {
     findings.warnings.push(...(await checkInitialState(context)));
-    await discharge(context, options, findings);
-    if (findings.obligations.some(({ result }) => result !== 'proved')) return;
+    if (!(await discharge(context, safety, options, findings))) return;
     findings.warnings.push(...(await deadActions(context)));
-    findings.result = 'proved';
+    // This comes last, because each task's encoding invalidates the expressions of `problem`.
+    if (plan) findings.warnings.push(...(await checkCitations(context, plan)));
+    await discharge(context, liveness, options, findings);
+    if (findings.obligations.every(({ result }) => result === 'proved')) findings.result = 'proved';
   } finally {
     context.solver.close();
   }
@@ -118,8 +156,8 @@ const prove = async (path: string, options: TlaProofOptions): Promise<TlaProofRe
 let previous: Promise<unknown> = Promise.resolve();
 
 /**
- * Proves that an invariant of the TLA+ module in the file `path` is inductive, implies a safety property and gives a
- * refinement, for all constants that satisfy the assumptions. A mistake in the module gives the result `refused`.
+ * Proves that an invariant of the TLA+ module in the file `path` is inductive, and with it the other claims in
+ * `options`, for all constants that satisfy the assumptions. A mistake in the module gives the result `refused`.
  */
 export const proveTla = (path: string, options: TlaProofOptions): Promise<TlaProofResult> => {
   const result = previous.then(() => prove(path, options));

@@ -10,9 +10,11 @@ import type { Confirmed } from './counterexample/search.js';
 import type { Decision } from './decide.js';
 import { builtinOf } from './encoding/closure.js';
 import type { Shape } from './encoding/constants.js';
+import { finiteRank } from './liveness/plan.js';
 import type { Problem } from './obligations.js';
 
-type Subject = Omit<TlaObligation, 'result'>;
+/** What a result is about. */
+export type Subject = Omit<TlaObligation, 'result'> & Pick<TlaProofCounterexample, 'facts'>;
 
 const shapeText = ({ depth, sort }: Shape): string => {
   if (depth === 0) return sort === 'Int' ? 'an integer' : 'a Boolean';
@@ -37,7 +39,9 @@ const uses = ({ terms }: Claim, operator: string): boolean => terms.some((term) 
 /** The parts of the module that a proof leaves out. */
 export const omissionsOf = (claim: Claim): string[] => [
   ...claim.abstract.fairness.map(({ term }) => `${placeOf(term.span)}: this fairness condition is not proved`),
-  ...claim.spec.others.map(({ term }) => `${placeOf(term.span)}: this conjunct of the spec is not used`),
+  ...(claim.liveness === undefined ? claim.spec.others : []).map(
+    ({ term }) => `${placeOf(term.span)}: this conjunct of the spec is not used`,
+  ),
   ...(uses(claim, 'Assert') ? ['assertions are not proved; state their conditions in the invariant'] : []),
   ...claim.files.storedTranslations.map(
     (name) => `the stored translation in ${name} is used; pass --translate to use its PlusCal algorithm`,
@@ -45,7 +49,8 @@ export const omissionsOf = (claim: Claim): string[] => [
 ];
 
 /** What a counterexample shows. */
-export const failureOf = ({ action, kind, conjunct, at }: Subject, isStep: boolean): string => {
+export const failureOf = ({ action, kind, conjunct, at, isLiveness }: Subject, isStep: boolean): string => {
+  if (isLiveness) return `${isStep ? action : 'a state'} violates "${conjunct}" (${at})`;
   const goal = `${conjunct} (${at})`;
   if (kind === 'safety') return `the invariant does not imply ${goal}`;
   if (kind === 'refinement') return `${isStep ? action : 'an initial state'} violates the abstract spec's ${goal}`;
@@ -54,10 +59,17 @@ export const failureOf = ({ action, kind, conjunct, at }: Subject, isStep: boole
 
 /** Why an obligation is undecided, and what to try. */
 export const doubtOf = (claim: Claim, subject: Subject, decision: Decision & { result: 'unknown' }): string => {
+  const goal = subject.isLiveness ? `"${subject.conjunct}"` : subject.conjunct;
   const lines = [
-    `found no proof and no confirmed counterexample for ${subject.action} and ${subject.conjunct} (${subject.at})`,
+    `found no proof and no confirmed counterexample for ${subject.action} and ${goal} (${subject.at})`,
+    ...factLines(subject),
   ];
   if (decision.doubt !== undefined) lines.push(`A candidate could not be evaluated: ${decision.doubt}`);
+  if (subject.conjunct === finiteRank)
+    return [
+      ...lines,
+      'The set may be infinite. State IsFiniteSet of it, or of a superset, in an ASSUME or in the invariant.',
+    ].join('\n');
   if (uses(claim, 'Cardinality') && !uses(claim, 'IsFiniteSet'))
     lines.push('Cardinality is unspecified for infinite sets. Add ASSUME IsFiniteSet(S) for each finite constant set.');
   lines.push(
@@ -103,6 +115,8 @@ export const counterexampleOf = (claim: Claim, subject: Subject, confirmed: Conf
 const section = (title: string, lines: readonly string[]): string[] =>
   lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  ${line}`)];
 
+const factLines = ({ facts = [] }: Subject): string[] => section('Facts in force, besides the invariant', facts);
+
 const counterexampleLines = (example: TlaProofCounterexample): string[] => {
   const { action, kind, constants, before, parameters, after, integersMax } = example;
   const old = equations(before ?? {});
@@ -110,22 +124,27 @@ const counterexampleLines = (example: TlaProofCounterexample): string[] => {
   const cut = integersMax === undefined ? '' : `, with Nat and Int cut off at ${integersMax}`;
   const advice = `If ${before === undefined ? 'this' : 'the first'} state is unreachable, strengthen the invariant to exclude it.`;
   return [
+    ...factLines(example),
     ...section('Constants', equations(constants)),
     ...section('A state that satisfies the invariant', old),
     ...section(before === undefined ? 'State' : `After ${stepName(action, parameters)}`, changed),
     `The model checker's evaluator confirmed this${cut}.`,
     ...(before !== undefined || kind === 'safety' ? [advice] : []),
+    ...(example.isLiveness
+      ? ['Otherwise change the steps. This refutes the proof, and the claim may still be true.']
+      : []),
   ];
 };
 
 /** The `text` of a result. */
 export const textOf = (
   proof: Omit<TlaProofResult, 'text'>,
-  { invariant, safety, refines }: TlaProofOptions,
+  { invariant, safety, refines, liveness }: TlaProofOptions,
 ): string => {
   const claims = [`${invariant} is inductive`];
   if (safety !== undefined) claims.push(`it implies ${safety}`);
   if (refines !== undefined) claims.push(`the spec refines the safety part of ${refines}`);
+  if (liveness !== undefined) claims.push(`the spec implies ${liveness}`);
   return [
     ...section('Assumptions', proof.assumptions),
     ...proof.warnings.map((warning) => `warning: ${warning}`),

@@ -220,7 +220,7 @@ export class Encoder {
       case 'angle':
         return and(holds(0), not(isUnchanged(1)));
       default:
-        return unsupported('a temporal operator here', 'check liveness with ironkeel explore');
+        return unsupported('a temporal operator here', 'state a liveness claim with --liveness');
     }
   }
 

@@ -23,6 +23,8 @@ export interface Path {
   /** The names of the other definitions that cover it. */
   readonly within: readonly string[];
   readonly guards: readonly Expr[];
+  /** The guards that come from giving the variables their values. */
+  readonly typings: readonly Expr[];
   /** The values of the existential quantifiers on the path. */
   readonly parameters: readonly (readonly [string, Symbolic])[];
   /** The state, or for an action the next state. It is incomplete if a guard is `FALSE`. */
@@ -47,7 +49,7 @@ type Branch = readonly [Path, ...Closure[]];
 const pathsMax = 2000;
 
 /** Runs the closures in a value, so that reading an unassigned variable fails now, while conjuncts can be reordered. */
-const force = (value: Symbolic): void => {
+export const force = (value: Symbolic): void => {
   for (const [, v] of casesOf(value)) {
     if (v.kind === 'struct') v.items.forEach(force);
     else if (v.kind === 'set') samplesOf(v).forEach(force);
@@ -67,7 +69,11 @@ const namedAfter = (path: Path, term: Term): Path =>
     ? { ...path, name: term.operator.name, span: term.operator.span, within: [...path.within, path.name] }
     : path;
 
-const unchanged = ({ term, scope }: Closure): Closure => ({ term: formOf('unchanged', [term], term.span), scope });
+/** `UNCHANGED` of a term. */
+export const unchanged = ({ term, scope }: Closure): Closure => ({
+  term: formOf('unchanged', [term], term.span),
+  scope,
+});
 
 class Splitter {
   readonly paths: Path[] = [];
@@ -148,7 +154,7 @@ class Splitter {
       const right = encoder.value(partOf(closure, 1), frame);
       const [guard, value] = solve(term, right, symbols(encoder.freshName(target.name)));
       force(value);
-      return [[assigned(guarded(path, guard), target, value)]];
+      return [[assigned({ ...guarded(path, guard), typings: [...path.typings, guard] }, target, value)]];
     }
     const early = isWholeAction ? this.#split(path, closure, frame) : undefined;
     try {
@@ -223,6 +229,9 @@ export const pathsOf = (request: PathRequest): Path[] => {
   const { name, conjuncts } = request;
   const splitter = new Splitter(request);
   const { span } = conjuncts[0] as Term;
-  splitter.run([{ name, span, within: [], guards: [], parameters: [], state: new Map() }, ...conjuncts.map(closed)]);
+  splitter.run([
+    { name, span, within: [], guards: [], typings: [], parameters: [], state: new Map() },
+    ...conjuncts.map(closed),
+  ]);
   return splitter.paths;
 };
