@@ -9,9 +9,10 @@ import { type Backing, StoreAccess, type StoreAt } from './backing.js';
 import type { ConnectionState, GatewayFigures } from './connection-state.js';
 import { courseOf, runsScript } from './dispatch.js';
 import { type ExecutionIo, execute, executeTogether, isOfOne, refusalOf, replyOfOne } from './execution.js';
-import type { HeldBytes } from './held-bytes.js';
 import { ScriptPipeline } from './lua/pipeline.js';
 import type { Scripts } from './lua/scripts.js';
+import type { ClientMemory } from './memory/client-memory.js';
+import { Turn, upload } from './memory/gate.js';
 import type { Plan } from './plans.js';
 import { argumentBytes, type Parsed, type RespLimits, RespParser } from './resp-parser.js';
 import { errorReply, type Reply, ReplyWriter } from './resp-reply.js';
@@ -60,7 +61,7 @@ export interface ConnectionParts {
   readonly scripts: Scripts;
   readonly limits: ConnectionLimits;
   /** What all connections hold. */
-  readonly all: HeldBytes;
+  readonly all: ClientMemory;
   readonly id: number;
   readonly figures: GatewayFigures & { commands: number };
   /** Absent where everybody is served. */
@@ -109,6 +110,10 @@ class ParserLimits implements RespLimits {
 
 /** Serves one client until it, or the gateway, ends the connection. */
 export class RespConnection {
+  stalledSinceMs: number | undefined;
+  readonly #upload: Turn;
+  /** Whether the command that took the turn to upload has arrived. */
+  #isUploaded = false;
   readonly #parts: ConnectionParts;
   readonly #store: StoreAccess;
   readonly #parser: RespParser;
@@ -135,6 +140,7 @@ export class RespConnection {
   constructor(parts: ConnectionParts) {
     const { socket, backing, limits, id, figures, users } = parts;
     this.#parts = parts;
+    this.#upload = new Turn(parts.all.uploads, this.#turnSoon);
     this.#store = new StoreAccess(backing, this.#turnSoon);
     this.#state = {
       id,
@@ -176,7 +182,8 @@ export class RespConnection {
   get heldBytes(): number {
     const waiting = this.#slots.heldBytes + this.#state.transaction.heldBytes + this.#state.name.length;
     const unsent = this.#writer.bytes + this.#parts.socket.writableLength;
-    return this.#parser.heldBytes + (this.#deferred?.bytes ?? 0) + waiting + this.#store.heldBytes + unsent;
+    const input = this.#parser.heldBytes + (this.#deferred?.bytes ?? 0) + this.#parts.socket.readableLength;
+    return input + waiting + this.#store.heldBytes + unsent;
   }
 
   /** Takes nothing more once all that came is taken, and ends the connection with the last reply. */
@@ -215,6 +222,7 @@ export class RespConnection {
     this.#parser.clear();
     this.#deferred = undefined;
     this.#store.close();
+    this.#upload.end();
     this.#parts.all.tell(this, 0);
   }
 
@@ -240,11 +248,29 @@ export class RespConnection {
       this.#onEarlierAnswered = undefined;
     }
     if (starved && (this.#clientEnded || this.#draining)) this.#ending = true;
-    if (starved && !this.#ending) socket.resume();
+    if (this.#mayRead(starved && !this.#ending)) socket.resume();
     else if (!socket.isPaused()) socket.pause();
-    this.#parts.all.tell(this, this.heldBytes);
+    const { heldBytes } = this;
+    const waitsForNode = (this.#slots.length > 0 || this.#upload.isWaiting) && !socket.writableNeedDrain;
+    if (heldBytes === 0 || waitsForNode) this.stalledSinceMs = undefined;
+    else this.stalledSinceMs ??= performance.now();
+    this.#parts.all.tell(this, heldBytes);
     if (this.#ending && this.#slots.length === 0) this.#end();
   };
+
+  /** Large commands take turns when memory is short. Otherwise many healthy writers would get each other closed. */
+  #mayRead(needsInput: boolean): boolean {
+    const { all } = this.#parts;
+    if (this.#isUploaded && this.#slots.length === 0) {
+      this.#isUploaded = false;
+      this.#upload.end();
+    }
+    if (!needsInput || this.#parser.heldBytes < upload.bytesMin) return needsInput;
+    if (4 * all.bytes < all.bytesMax) this.#upload.end();
+    else if (this.#slots.length > 0 || !this.#upload.take(upload.bytes)) return false;
+    this.#upload.lapseAfter(upload.ms);
+    return true;
+  }
 
   /** Scripts also wait for a client that does not read, because the size of their replies is unknown. */
   #isWaitedForNext(): boolean {
@@ -291,6 +317,9 @@ export class RespConnection {
 
   #start({ args: words, bytes, skipped }: Extract<Parsed, { tag: 'command' }>): void {
     this.#parts.figures.commands++;
+    this.#isUploaded = true;
+    // A script waits until its client has read the earlier replies, which may never happen.
+    if (!this.#parts.socket.writableNeedDrain) this.#upload.keep();
     const course = courseOf(words, skipped, this.#state);
     const slot = this.#newSlot(bytes + argumentBytes * words.length);
     const viewedBytes = this.#parser.takeViewedBytes();

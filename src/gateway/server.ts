@@ -6,10 +6,11 @@ import type { GatewayAddress } from './address.js';
 import { Backing } from './backing.js';
 import { type ConnectionLimits, connectionLimits, RespConnection } from './connection.js';
 import { connectionsMaxDefault, rejectConnection } from './connection-limit.js';
-import { HeldBytes } from './held-bytes.js';
 import { KeyQueue } from './key-queues.js';
 import type { ScriptLimits } from './lua/jobs.js';
 import { Scripts } from './lua/scripts.js';
+import { ClientMemory } from './memory/client-memory.js';
+import { pacedStore } from './memory/paced-store.js';
 import type { RespStore } from './store.js';
 import type { Handshake } from './tls.js';
 import type { Users } from './users.js';
@@ -24,6 +25,8 @@ export interface GatewayOptions {
   readonly formerNames?: readonly string[] | undefined;
   /** A client at this address spoke HTTP, and its connection was ended. */
   readonly onHttp?: (address: string) => void;
+  /** A connection that held this many bytes was closed to free memory. */
+  readonly onEvicted?: (bytes: number) => void;
   /** Who may use it; absent: everybody who reaches it. */
   readonly users?: Users | undefined;
   /** Told how long each command took until its answer, in milliseconds. */
@@ -64,7 +67,7 @@ export class RespPort {
   /** The TCP sockets under TLS, including those whose handshake is still in flight. */
   readonly #encrypted = new Set<Socket>();
   readonly #backing = new Backing();
-  readonly #held: HeldBytes;
+  readonly #held: ClientMemory;
   readonly #scripts: Scripts;
   readonly #standing: { isCutOff: boolean };
   /** Changes as it counts. */
@@ -74,7 +77,7 @@ export class RespPort {
     const { version = '', cluster = 'ironkeel', onHttp, users, onAnswered } = options;
     const { connectionsMax = connectionsMaxDefault } = options;
     this.#server = server;
-    const held = new HeldBytes(limits.allHeldBytesMax);
+    const held = new ClientMemory(limits.allHeldBytesMax, options.onEvicted);
     this.#held = held;
     const scripts = new Scripts(() => new KeyQueue(this.#backing.lastTurns), options.scriptLimits);
     this.#scripts = scripts;
@@ -171,7 +174,7 @@ export class RespPort {
 
   /** Serves `store`, which the gateway takes over, to those who are connected and those who come. To be called once. */
   serve(store: RespStore): RespGateway {
-    this.#backing.serve(store);
+    this.#backing.serve(pacedStore(store, this.#held.requests));
     return new RespGateway(this, store);
   }
 

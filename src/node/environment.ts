@@ -1,4 +1,5 @@
 /** Everything that differs between a real node and a simulated one (docs/adr/0051-one-node.md). */
+
 import type { Birth } from '../birth/messages.js';
 import type { OwnProgress } from '../birth/witness.js';
 import type { JournalHeader } from '../host/journal/index.js';
@@ -13,6 +14,7 @@ import type { GuardParts } from '../storage/storage-guard.js';
 import type { StorageProblem } from '../storage/storage-problem.js';
 import type { AuditJournal } from './audit-journal.js';
 import type { Machine } from './machine.js';
+import type { MemoryLimit } from './memory-quota.js';
 
 /** Timers for periodic work beside the host. */
 export type Timers = Pick<LoopTime, 'nowMs' | 'at'>;
@@ -106,7 +108,7 @@ export interface Environment<T extends HostTypes> {
   /** How much of the last steps the node keeps for the trace of a violation. */
   readonly trace: { readonly stepsMax: number; readonly bytesMax?: number };
   /** How much the process can store. Without it, the node sets no memory quota. */
-  readonly memoryBytesMax?: number;
+  readonly memoryLimit?: MemoryLimit;
   /** Opens the audit journal, if the node writes one. */
   readonly openJournal?: ((kept: KeptNode<T> | undefined) => E.Either<string, AuditJournal<T['action']>>) | undefined;
   readonly shortStart?: ShortStart<T> | undefined;

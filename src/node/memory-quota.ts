@@ -2,16 +2,61 @@
  * Keeps a store's quota at the lowest memory limit of its replicas. The quota reaches the protocol as a logged input,
  * so no step depends on the heap of the process that executes or replays it (docs/memory.md).
  */
+
 import { codecOf } from '../network/codec/message-codec.js';
 import { schema } from '../network/codec/schema.js';
 import type { NodeHealth } from '../refinement/health.js';
 import type { EndPoint } from '../spec/endpoint.js';
+import { natMax } from '../spec/nat.js';
 import { E } from '../spec/prelude.js';
 
-/** Keeps the message apart from the others on the aside channel. */
-const magic = 'memory';
+/**
+ * They keep the messages apart from the others on the aside channel. A leader of 0.3.0 reads only the first kind, and
+ * enforces it whatever the store holds.
+ */
+const [fixedMagic, defaultMagic] = ['memory', 'budget'];
 
-const limitCodec = codecOf(schema((S) => S.struct({ magic: S.text(magic.length), birth: S.nat, limitBytes: S.nat })));
+const limitCodec = codecOf(schema((S) => S.struct({ magic: S.text(6), birth: S.nat, limitBytes: S.nat })));
+
+const mebibyte = 2 ** 20;
+
+/**
+ * A quota with room above existing data. It is one byte more than a whole number of MiB. The quota is all that the log
+ * keeps, and this byte lets a later leader tell it from the limit of a heap that has since been reduced.
+ */
+const roomAbove = (usedBytes: number): number => Math.ceil((1.5 * usedBytes) / mebibyte) * mebibyte + 1;
+const isRoomAboveData = (quotaBytes: number): boolean => quotaBytes % mebibyte === 1;
+
+/** The quota under a default limit, which must not make a store read-only that was writable. */
+const quotaByDefault = (defaultBytes: number, { memory, size }: QuotaHealth): number => {
+  const { limitBytes = natMax, usedBytes = size?.value === 0 ? 0 : undefined } = memory ?? {};
+  // Some stores count their data only once they have a quota, so they first get one that refuses nothing.
+  if (usedBytes === undefined) return natMax;
+  // It outlasts deletions, because the application may write its data again.
+  const isKept = isRoomAboveData(limitBytes) && limitBytes <= 4 * Math.max(defaultBytes, usedBytes);
+  if (isKept) return Math.max(defaultBytes, limitBytes);
+  if (1.5 * usedBytes <= defaultBytes) return defaultBytes;
+  return Math.max(defaultBytes, Math.min(limitBytes, roomAbove(usedBytes)));
+};
+
+type QuotaHealth = Pick<NodeHealth, 'members' | 'leader' | 'memory' | 'size'>;
+
+/** How much a process can store. */
+export interface MemoryLimit {
+  readonly bytes: number;
+  /** Whether it comes from the memory budget, and not from `--max-memory`. */
+  readonly isDefault: boolean;
+}
+
+/** A store's quota, for its operators. */
+export interface QuotaStatus {
+  readonly limitBytes: number;
+  readonly usedBytes: number;
+  /** Whether so little is free that ordinary writes are refused. */
+  readonly isReached: boolean;
+  /** The replica whose limit determines the quota, and that limit. Absent until that replica has reported. */
+  readonly lowest?: { readonly node: EndPoint; readonly bytes: number };
+}
 
 /** A second on a real node. */
 const ticksPerRound = 10;
@@ -21,10 +66,9 @@ export interface QuotaParts {
   readonly me: EndPoint;
   /** The cluster ID. */
   readonly birth: number;
-  /** How much this process can store. */
-  readonly limitBytes: number;
+  readonly limit: MemoryLimit;
   /** `undefined` until the node uses a protocol version that has a quota. */
-  readonly health: () => Pick<NodeHealth, 'members' | 'leader' | 'memory'> | undefined;
+  readonly health: () => QuotaHealth | undefined;
   readonly send: (target: EndPoint, message: Uint8Array) => void;
   readonly offer: (limitBytes: number) => void;
 }
@@ -33,7 +77,7 @@ export interface QuotaParts {
 export class MemoryQuota {
   readonly #parts: QuotaParts;
   /** The other replicas, with the limit that each reported last. */
-  #limits = new Map<EndPoint, number | undefined>();
+  #limits = new Map<EndPoint, MemoryLimit | undefined>();
   #idleTicks = 0;
 
   constructor(parts: QuotaParts) {
@@ -43,29 +87,63 @@ export class MemoryQuota {
   /** Takes an aside message; `false` if it is not about memory. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const decoded = limitCodec.decode(bytes);
-    if (E.isLeft(decoded) || decoded.right.magic !== magic) return false;
-    const { birth, limitBytes } = decoded.right;
-    if (birth === this.#parts.birth && this.#limits.has(source)) this.#limits.set(source, limitBytes);
+    if (E.isLeft(decoded)) return false;
+    const { magic, birth, limitBytes } = decoded.right;
+    if (magic !== fixedMagic && magic !== defaultMagic) return false;
+    if (birth === this.#parts.birth && this.#limits.has(source))
+      this.#limits.set(source, { bytes: limitBytes, isDefault: magic === defaultMagic });
     return true;
   }
 
   tick(): void {
     if (--this.#idleTicks > 0) return;
-    const { me, birth, limitBytes, health, send, offer } = this.#parts;
+    const { me, birth, limit, health, send, offer } = this.#parts;
     const known = health();
     if (known === undefined) return;
     const { members = [], leader, memory } = known;
+    const current = memory?.limitBytes ?? natMax;
     // A store is unprotected until its first quota, so that one is offered on every tick.
-    if (memory === undefined || memory.limitBytes !== undefined) this.#idleTicks = ticksPerRound;
+    if (memory === undefined || current < natMax || current === limit.bytes) this.#idleTicks = ticksPerRound;
     if (memory === undefined) return;
     // Without a leader, each member holds data of its own.
     const replicas = leader === undefined ? [] : members.filter((member) => member !== me);
     this.#limits = new Map(replicas.map((replica) => [replica, this.#limits.get(replica)]));
-    for (const replica of replicas) send(replica, limitCodec.encode({ magic, birth, limitBytes }));
+    const magic = limit.isDefault ? defaultMagic : fixedMagic;
+    for (const replica of replicas) send(replica, limitCodec.encode({ magic, birth, limitBytes: limit.bytes }));
     if (leader !== undefined && leader.address !== me) return;
     // A replica that has not reported may be the smallest, and could not return to a store that grew meanwhile.
-    const others = [...this.#limits.values()].map((limit) => limit ?? memory.limitBytes ?? Infinity);
-    const lowest = Math.min(limitBytes, ...others);
-    if (lowest !== memory.limitBytes) offer(lowest);
+    const isAllKnown = ![...this.#limits.values()].includes(undefined);
+    const quota = Math.min(this.#lowest(known).quota, isAllKnown ? natMax : current);
+    if (quota !== memory.limitBytes) offer(quota);
+  }
+
+  /** `undefined` while the store has no quota. */
+  statusOf(health: QuotaHealth): QuotaStatus | undefined {
+    const { limitBytes = natMax, usedBytes = 0 } = health.memory ?? {};
+    if (limitBytes >= natMax) return undefined;
+    const { quota, ...lowest } = this.#lowest(health);
+    // A refused write leaves no trace in the state, and a value of 1 MiB can leave that much unused.
+    const slackBytes = Math.max(limitBytes / 100, Math.min(limitBytes / 10, 1.1 * mebibyte));
+    return {
+      limitBytes,
+      usedBytes,
+      isReached: usedBytes + slackBytes > limitBytes,
+      ...(quota === limitBytes && { lowest }),
+    };
+  }
+
+  /** Among equals the first address counts, so that all replicas name the same one. */
+  #lowest(health: QuotaHealth): { readonly node: EndPoint; readonly bytes: number; readonly quota: number } {
+    const allowedBy = (node: EndPoint, { bytes, isDefault }: MemoryLimit) => ({
+      node,
+      bytes,
+      quota: isDefault ? quotaByDefault(bytes, health) : bytes,
+    });
+    return [...this.#limits]
+      .flatMap(([node, limit]) => (limit === undefined ? [] : [allowedBy(node, limit)]))
+      .reduce(
+        (a, b) => ((a.quota - b.quota || a.bytes - b.bytes || (a.node < b.node ? -1 : 1)) < 0 ? a : b),
+        allowedBy(this.#parts.me, this.#parts.limit),
+      );
   }
 }

@@ -32,7 +32,7 @@ import { type Environment, every, type NodeStorage, type Recovered } from './env
 import { hostGuard } from './host-guard.js';
 import type { JudgedSteps } from './judged-steps.js';
 import { MemberWatch } from './member-watch.js';
-import { MemoryQuota } from './memory-quota.js';
+import { MemoryQuota, type QuotaStatus } from './memory-quota.js';
 import { diskFailure, type NodeListener } from './node-events.js';
 import { isHostBug, type NodeJudge } from './node-judge.js';
 import { NodeVersions, type VersionStatus } from './node-versions.js';
@@ -203,6 +203,11 @@ export class Node<T extends HostTypes> {
   /** `undefined` if the system reports no health, or does not run yet. */
   get health(): NodeHealth | undefined {
     return this.#loop === undefined ? undefined : this.#health;
+  }
+
+  /** The store's memory quota, if it has one. */
+  quotaIn(health: NodeHealth): QuotaStatus | undefined {
+    return this.#quota?.statusOf(health);
   }
 
   /** Like `health`, but also while the node waits for its cluster. */
@@ -443,13 +448,13 @@ export class Node<T extends HostTypes> {
   }
 
   #keepQuota({ id }: Birth): void {
-    const { transport, timers, askPeriodMs, memoryBytesMax } = this.#environment;
+    const { transport, timers, askPeriodMs, memoryLimit } = this.#environment;
     const input = this.#setup.definition.versions?.switchover?.quota;
-    if (input === undefined || memoryBytesMax === undefined || this.#quota !== undefined) return;
+    if (input === undefined || memoryLimit === undefined || this.#quota !== undefined) return;
     this.#quota = new MemoryQuota({
       me: this.#me,
       birth: id,
-      limitBytes: memoryBytesMax,
+      limit: memoryLimit,
       health: () => ((this.versions?.active ?? 0) >= input.since ? this.health : undefined),
       send: (target, message) => transport.sendAside(target, message),
       offer: (limitBytes) => this.#offer(input.message(limitBytes)),

@@ -1,4 +1,4 @@
-/** How much a process can store, by its heap limit (docs/memory.md). */
+/** A node's memory budget, and its parts (docs/memory.md). */
 import { getHeapStatistics } from 'node:v8';
 
 const mebibyte = 2 ** 20;
@@ -19,8 +19,50 @@ const oldSpaceBytes = (heapLimitBytes: number, nodeOptions: string): number => {
   return heapLimitBytes - Math.min(heapLimitBytes / 4, 192 * mebibyte);
 };
 
-/** The default of `--max-memory`, in bytes. */
-export const defaultMemoryLimit = (
-  heapLimitBytes: number = getHeapStatistics().heap_size_limit,
-  nodeOptions: string = [process.env.NODE_OPTIONS, ...process.execArgv].join(' '),
-): number => Math.max(mebibyte, Math.floor((oldSpaceBytes(heapLimitBytes, nodeOptions) - reservedBytes) / shares));
+/** The limits under which a process runs. */
+export interface ProcessLimits {
+  readonly heapLimitBytes: number;
+  readonly nodeOptions: string;
+  /** The limit of its cgroup, or `Infinity`. */
+  readonly containerBytes: number;
+}
+
+/** What a node may use, in bytes. */
+export interface MemoryBudget {
+  /** The resident memory that the node stays below. */
+  readonly residentBytes: number;
+  /** The default of `--max-memory`. */
+  readonly storeBytes: number;
+  /** What the connections of a gateway hold together. */
+  readonly clientBytes: number;
+  /** Each queue between the socket and the log: the inbox, held requests and reads, and undecided batches. */
+  readonly queueBytes: number;
+  /** Large messages to UDP clients, and again those from them. */
+  readonly transferBytes: number;
+  readonly slabBytes: number;
+  /** The number of a gateway's connections. */
+  readonly connections: number;
+}
+
+const processLimits = (): ProcessLimits => ({
+  heapLimitBytes: getHeapStatistics().heap_size_limit,
+  nodeOptions: [process.env.NODE_OPTIONS, ...process.execArgv].join(' '),
+  containerBytes: process.constrainedMemory() || Infinity,
+});
+
+/** Divides the memory of this process, or of one with the given limits. */
+export const memoryBudget = (limits: ProcessLimits = processLimits()): MemoryBudget => {
+  // As in Node's own default, half of a container is left for code, buffers and garbage.
+  const bytes = Math.min(oldSpaceBytes(limits.heapLimitBytes, limits.nodeOptions), limits.containerBytes / 2);
+  const part = (divisor: number, mebibytesMin: number, mebibytesMax = Infinity): number =>
+    mebibyte * Math.min(mebibytesMax, Math.max(mebibytesMin, Math.floor(bytes / divisor / mebibyte)));
+  return {
+    residentBytes: 2 * bytes,
+    storeBytes: Math.max(mebibyte, Math.floor((bytes - reservedBytes) / shares)),
+    clientBytes: part(5, 24, 512),
+    queueBytes: part(32, 4, 64),
+    transferBytes: part(16, 8),
+    slabBytes: part(8, 4),
+    connections: Math.floor(bytes / (64 * 1024)),
+  };
+};

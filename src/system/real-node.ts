@@ -6,6 +6,7 @@ import type { Term } from '../birth/messages.js';
 import { type Disk, overwriteFile, systemDisk } from '../host/disk.js';
 import { folderProblem, restrictToOwner } from '../host/folder.js';
 import { realTime } from '../host/real-time.js';
+import { limitSlabs } from '../key-value/slabs.js';
 import { wireVersion } from '../network/frame.js';
 import { openTransport, type Transport } from '../network/transport.js';
 import { wireName } from '../network/wire-name.js';
@@ -32,7 +33,7 @@ import { hasIdentity } from '../storage/identity.js';
 import { replayFor } from '../storage/replay.js';
 import { NodeAccess } from './access/node-access.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
-import { defaultMemoryLimit } from './memory-limit.js';
+import { memoryBudget } from './memory-limit.js';
 import { ReportServer } from './monitoring/report-server.js';
 import { rememberedByOthers, type WithMembers } from './remembered.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
@@ -136,7 +137,7 @@ const environmentOn = <T extends HostTypes>(
   askPeriodMs: 100,
   afterStep: process.nextTick,
   draw: drawNumber,
-  memoryBytesMax: memoryBytesMax ?? defaultMemoryLimit(),
+  memoryLimit: { bytes: memoryBytesMax ?? memoryBudget().storeBytes, isDefault: memoryBytesMax === undefined },
   drawSeed: () => randomInt(seedMax + 1),
   trace: { stepsMax: traceStepsMax, bytesMax: traceBytesMax },
   openJournal:
@@ -275,6 +276,7 @@ export const startRealNode = async <T extends HostTypes>(
   options: ServeOptions,
 ): Promise<E.Either<string, RealNode<T>>> => {
   const { dataDir, times, holdVersion, versionMin, join: joins = false } = options;
+  limitSlabs(memoryBudget().slabBytes);
   const access = new NodeAccess<T>(withKeys, shape, options.me);
   const given = { definition, config: withKeys, options };
   let node: Node<T> | undefined;

@@ -7,6 +7,7 @@ import type { LocalService } from '../client/local-service.js';
 import type { RespStore } from '../gateway/store.js';
 import { type HostGuard, hostGuard } from '../node/host-guard.js';
 import type { JudgedSteps } from '../node/judged-steps.js';
+import type { QuotaStatus } from '../node/memory-quota.js';
 import type { VersionStatus } from '../node/node-versions.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { NodeHealth } from '../refinement/health.js';
@@ -75,6 +76,7 @@ export interface ObservedNode {
   /** Why and since when. */
   readonly understudy?: Understudy | undefined;
   readonly versions?: VersionStatus;
+  readonly quota?: QuotaStatus | undefined;
 }
 
 const cpuMs = (): number => {
@@ -163,7 +165,15 @@ export const serveNode = async <T extends HostTypes>(
     observed: () => {
       const { health: own, peers, understudy, versions } = node;
       const health = own && gatewayFigures ? { ...own, figures: { ...own.figures, ...gatewayFigures() } } : own;
-      return { health, peers, isUnderstudy: understudy !== undefined, understudy, ...(versions && { versions }) };
+      const quota = own && node.quotaIn(own);
+      return {
+        health,
+        quota,
+        peers,
+        isUnderstudy: understudy !== undefined,
+        understudy,
+        ...(versions && { versions }),
+      };
     },
     askPeers: () => node.askPeers(),
     handOver: () => node.handOver(),

@@ -3,7 +3,7 @@
  */
 import { afterEach, describe, expect, it } from 'vitest';
 import { connectionLimits } from '../../src/gateway/connection.js';
-import { HeldBytes, type Holder } from '../../src/gateway/held-bytes.js';
+import { ClientMemory, type Holder } from '../../src/gateway/memory/client-memory.js';
 import type { RespGateway } from '../../src/gateway/server.js';
 import type { RespStore, StoreSettlement } from '../../src/gateway/store.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
@@ -383,7 +383,7 @@ describe('all connections of a gateway', () => {
 
   it('are ended from the largest on, and no more of them than have to be', async () => {
     const ended: number[] = [];
-    const held = new HeldBytes(100);
+    const held = new ClientMemory(100);
     const holders = [0, 1, 2, 3].map((i): Holder => ({ evict: () => ended.push(i) }));
     for (const [i, bytes] of [30, 40, 20].entries()) held.tell(holders[i] as Holder, bytes);
     await new Promise((resolve) => setImmediate(resolve));

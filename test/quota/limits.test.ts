@@ -6,7 +6,7 @@ import { eqOf, guardOf, schema, withOptional } from '../../src/network/codec/sch
 import { MemoryQuota } from '../../src/node/memory-quota.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { defaultMemoryLimit } from '../../src/system/memory-limit.js';
+import { memoryBudget } from '../../src/system/memory-limit.js';
 
 /** What nodes with these limits offer in the end. The first one leads, and `null` is a node that is down. */
 const offers = (limits: readonly (number | null)[], limitBytes: number, hasLeader = true): readonly number[] => {
@@ -18,7 +18,7 @@ const offers = (limits: readonly (number | null)[], limitBytes: number, hasLeade
       : new MemoryQuota({
           me,
           birth: 1,
-          limitBytes: limits[i],
+          limit: { bytes: limits[i], isDefault: false },
           health: () => ({
             members,
             memory: { limitBytes },
@@ -47,11 +47,49 @@ it('gives each host of a sharded store its own limit', () => {
   expect(offers([40, 20], 10, false)).toEqual([40, 20]);
 });
 
-it('derives the default from the old generation of the heap', () => {
-  const mebibytes = (heap: number, options: string): number =>
-    Math.floor(defaultMemoryLimit(heap * 2 ** 20, options) / 2 ** 20);
+const MiB = 2 ** 20;
+
+it('derives the default from the old generation of the heap, or from the container', () => {
+  const mebibytes = (heap: number, nodeOptions: string, container = Infinity): number =>
+    Math.floor(
+      memoryBudget({ heapLimitBytes: heap * MiB, nodeOptions, containerBytes: container * MiB }).storeBytes / MiB,
+    );
   expect(mebibytes(448, '--max-old-space-size=64 --max_old_space_size=256')).toBe(41);
   expect([mebibytes(4288, ''), mebibytes(80, '--max-old-space-size=32')]).toEqual([809, 1]);
+  expect([512, 65_536].map((container) => mebibytes(4288, '', container))).toEqual([41, 809]);
+});
+
+/** The quota after a newly started leader has run for a while. Like the real ones, the store counts only under a quota. */
+const settled = (limit: number, used: number, before?: number, isDefault = true): number => {
+  let quota = before;
+  const node = new MemoryQuota({
+    me: endPoint('127.0.0.1:1'),
+    birth: 1,
+    limit: { bytes: limit * MiB, isDefault },
+    health: () => ({ memory: quota === undefined ? {} : { limitBytes: quota * MiB, usedBytes: used * MiB } }),
+    send: () => undefined,
+    offer: (bytes) => {
+      quota = bytes / MiB;
+    },
+  });
+  for (let tick = 0; tick < 50; tick++) node.tick();
+  return quota ?? 0;
+};
+
+it('leaves room above the data of an existing store, and later leaders keep that quota', () => {
+  const first = settled(40, 50);
+  expect(first).toBeCloseTo(75);
+  for (const used of [0, 30, 50, 75]) expect(settled(40, used, first)).toBe(first);
+  expect([settled(100, 50, first), settled(40, 20)]).toEqual([100, 40]);
+});
+
+it('does not raise the default quota of a store that has filled it', () => {
+  expect([40, 41].map((used) => settled(40, used, 40))).toEqual([40, 40]);
+});
+
+it('lowers a quota to a smaller default only as far as the data allows, and to --max-memory always', () => {
+  expect([settled(40, 10, 800), Math.floor(settled(40, 60, 800)), settled(40, 60, 70)]).toEqual([40, 90, 70]);
+  expect([undefined, settled(40, 50)].map((before) => settled(40, 50, before, false))).toEqual([40, 40]);
 });
 
 it('takes a size for --max-memory, and explains anything else', () => {

@@ -95,8 +95,8 @@ const withGroups = (loaded: LoadedCluster, status: ClusterStatus, cluster: Clust
 
 /** The fields that every system's row has in the JSON output. A system's own field of the same name replaces one. */
 const commonFields = (view: NodeView) => {
-  const { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes } = view;
-  return { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes };
+  const { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes, quota } = view;
+  return { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes, quota };
 };
 
 const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags: StatusFlags): Promise<void> => {

@@ -1,7 +1,7 @@
 /** The KV, Lease and Watch services without sockets or timers. The gRPC server and the simulator both run this. */
 import type { LocalService } from '../../client/local-service.js';
 import type { JudgedSteps } from '../../node/judged-steps.js';
-import { attempt, EtcdError, errors } from '../api/errors.js';
+import { attempt, EtcdError, errors, overLimit } from '../api/errors.js';
 import {
   compactRequest,
   grantRequest,
@@ -22,7 +22,14 @@ import { Budget, type Work } from '../store/work.js';
 import { type Done, onSuccess, Replica } from './replica.js';
 import { Scheduler, type Turns } from './scheduler.js';
 import { WatchHub } from './watch-hub.js';
-import type { Response } from './watch-stream.js';
+import { type Response, smallBytesMax } from './watch-stream.js';
+
+/** A call's access to the node's memory budget. */
+export interface Room {
+  readonly responseBytesMax: number;
+  /** Reserves memory for a write or for a response. If it returns false, `retry` is called once it is reserved. */
+  take(gate: 'requests' | 'downloads', bytes: number, retry: () => void): boolean;
+}
 
 /** A unary call. Its handler throws an `EtcdError` if the request is invalid, and otherwise calls `done`. */
 export interface Call {
@@ -30,6 +37,24 @@ export interface Call {
   readonly done: Done<Response>;
   /** Whether the client has given up. */
   readonly isCanceled?: () => boolean;
+  /** Absent in a simulation. */
+  readonly room?: Room;
+}
+
+/** The estimate for a range, whose size is unknown until it has been read. */
+const rangeBytes = 8 * 2 ** 20;
+
+/** Ends a read that has to wait for memory. It never reaches a client. */
+const deferred = overLimit('the read waits for memory');
+
+/** Drops a read's partial response if that grows large and `mayGrow` refuses. */
+function* paced(work: Work<Chunks>, budget: Budget, mayGrow: () => boolean): Work<Chunks> {
+  for (;;) {
+    const step = work.next();
+    if (budget.replyBytes > smallBytesMax && !mayGrow()) throw deferred;
+    if (step.done) return step.value;
+    yield;
+  }
 }
 
 /** gRPC copies a response in one piece, which must take much less time than an election timeout. */
@@ -60,10 +85,11 @@ function* describeLease(state: EtcdState, id: string, withKeys: boolean, timeMs:
   return [leaseResponse.encode({ id, ttl, grantedTtl: lease.ttl }), ...attached];
 }
 
-/** Runs at most `slices` of a read. Returns whether the call has ended. */
+/** Runs at most `slices` of a read. Returns whether it has ended or was deferred. */
 function* settle({ done, isCanceled }: Call, revision: number, work: Work<Chunks>, slices: number): Work<boolean> {
   for (let left = slices; left > 0; left--) {
     const step = isCanceled?.() ? errors.timeout : attempt(() => work.next());
+    if (step === deferred) return true;
     if (step instanceof EtcdError) done(step);
     else if (step.done) done({ revision, body: step.value });
     else {
@@ -94,10 +120,17 @@ export class Gateway {
     const operation = operationIn(kind, call.request);
     const leaves = leavesOf(operation);
     if (kind !== 'range' && leaves.some(({ range }) => range === undefined)) {
-      this.forward(kind, call);
+      const bytes = leaves.reduce((sum, leaf) => sum + this.#replyBytesOf(leaf), call.request.length);
+      const write = (): void => this.forward(kind, call);
+      if (bytes <= smallBytesMax || call.room?.take('requests', bytes, write) !== false) write();
       return;
     }
-    const read = this.#reader(call, (state) => execute({ ...state }, operation, new Budget(Infinity, readBytesMax)));
+    // A deferred read starts again on the latest state, because an old one would keep deleted values in memory.
+    const mayGrow = (): boolean => call.room?.take('downloads', rangeBytes, () => read(this.replica.state)) !== false;
+    const read: Done<EtcdState> = this.#reader(call, (state) => {
+      const budget = new Budget(Infinity, Math.min(readBytesMax, call.room?.responseBytesMax ?? Infinity));
+      return paced(execute({ ...state }, operation, budget), budget, mayGrow);
+    });
     if (leaves.length > 0 && leaves.every(({ range }) => range?.serializable)) this.replica.local(read);
     else this.replica.linearizable(read);
   }
@@ -151,6 +184,15 @@ export class Gateway {
       request,
       onSuccess(done, ({ revision, body }) => done({ revision, body: [body] })),
     );
+  }
+
+  /** Estimates the values that one operation of a write returns. */
+  #replyBytesOf({ put, range, deleteRange }: Operation): number {
+    if (put?.prevKv) return this.replica.sizeOf(put.key);
+    const read = deleteRange?.prevKv ? deleteRange : range;
+    if (read === undefined) return 0;
+    // Locks and elections read one short key of a range in each transaction.
+    return read.rangeEnd === '' || range?.limit === 1 ? this.replica.sizeOf(read.key) : rangeBytes / 8;
   }
 
   #reader(call: Call, read: (state: EtcdState) => Work<Chunks>): Done<EtcdState> {

@@ -60,6 +60,11 @@ export class Replica {
     });
   }
 
+  /** The length of a key's value in the latest state, which may not be durable yet. */
+  sizeOf(key: string): number {
+    return this.#executed.live.get(key)?.value.length ?? 0;
+  }
+
   /** Executes a command on the cluster. */
   command(kind: CommandKind, request: Uint8Array | undefined, done: Done<CommandReply>): void {
     if (!this.hasQuorum) {

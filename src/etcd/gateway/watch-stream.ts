@@ -19,7 +19,16 @@ export interface Response {
 export interface Sink {
   readonly isFull: boolean;
   send(response: Response): void;
+  /** Asks for the memory of a large response. After a refusal, the sink is full until that memory is reserved. */
+  mayGrow?(): boolean;
+  /** Charges the client for its watches, or refunds it if `bytes` is negative. */
+  charge?(bytes: number): void;
 }
+
+/** A request or response up to this size never waits for memory. */
+export const smallBytesMax = 16 * 1024;
+
+const bytesOf = ({ key, end }: Cursor): number => 1024 + key.length + end.length;
 
 /** What the streams of a gateway share. */
 export interface WatchParts {
@@ -148,11 +157,12 @@ export class WatchStream {
     if (this.#watches.has(watch.watchId)) return 'mvcc: duplicate watch ID provided on the WatchStream';
     if (!this.#parts.hub.add(watch)) return `ironkeel: this node has reached its limit of ${watchesMax} watches`;
     this.#watches.set(watch.watchId, watch);
+    this.#sink.charge?.(bytesOf(watch));
     return undefined;
   }
 
   #remove(watch: Watch): void {
-    this.#watches.delete(watch.watchId);
+    if (this.#watches.delete(watch.watchId)) this.#sink.charge?.(-bytesOf(watch));
     this.#behind.delete(watch);
     this.#parts.hub.remove(watch);
   }
@@ -208,6 +218,8 @@ export class WatchStream {
       });
       events.push(event);
       bytes += event.length;
+      // The watch stays behind, and reads these events again in its turn.
+      if (bytes > smallBytesMax && this.#sink.mayGrow?.() === false) return;
       if (bytes >= responseBytesMax) through = revision;
       if (budget.visit(event.length)) yield;
     }

@@ -1,4 +1,5 @@
 /** The port of `serve --etcd`, which carries both gRPC and HTTP/1 probes. */
+
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -6,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type ConnectionInjector, ServerCredentials } from '@grpc/grpc-js';
 import type { LocalService } from '../../client/local-service.js';
 import type { GatewayAddress } from '../../gateway/address.js';
+import type { ClientMemory } from '../../gateway/memory/client-memory.js';
 import type { Handshake } from '../../gateway/tls.js';
 import type { JudgedSteps } from '../../node/judged-steps.js';
 import type { NodeHealth } from '../../refinement/health.js';
@@ -23,6 +25,7 @@ import { Services } from './services.js';
 export interface PortOptions extends Omit<NodeFacts, 'health'> {
   readonly handshake: Handshake | undefined;
   readonly connectionsMax: number;
+  readonly memory: ClientMemory;
   /** The host in the URL that MemberList reports. */
   readonly advertisedHost: string;
   readonly onAnswered: (ms: number) => void;
@@ -57,7 +60,7 @@ export class EtcdPort {
   constructor(options: PortOptions) {
     this.#options = options;
     this.#info = new ClusterInfo({ ...options, health: () => this.#node?.observed().health });
-    this.#services = new Services(this.#info, options.onAnswered);
+    this.#services = new Services(this.#info, options.memory, options.onAnswered);
     this.#grpc = this.#services.server.createConnectionInjector(ServerCredentials.createInsecure());
     this.#http.maxRequestsPerSocket = 1;
     const accept = options.handshake?.(this.#route) ?? this.#route;

@@ -1,23 +1,32 @@
 /** Binds the gateway to etcd's gRPC services, and limits what their clients can hold. */
+
 import { randomBytes } from 'node:crypto';
 import { type handleUnaryCall, type Metadata, Server } from '@grpc/grpc-js';
+import type { ClientMemory } from '../../gateway/memory/client-memory.js';
 import { attempt, codes, EtcdError, errors, overLimit } from '../api/errors.js';
 import { lengthOf } from '../api/protobuf.js';
 import { requestBytesMax } from '../api/validate.js';
 import type { Call, Gateway } from '../gateway/gateway.js';
+import { Accounts } from './accounts.js';
 import type { ClusterInfo } from './cluster.js';
 import { type Duplex, Stream } from './streams.js';
+import { UnaryRoom } from './unary-room.js';
 import { unimplemented } from './unimplemented.js';
 
 /** Watch and LeaseKeepAlive streams of one node. */
 const streamsMax = 10_000;
 
-/** Unary calls in flight on one node, and the bytes of their requests and unsent responses. */
+/** Unary calls in flight on one node. */
 const callsMax = 10_000;
-const heldBytesMax = 256 * 2 ** 20;
 
-/** Shorter requests and responses pass even while clients that do not read hold `heldBytesMax`. */
-const smallBytesMax = 16 * 1024;
+const serverOptions = {
+  'grpc.enable_channelz': 0,
+  // As in etcd, a request that is slightly too large still gets etcd's own error.
+  'grpc.max_receive_message_length': requestBytesMax + 512 * 1024,
+  // Above the node's limit, so that a client gets that error instead of waiting for a free stream.
+  'grpc.max_concurrent_streams': 2 * streamsMax,
+  'grpc.keepalive_time_ms': 120_000,
+};
 
 type Handler = (gateway: Gateway, call: Call) => void;
 
@@ -45,14 +54,7 @@ const unchanged = (message: Buffer): Buffer => message;
 
 /** The gRPC server of one node. */
 export class Services {
-  readonly server = new Server({
-    'grpc.enable_channelz': 0,
-    // As in etcd, a request that is slightly too large still gets etcd's own error.
-    'grpc.max_receive_message_length': requestBytesMax + 512 * 1024,
-    // Above the node's limit, so that a client gets that error instead of waiting for a free stream.
-    'grpc.max_concurrent_streams': 2 * streamsMax,
-    'grpc.keepalive_time_ms': 120_000,
-  });
+  readonly server: Server;
   /** The gateway, or the error that calls get while the node starts or stops. */
   gateway: Gateway | EtcdError = errors.noLeader;
   /** The open streams, and whether each requires a leader. */
@@ -61,9 +63,11 @@ export class Services {
   calls = 0;
   readonly #info: ClusterInfo;
   readonly #onAnswered: (ms: number) => void;
-  #heldBytes = 0;
+  readonly #accounts: Accounts;
 
-  constructor(info: ClusterInfo, onAnswered: (ms: number) => void) {
+  constructor(info: ClusterInfo, memory: ClientMemory, onAnswered: (ms: number) => void) {
+    this.#accounts = new Accounts(memory);
+    this.server = new Server({ ...serverOptions, interceptors: [this.#accounts.interceptor] });
     this.#info = info;
     this.#onAnswered = onAnswered;
     const stream = (name: string, open: (call: Duplex) => void) =>
@@ -89,31 +93,23 @@ export class Services {
     return (call, respond) => {
       const { request } = call;
       const startMs = performance.now();
+      const account = this.#accounts.of(call.metadata);
+      account.received(request);
+      account.add(request.length);
       this.calls++;
-      this.#heldBytes += request.length;
       const done: Call['done'] = (result) => {
         this.calls--;
-        this.#heldBytes -= request.length;
         this.#onAnswered(performance.now() - startMs);
+        room.answered(result instanceof EtcdError || call.cancelled ? 0 : lengthOf(result.body));
         if (call.cancelled) return;
-        if (result instanceof EtcdError) return respond(result);
-        const bytes = lengthOf(result.body);
-        if (bytes > smallBytesMax) {
-          // The request may have been a write, so the error must leave its outcome open.
-          if (this.#heldBytes > heldBytesMax) return respond(errors.timeout);
-          this.#heldBytes += bytes;
-          // The library also emits this event after it has sent the response.
-          call.once('cancelled', () => {
-            this.#heldBytes -= bytes;
-          });
-        }
-        respond(null, this.#info.encode(result));
+        if (result instanceof EtcdError) respond(result);
+        else respond(null, this.#info.encode(result));
       };
+      const room = new UnaryRoom(account, call, () => done(errors.timeout));
       const error = attempt(() => {
         if (request.length > requestBytesMax) throw errors.tooLarge;
-        if (this.calls > callsMax || (request.length > smallBytesMax && this.#heldBytes > heldBytesMax))
-          throw errors.tooManyRequests;
-        handler(this.#gatewayFor(call.metadata), { request, done, isCanceled: () => call.cancelled });
+        if (this.calls > callsMax) throw errors.tooManyRequests;
+        handler(this.#gatewayFor(call.metadata), { request, done, room, isCanceled: () => call.cancelled });
       });
       if (error instanceof EtcdError) done(error);
     };
@@ -122,7 +118,10 @@ export class Services {
   #open(kind: 'watch' | 'keepAlive', call: Duplex): void {
     const error = attempt(() => {
       if (this.streams.size >= streamsMax) throw overLimit(`this node has reached its limit of ${streamsMax} streams`);
-      const stream = new Stream(kind, call, this.#gatewayFor(call.metadata), (response) => this.#info.encode(response));
+      const account = this.#accounts.of(call.metadata);
+      const stream = new Stream(kind, call, account, this.#gatewayFor(call.metadata), (response) =>
+        this.#info.encode(response),
+      );
       this.streams.set(stream, requiresLeader(call.metadata));
       call.on('close', () => this.streams.delete(stream));
     });

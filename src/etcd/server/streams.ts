@@ -1,18 +1,25 @@
 /** The Watch and LeaseKeepAlive streams, with back pressure in both directions. */
+
 import type { ServerDuplexStream } from '@grpc/grpc-js';
+import type { Turn } from '../../gateway/memory/gate.js';
 import { attempt, EtcdError, errors } from '../api/errors.js';
 import { watchRequest } from '../api/messages.js';
 import { requestBytesMax } from '../api/validate.js';
 import type { Gateway } from '../gateway/gateway.js';
 import { type Done, onSuccess } from '../gateway/replica.js';
-import { type Response, type Sink, WatchStream } from '../gateway/watch-stream.js';
+import { type Response, type Sink, smallBytesMax, WatchStream } from '../gateway/watch-stream.js';
 import type { Work } from '../store/work.js';
+import { type CallAccount, sendingMs } from './accounts.js';
 
 /** A gRPC stream of encoded messages. */
 export type Duplex = ServerDuplexStream<Buffer, Buffer>;
 
 /** A stream with more unsent bytes takes no requests and gets no events. */
 const unsentBytesMax = 64 * 1024;
+
+/** The estimate for a large response, before its events have been read. */
+const eventsBytes = 2 ** 20;
+const buildingMsMax = 1000;
 
 /** A client renews all its leases on one stream, and each renewal waits for the log. */
 const renewalsInFlightMax = 128;
@@ -22,6 +29,8 @@ export class Stream implements Sink {
   /** Absent on a LeaseKeepAlive stream. */
   readonly watches: WatchStream | undefined;
   readonly #call: Duplex;
+  readonly #account: CallAccount;
+  readonly #turn: Turn;
   readonly #gateway: Gateway;
   readonly #encode: (response: Response) => Buffer;
   /** The requests in flight, oldest first, each with its response once it has one. */
@@ -30,9 +39,20 @@ export class Stream implements Sink {
   #isReading = false;
   #hasEnded = false;
 
-  constructor(kind: 'watch' | 'keepAlive', call: Duplex, gateway: Gateway, encode: (response: Response) => Buffer) {
+  constructor(
+    kind: 'watch' | 'keepAlive',
+    call: Duplex,
+    account: CallAccount,
+    gateway: Gateway,
+    encode: (response: Response) => Buffer,
+  ) {
     this.watches = kind === 'watch' ? new WatchStream(gateway, this) : undefined;
     this.#call = call;
+    this.#account = account;
+    this.#turn = account.turnAt('downloads', () => {
+      this.#turn.lapseAfter(buildingMsMax);
+      this.#resume();
+    });
     this.#gateway = gateway;
     this.#encode = encode;
     call.on('readable', this.#continue);
@@ -41,20 +61,45 @@ export class Stream implements Sink {
   }
 
   get isFull(): boolean {
-    return this.#unsentBytes > unsentBytesMax;
+    return this.#unsentBytes > unsentBytesMax || this.#turn.isWaiting;
+  }
+
+  mayGrow(): boolean {
+    if (this.#hasEnded || !this.#turn.take(eventsBytes)) return false;
+    // The watch may be canceled before it sends anything.
+    this.#turn.lapseAfter(buildingMsMax);
+    return true;
+  }
+
+  charge(bytes: number): void {
+    this.#account.add(bytes);
   }
 
   send(response: Response): void {
     if (this.#hasEnded) return;
     const encoded = this.#encode(response);
-    this.#unsentBytes += encoded.length;
+    const { length } = encoded;
+    // The library keeps the response and a copy of it until both are sent.
+    const heldBytes = 2 * length + 256;
+    this.#unsentBytes += length;
+    this.charge(heldBytes);
+    if (length > smallBytesMax) {
+      this.#turn.resize(heldBytes);
+      this.#turn.keep();
+      this.#turn.lapseAfter(sendingMs(heldBytes));
+    }
     this.#call.write(encoded, () => {
       const wasFull = this.isFull;
-      this.#unsentBytes -= encoded.length;
-      if (!wasFull || this.isFull) return;
-      this.#continue();
-      this.watches?.resume();
+      this.#unsentBytes -= length;
+      this.charge(-heldBytes);
+      if (length > smallBytesMax && !this.#turn.isWaiting) this.#turn.end();
+      if (wasFull && !this.isFull) this.#resume();
     });
+  }
+
+  #resume(): void {
+    this.#continue();
+    this.watches?.resume();
   }
 
   /** Ends the stream with an error. */
@@ -79,6 +124,7 @@ export class Stream implements Sink {
     while (!this.#hasEnded && !this.isFull && this.#inFlight.length < (this.watches ? 1 : renewalsInFlightMax)) {
       const request: Buffer | null = this.#call.read();
       if (request === null) break;
+      this.#account.received(request);
       const error = attempt(() => this.#handle(request));
       if (error instanceof EtcdError) this.fail(error);
       yield;

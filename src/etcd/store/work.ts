@@ -31,6 +31,11 @@ export class Budget {
     this.#replyBytesMax = replyBytesMax;
   }
 
+  /** The size of the reply so far. */
+  get replyBytes(): number {
+    return this.#replyBytes;
+  }
+
   /** Counts a key of which `bytes` were read. Returns whether it is time to yield. */
   visit(bytes = 0): boolean {
     const cost = 1 + Math.floor(bytes / bytesPerKey);

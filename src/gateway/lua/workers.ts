@@ -64,12 +64,22 @@ export class ScriptWorkers {
     for (const thread of this.#threads) {
       while (thread.state === 'idle' && this.#waiting.length > 0) this.#begin(thread, this.#waiting.shift() as Task);
     }
+    if ([...this.#threads].some(({ state }) => state === 'slow')) this.#dropRefused();
     if (this.#waiting.length === 0 || this.#threads.size >= threadsMax) return;
     if ([...this.#threads].some(({ state }) => state !== 'slow')) return;
     try {
       this.#spawn();
     } catch (error) {
       this.#failToStart(error);
+    }
+  }
+
+  /** A job holds the values of its keys, which no longer count against any connection once its own has closed. */
+  #dropRefused(): void {
+    for (const task of this.#waiting.splice(0)) {
+      const refused = task.refusal();
+      if (refused === undefined) this.#waiting.push(task);
+      else task.resolve(refused);
     }
   }
 

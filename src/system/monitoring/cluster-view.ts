@@ -64,6 +64,13 @@ export interface NodeView {
   readonly roundTripMs?: number;
   /** The size of the data directory; absent for an in-memory node. */
   readonly storageBytes?: number;
+  /** The store's memory quota. `setBy` is the ID of the node whose limit determines it. */
+  readonly quota?: {
+    readonly limitBytes: number;
+    readonly usedBytes: number;
+    readonly isReached: boolean;
+    readonly setBy?: string | undefined;
+  };
   readonly memoryBytes?: number;
   /** 1 is one busy core. */
   readonly cpuShare?: number;

@@ -16,6 +16,7 @@ interface Described {
 export interface EventFields {
   catchUpBegun: { behind: number };
   catchUpEnded: Record<never, never>;
+  clientClosed: Described;
   connectionLimit: Described & { connectionsMax: number };
   differs: Described & { other: string | undefined; terms: readonly string[] };
   excluded: Described;
@@ -35,6 +36,9 @@ export interface EventFields {
   parameters: Described;
   peerBack: { peer: string };
   peerLost: { peer: string };
+  quota: Described & { limitBytes: number; usedBytes: number; setBy: string };
+  quotaFreed: Described & { limitBytes: number; usedBytes: number };
+  quotaReached: Described & { limitBytes: number; usedBytes: number };
   quorumBack: Described;
   quorumLost: Described;
   peerOutdated: Described & { peer: string; version: number; agreed: number };

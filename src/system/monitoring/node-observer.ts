@@ -160,7 +160,7 @@ export class NodeObserver {
   }
 
   #readState(): ReportedState {
-    const { health, peers = [], versions, understudy } = this.#node?.observed() ?? {};
+    const { health, peers = [], versions, understudy, quota } = this.#node?.observed() ?? {};
     const stats = this.#node?.stats();
     const { user, system } = process.cpuUsage();
     const { command, step, judge, sync } = this.times;
@@ -178,6 +178,12 @@ export class NodeObserver {
       cpuMs: Math.round((user + system) / 1000),
       memoryBytes: process.memoryUsage.rss(),
       storageBytes: this.storageBytes(),
+      quota: quota && {
+        limitBytes: quota.limitBytes,
+        usedBytes: quota.usedBytes,
+        isReached: quota.isReached,
+        setBy: quota.lowest && this.nameOf(quota.lowest.node),
+      },
       understudy,
       peers: peers.map(({ address, answers }) => ({ address, answers })),
       times: {

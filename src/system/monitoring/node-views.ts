@@ -145,6 +145,7 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
       ...ratesOf(before.get(address), reported),
       roundTripMs: answer.roundTripMs,
       storageBytes: reported.storageBytes,
+      quota: reported.quota,
       memoryBytes: reported.memoryBytes,
       uptimeMs: reported.uptimeMs,
       understudy: reported.understudy,

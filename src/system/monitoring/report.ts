@@ -44,6 +44,9 @@ const state = t.type({
   cpuMs: t.number,
   memoryBytes: t.number,
   storageBytes: optional(t.number),
+  quota: optional(
+    t.type({ limitBytes: t.number, usedBytes: t.number, isReached: t.boolean, setBy: optional(t.string) }),
+  ),
   understudy: optional(t.type({ sinceMs: t.number, code: t.string, rule: t.string })),
   peers: t.array(t.type({ address: t.string, answers: t.boolean })),
   times: t.type({ command: durations, step: durations, judge: durations, sync: durations }),

@@ -1,10 +1,12 @@
 /** One line in a node's log for each change that its operator should know of: leader, peers, catch-up, sessions. */
+
 import type { Peer } from '../../birth/peer-watch.js';
 import type { VersionStatus } from '../../node/node-versions.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ServedNode } from '../serve.js';
 import type { Log } from './events.js';
+import { watchQuota } from './quota-watch.js';
 
 /** How often a node is looked at. A view lasts longer than this: `viewTimeoutMs` is 500 unless told. */
 const lookMs = 200;
@@ -21,6 +23,7 @@ export class NodeWatch {
   readonly #log: Log;
   readonly #nameOf: (address: EndPoint) => string;
   readonly #timer: NodeJS.Timeout;
+  readonly #compareQuota: ReturnType<typeof watchQuota>;
   #looks = 0;
   #looksWithoutQuorum = 0;
   #last: NodeHealth | undefined;
@@ -32,6 +35,7 @@ export class NodeWatch {
     this.#node = node;
     this.#log = log;
     this.#nameOf = nameOf;
+    this.#compareQuota = watchQuota(log, nameOf);
     this.#timer = setInterval(() => this.look(), lookMs).unref();
     this.look();
   }
@@ -39,8 +43,9 @@ export class NodeWatch {
   /** Looks once. */
   look(): void {
     if (this.#looks++ % looksPerQuestion === 0) this.#node.askPeers();
-    const { health, peers, versions } = this.#node.observed();
+    const { health, peers, versions, quota } = this.#node.observed();
     if (versions !== undefined) this.#compareVersions(versions);
+    if (quota !== undefined) this.#compareQuota(quota);
     this.#comparePeers(peers);
     if (health !== undefined) this.#compareQuorum(health, peers);
     if (health !== undefined && this.#last !== undefined) this.#compare(this.#last, health);

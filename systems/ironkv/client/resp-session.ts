@@ -23,10 +23,12 @@ import type { Runs } from './runs.js';
 
 /** Cursors that a gateway remembers; those that were given first are forgotten first. */
 const cursorsMax = 10_000;
+const cursorBytesMax = 4 * 2 ** 20;
 
 /** Where searches of all connections of a gateway go on: a key does not fit into the number that clients know. */
 export class Cursors {
   readonly #keys = new Map<string, Uint8Array>([['0', new Uint8Array()]]);
+  #bytes = 0;
 
   /** The key from which the search with this cursor goes on. */
   keyAt(cursor: string): Uint8Array | undefined {
@@ -39,9 +41,12 @@ export class Cursors {
     const cursor = String(1 + Math.floor(Math.random() * (Number.MAX_SAFE_INTEGER - 1)));
     // It came with all keys before it.
     this.#keys.set(cursor, compact(key));
-    // The first one is that of every beginning.
-    const [, oldest] = this.#keys.keys();
-    if (this.#keys.size > cursorsMax && oldest !== undefined) this.#keys.delete(oldest);
+    this.#bytes += key.length;
+    for (const [oldest, { length }] of this.#keys) {
+      if (this.#keys.size <= cursorsMax && this.#bytes <= cursorBytesMax) break;
+      if (oldest !== '0') this.#keys.delete(oldest);
+      this.#bytes -= length;
+    }
     return cursor;
   }
 }

@@ -5,6 +5,7 @@
  * slab alive.
  */
 
+import { mayReplaceSlab } from '../../../src/key-value/slabs.js';
 import type { Sizes } from '../shared/sizes.js';
 
 /** Copies values; one for each host. */
@@ -24,6 +25,7 @@ export class ValueStore {
     const { slabBytes, slabValueBytesMax } = this.#sizes;
     if (length > slabValueBytesMax) return new Uint8Array(value);
     if (this.#used + length > slabBytes) {
+      if (!mayReplaceSlab(this.#slab)) return new Uint8Array(value);
       this.#slab = new ArrayBuffer(slabBytes);
       this.#used = 0;
     }

@@ -13,34 +13,10 @@ import type { Body, Pair, Ttl } from '../shared/messages.js';
 import { withoutKeys } from './contents.js';
 import { given, isAbove, type KeyRange, meet, ownsSome } from './delegation-map.js';
 import { type HostState, type Peer, placeOf, ttlTime, unackedKey } from './state.js';
+import { ownCopy } from './values.js';
 
 /** What a pair takes of a delegate besides its key and value. */
 export const pairBytes = 16;
-
-/** Bytes of values up to which they are copied together: one that stays while the others go keeps no more alive. */
-const slabBytesMax = 4096;
-
-/**
- * Copies of the pairs' values, which are views of a message. Small ones share memory: one piece for each costs far more
- * to make and to collect.
- */
-const copiesOf = (pairs: readonly Pair[]): readonly Uint8Array[] => {
-  let slab = new Uint8Array(0);
-  let used = 0;
-  return pairs.map(({ value: { length } }, i) => {
-    if (used + length > slab.length) {
-      let bytes = length;
-      for (let j = i + 1; j < pairs.length && bytes + (pairs[j] as Pair).value.length <= slabBytesMax; j++)
-        bytes += (pairs[j] as Pair).value.length;
-      slab = new Uint8Array(bytes);
-      used = 0;
-    }
-    const copy = slab.subarray(used, used + length);
-    copy.set((pairs[i] as Pair).value);
-    used += length;
-    return copy;
-  });
-};
 
 const quotaBytesOf = (pairs: readonly Pair[]): number =>
   pairs.reduce((sum, { key, value }) => sum + entryBytes(key, value), 0);
@@ -55,9 +31,8 @@ export const lacksMemory = ({ quota, held }: HostState, arriving?: Body): boolea
 
 /** The state that has these pairs besides. */
 const withPairs = (s: HostState, pairs: readonly Pair[]): HostState => {
-  const values = copiesOf(pairs);
   const table = s.table.withMutations((draft) => {
-    for (const [i, { key }] of pairs.entries()) draft.set(textOfKey(key), values[i] as Uint8Array);
+    for (const { key, value } of pairs) draft.set(textOfKey(key), ownCopy(value));
   });
   const quota = s.quota && { ...s.quota, usedBytes: s.quota.usedBytes + quotaBytesOf(pairs) };
   return { ...s, table, ...(quota && { quota }) };

@@ -4,6 +4,7 @@
  * the only thing here that changes, in bytes that no value has yet, so that nobody can tell; and no host copies from or
  * into it.
  */
+import { mayReplaceSlab } from '../../../src/key-value/slabs.js';
 
 /** Bytes of a slab; a value that is kept keeps at most one alive. */
 const slabBytes = 4096;
@@ -19,6 +20,7 @@ export const ownCopy = (value: Uint8Array): Uint8Array => {
   const { length } = value;
   if (length > slabValueBytesMax) return new Uint8Array(value);
   if (used + length > slabBytes) {
+    if (!mayReplaceSlab(slab)) return new Uint8Array(value);
     slab = new ArrayBuffer(slabBytes);
     used = 0;
   }

@@ -1,11 +1,14 @@
 /** `serve --etcd`: checks the flags, and opens the port. */
+
 import type { EtcdPort } from '../../../etcd/server/port.js';
 import { type GatewayAddress, gatewayAddressOf } from '../../../gateway/address.js';
+import { ClientMemory } from '../../../gateway/memory/client-memory.js';
 import { measuredVersion } from '../../../replication/shared/measured-time.js';
 import { addressOf, type EndPoint } from '../../../spec/endpoint.js';
+import { memoryBudget } from '../../../system/memory-limit.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import { connectionBudget } from './connection-budget.js';
-import { checkRequirements, type GatewayPortParts, handshakeOf, throttled } from './gateway-port.js';
+import { checkRequirements, evictionLog, type GatewayPortParts, handshakeOf, throttled } from './gateway-port.js';
 import { listenAddress } from './host-names.js';
 import { nodeEvents } from './node-process.js';
 
@@ -60,18 +63,22 @@ export const openEtcdPort = async (
   const address = await listenAddress(written, '--etcd', log);
   const host = ['0.0.0.0', '::'].includes(written.host) ? addressOf(me) : written.host;
   const { EtcdPort } = await import('../../../etcd/server/port.js');
+  const budget = memoryBudget();
+  // An HTTP/2 session takes several times the memory of a Redis connection.
+  const connectionsMax = Math.min(connectionBudget(descriptors).gateway, Math.floor(budget.connections / 2));
   const port = new EtcdPort({
     cluster: config.cluster,
     me,
     nameOf: (member) => config.nodes.find((node) => node.address === member)?.id ?? member,
     advertisedHost: host.includes(':') ? `[${host}]` : host,
-    connectionsMax: connectionBudget(descriptors).gateway,
+    connectionsMax,
+    memory: new ClientMemory(budget.clientBytes, evictionLog(log)),
     handshake,
     onAnswered,
   });
   const onError = throttled((reason) => {
     const message = `the etcd port could not accept a connection: ${reason}`;
-    log('warn', 'connectionLimit', { message, connectionsMax: connectionBudget(descriptors).gateway });
+    log('warn', 'connectionLimit', { message, connectionsMax });
   });
   await port
     .listen(address, ({ message }) => onError(message))

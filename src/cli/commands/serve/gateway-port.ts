@@ -1,4 +1,5 @@
 /** `serve --resp`: checks the gateway's flags, and opens its port. */
+
 import { type GatewayAddress, gatewayAddressOf } from '../../../gateway/address.js';
 import type { RespPort } from '../../../gateway/server.js';
 import type { Handshake, TlsProtocol } from '../../../gateway/tls.js';
@@ -7,6 +8,8 @@ import { monotonicNowMs } from '../../../host/real-time.js';
 import { isLoopback } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
 import type { Runner } from '../../../system/define-system.js';
+import { memoryBudget } from '../../../system/memory-limit.js';
+import { byteWords } from '../../../system/monitoring/byte-words.js';
 import type { Log } from '../../../system/monitoring/events.js';
 import { readFormerNames } from '../../../system/snapshots/former-names.js';
 import { UsageError } from '../../../system/tools/outcome.js';
@@ -46,6 +49,16 @@ export const throttled = (report: (detail: string) => void): ((detail: string) =
     reportedMs = nowMs;
     report(detail);
   };
+};
+
+/** Logs that a gateway has closed a connection which held this many bytes. */
+export const evictionLog = (log: Log): ((bytes: number) => void) => {
+  const limit = byteWords(memoryBudget().clientBytes);
+  const report = throttled((held) => {
+    const message = `closed a connection that held ${held}, because all clients together exceeded ${limit}: make clients read their replies and finish their requests, or give the node more memory`;
+    log('warn', 'clientClosed', { message });
+  });
+  return (bytes) => report(byteWords(bytes));
 };
 
 const respAddress = (text: string): GatewayAddress => {
@@ -100,7 +113,8 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   if (flags.resp === undefined) return undefined;
   const { loaded, runner, descriptors, log, onAnswered } = parts;
   const { config, system } = loaded;
-  const connectionsMax = connectionBudget(descriptors).gateway;
+  const budget = memoryBudget();
+  const connectionsMax = Math.min(connectionBudget(descriptors).gateway, budget.connections);
   const lowLimit = lowLimitWarning(descriptors);
   if (lowLimit !== undefined) log('warn', 'connectionLimit', { message: lowLimit, connectionsMax });
   const problem = system.gatewayProblem(config, runner);
@@ -117,6 +131,8 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
     log('warn', 'http', { message, address });
   });
   const { RespPort } = await import('../../../gateway/server.js');
+  const { limitsWithin } = await import('../../../gateway/memory/limits.js');
+  const limits = limitsWithin(budget.clientBytes);
   const { cluster, users } = config;
   const formerNames = parts.dataDir === undefined ? [] : readFormerNames(parts.dataDir);
   const options = {
@@ -127,9 +143,11 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
     connectionsMax,
     handshake,
     onHttp,
+    onEvicted: evictionLog(log),
+    scriptLimits: limits.scripts,
     onAnswered,
   };
-  const taken = await RespPort.take(listenAt, undefined, options);
+  const taken = await RespPort.take(listenAt, limits.connections, options);
   if (E.isLeft(taken)) throw new UsageError(`The gateway cannot start: ${taken.left}.`);
   nodeEvents.subscribe(({ event }) => {
     if (event === 'quorumLost' || event === 'quorumBack') taken.right.quorumChanged(event === 'quorumBack');

@@ -104,7 +104,7 @@ const addObserved = (figures: Figures, { observer, me }: Measured, observed: Obs
   figures.add('requests_owed', 'Requests that were accepted and not yet answered', owed);
   if (health.requests !== undefined)
     figures.add('requests_total', 'Client requests that the node has executed', health.requests);
-  const { usedBytes, limitBytes } = health.memory ?? {};
+  const { usedBytes, limitBytes } = observed.quota ?? {};
   if (usedBytes !== undefined && limitBytes !== undefined) {
     figures.add('store_used_bytes', 'Size of the stored keys, as the memory quota counts it', usedBytes);
     figures.add('store_quota_bytes', 'Size above which the store refuses writes that would grow it', limitBytes);

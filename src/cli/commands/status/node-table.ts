@@ -1,4 +1,5 @@
 /** The table of nodes that `ironkeel status` prints. */
+import { byteWords } from '../../../system/monitoring/byte-words.js';
 import type { Amount, NodeView } from '../../../system/monitoring/cluster-view.js';
 import type { StatusFields } from '../../../system/status.js';
 import { table } from '../../../system/tools/table.js';
@@ -24,11 +25,11 @@ const shownAmount = (amount: Amount | undefined): string | undefined => {
   return `${amount.value} ${amount.value === 1 ? singular : amount.unit}`;
 };
 
-const shownBytes = (bytes: number | undefined): string | undefined => {
-  if (bytes === undefined) return undefined;
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`;
+const quotaOf = ({ view: { quota } }: NodeRow): string | undefined => {
+  if (quota === undefined) return undefined;
+  const { usedBytes, limitBytes, isReached, setBy } = quota;
+  const used = `${Math.floor((100 * usedBytes) / limitBytes)}% of ${byteWords(limitBytes)}`;
+  return `${isReached ? 'FULL: ' : ''}${used}${setBy === undefined ? '' : `, set by ${setBy}`}`;
 };
 
 const stateOf = ({ view, waitsFor }: NodeRow): string => {
@@ -56,7 +57,8 @@ const commonColumns: readonly Column[] = [
   ['revision', ({ view }) => shownValue(view.figures?.etcd_revision)],
   ['leases', ({ view }) => shownValue(view.figures?.etcd_leases)],
   ['watchers', ({ view }) => shownValue(view.figures?.etcd_watchers)],
-  ['on disk', ({ view }) => shownBytes(view.storageBytes)],
+  ['on disk', ({ view }) => (view.storageBytes === undefined ? undefined : byteWords(view.storageBytes))],
+  ['quota', quotaOf],
   ['requests/s', ({ view }) => view.requestsPerSecond?.toFixed(0)],
 ];
 

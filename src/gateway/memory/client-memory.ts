@@ -1,0 +1,80 @@
+/** The part of a node's memory budget that the clients of its Redis or etcd gateway share (docs/memory.md). */
+import { Gate } from './gate.js';
+
+/** A client's connection. */
+export interface Holder {
+  /** Closes it. It holds nothing after the call. */
+  evict(): void;
+  /** Since when, by `performance.now()`, it has waited for its client to read or send; `undefined` if it does not. */
+  readonly stalledSinceMs?: number | undefined;
+}
+
+/** Without this weight, many stalled clients with small replies would get a prompt reader of a large one closed. */
+const weightOf = ({ stalledSinceMs }: Holder, nowMs: number): number =>
+  1 + Math.min(63, Math.floor((nowMs - (stalledSinceMs ?? nowMs)) / 50));
+
+/**
+ * A client waits at a gate for memory that the node will free by itself. Memory that only the client can free is
+ * counted, and above the limit the connections that have held the most for longest are closed.
+ */
+export class ClientMemory {
+  readonly bytesMax: number;
+  /** Requests in the store, and their expected replies. Log, codecs and judge make about eight copies of each. */
+  readonly requests: Gate;
+  /** Large requests, from their first bytes until their reply. */
+  readonly uploads: Gate;
+  /** Large responses that the gateway builds from the local replica, until they are sent. */
+  readonly downloads: Gate;
+  readonly #onEvicted: ((bytes: number) => void) | undefined;
+  readonly #held = new Map<Holder, number>();
+  #sum = 0;
+  #evicting = false;
+
+  /** `onEvicted` gets the bytes that a closed connection held. */
+  constructor(bytesMax: number, onEvicted?: (bytes: number) => void) {
+    this.bytesMax = bytesMax;
+    this.requests = new Gate(Math.max(2 ** 21, bytesMax / 16));
+    this.uploads = new Gate(bytesMax / 8);
+    this.downloads = new Gate(bytesMax / 8);
+    this.#onEvicted = onEvicted;
+  }
+
+  /** What all connections hold. */
+  get bytes(): number {
+    return this.#sum;
+  }
+
+  /** Whether each connection should start only one command at a time. */
+  get crowded(): boolean {
+    return 2 * this.#sum >= this.bytesMax;
+  }
+
+  /** Records what `holder` holds now. Evictions follow after the current callback. */
+  tell(holder: Holder, bytes: number): void {
+    const before = this.#held.get(holder) ?? 0;
+    if (bytes === before) return;
+    this.#sum += bytes - before;
+    if (bytes === 0) this.#held.delete(holder);
+    else this.#held.set(holder, bytes);
+    if (this.#sum <= this.bytesMax || this.#evicting) return;
+    this.#evicting = true;
+    process.nextTick(this.#evict);
+  }
+
+  readonly #evict = (): void => {
+    this.#evicting = false;
+    const nowMs = performance.now();
+    while (this.#sum > this.bytesMax) {
+      let worst: { holder: Holder; bytes: number; score: number } | undefined;
+      for (const [holder, bytes] of this.#held) {
+        // A connection with half of the memory has caused the pressure, however fast it took it.
+        const score = 2 * bytes > this.#sum ? Infinity : bytes * weightOf(holder, nowMs);
+        if (score > (worst?.score ?? 0)) worst = { holder, bytes, score };
+      }
+      if (worst === undefined) return;
+      worst.holder.evict();
+      this.tell(worst.holder, 0);
+      this.#onEvicted?.(worst.bytes);
+    }
+  };
+}

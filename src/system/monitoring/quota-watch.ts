@@ -1,0 +1,33 @@
+/** Logs a store's memory quota, the node that determines it, and when it is reached. */
+import type { QuotaStatus } from '../../node/memory-quota.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { byteWords } from './byte-words.js';
+import type { Log } from './events.js';
+
+/** A store that stays close to its quota is reported once, until it falls below this share. */
+const freedShare = 0.85;
+
+/** Returns the function to call with each new status. */
+export const watchQuota = (log: Log, nameOf: (address: EndPoint) => string): ((quota: QuotaStatus) => void) => {
+  let logged = '';
+  let wasReached = false;
+  return ({ limitBytes, usedBytes, isReached, lowest }) => {
+    if (lowest !== undefined && logged !== `${limitBytes} ${lowest.node}`) {
+      logged = `${limitBytes} ${lowest.node}`;
+      const setBy = nameOf(lowest.node);
+      const isRaised = limitBytes > lowest.bytes;
+      const reason = isRaised
+        ? `because the store already holds data. The memory of node ${setBy} is only enough for ${byteWords(lowest.bytes)}: give it a larger heap and container, or set --max-memory`
+        : `the limit of node ${setBy}`;
+      const message = `the memory quota is ${byteWords(limitBytes)}, ${reason}`;
+      log(isRaised ? 'warn' : 'info', 'quota', { limitBytes, usedBytes, setBy, message });
+    }
+    if (wasReached ? usedBytes > freedShare * limitBytes : !isReached) return;
+    wasReached = !wasReached;
+    const used = `the store uses ${byteWords(usedBytes)} of its memory quota of ${byteWords(limitBytes)}`;
+    if (wasReached) {
+      const message = `${used}, and refuses writes that do not fit: delete data, or raise the quota with more memory or --max-memory`;
+      log('warn', 'quotaReached', { limitBytes, usedBytes, message });
+    } else log('info', 'quotaFreed', { limitBytes, usedBytes, message: `${used}, and has room again` });
+  };
+};
