@@ -23,7 +23,10 @@ forbid(prototype, 'spawn', 'start a process');
 const refuse = Reflect.get(prototype, 'spawn');
 // The prover's solver only computes, and `npm test` must prove the systems' modules.
 Reflect.set(prototype, 'spawn', function (this: object, options: { readonly args: readonly string[] }) {
-  return (options.args.some((arg) => arg.endsWith('z3-main.js')) ? spawn : refuse).call(this, options);
+  return (options.args.some((arg) => /solver[\\/](z3|watchdog)-main\.js$/.test(arg)) ? spawn : refuse).call(
+    this,
+    options,
+  );
 });
 for (const method of ['spawnSync', 'execSync', 'execFileSync']) forbid(childProcess, method, 'start a process');
 syncBuiltinESMExports();

@@ -1,6 +1,7 @@
 /** A solver's process. It is kept between proofs, and does not keep this process alive while it is idle. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
+import { fileURLToPath } from 'node:url';
 
 /** The solver crashed, printed an error or ran out of time, so the proof cannot go on. */
 export class SolverFailure extends Error {}
@@ -10,11 +11,34 @@ export class SolverMissing extends SolverFailure {}
 
 const outputLengthMax = 50_000_000;
 
+/** On Windows, Node.js itself ends a process's children with it. */
+const hasProcessGroups = process.platform !== 'win32';
+
+/** Ties the solver's life to this process. Returns a function that kills it, with the children of a wrapper script. */
+const supervise = (child: ChildProcessWithoutNullStreams): (() => void) => {
+  const { pid } = child;
+  if (pid === undefined) return () => undefined;
+  if (!hasProcessGroups) return () => child.kill('SIGKILL');
+  const main = fileURLToPath(new URL('./watchdog-main.js', import.meta.url));
+  const watchdog = spawn(process.execPath, [main, `${pid}`], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
+  watchdog.on('error', () => child.kill('SIGKILL')).unref();
+  (watchdog.stdin as Socket).unref();
+  return () => {
+    watchdog.kill('SIGKILL');
+    try {
+      process.kill(-pid, 'SIGKILL');
+    } catch {
+      // The group has already ended.
+    }
+  };
+};
+
 /** Exchanges SMT-LIB text with a command, which is started on demand. */
 export class SolverProcess {
   readonly #command: string;
   readonly #args: readonly string[];
   #child: ChildProcessWithoutNullStreams | undefined;
+  #kill: (() => void) | undefined;
   #requests = 0;
 
   constructor(command: string, args: readonly string[]) {
@@ -24,7 +48,8 @@ export class SolverProcess {
 
   /** Kills the process. The next request starts a new one. */
   readonly stop = (): void => {
-    this.#child?.kill('SIGKILL');
+    this.#kill?.();
+    this.#kill = undefined;
     this.#child = undefined;
     process.off('exit', this.stop);
   };
@@ -70,7 +95,8 @@ export class SolverProcess {
   }
 
   #start(): ChildProcessWithoutNullStreams {
-    const child = spawn(this.#command, this.#args);
+    const child = spawn(this.#command, this.#args, { detached: hasProcessGroups });
+    this.#kill = supervise(child);
     // A write fails only if the process has ended, which `send` reports.
     child.stdin.on('error', () => undefined);
     child.stdout.setEncoding('utf8');
