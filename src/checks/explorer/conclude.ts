@@ -16,7 +16,7 @@ import { type FoundAt, Judge } from './judge.js';
 import type { Escape, LabelledStep, Starvation } from './lasso.js';
 import { judgeLeadsTo } from './liveness.js';
 import type { ActionValue, StateModel } from './model.js';
-import { scopeOf } from './scope.js';
+import { scopeOf, withoutLiveness } from './scope.js';
 import { shownAction, shownState } from './shown.js';
 import { inSlices, rest } from './slices.js';
 import { type StateGraph, stateGraph } from './state-graph.js';
@@ -270,6 +270,7 @@ export const conclude = async <S, A extends ActionValue>(explored: Explored<S, A
     reached: Object.fromEntries(totals.reached),
     witnesses,
     ...scope,
+    ...(ended !== undefined && withoutLiveness(model, scope)),
     open,
     fault,
   };

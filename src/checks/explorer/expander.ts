@@ -72,7 +72,10 @@ export class Expander<S, A extends ActionValue> {
    */
   expand(id: number, state: S, from = 0): number {
     this.at = id;
-    if (from === 0 && this.#dueTwice()) this.#expandTwice(id, state);
+    const isRepeated = from === 0 && this.#dueTwice();
+    // A monitored model sees the progress of the search, so its first expansion must be the one that counts.
+    const repeatsFirst = this.#model.monitor === undefined;
+    if (isRepeated && repeatsFirst) this.#expandTwice(id, state);
     this.#state = state;
     this.#place = 0;
     this.#from = from;
@@ -81,6 +84,7 @@ export class Expander<S, A extends ActionValue> {
     this.key.nearTo(state);
     this.#successors(state, this.#emit);
     if (this.#stuck) return this.#from;
+    if (isRepeated && !repeatsFirst) this.#expandTwice(id, state);
     if (!this.#changed) {
       this.#table.markEnd(id);
       this.judge.end(id, state);

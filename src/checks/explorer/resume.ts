@@ -8,7 +8,7 @@ import type { Judge } from './judge.js';
 import type { ActionValue, StateModel } from './model.js';
 import { hasNumericStates } from './numeric-states.js';
 import type { StateKey } from './state-key.js';
-import { hole, type StateTable } from './state-table.js';
+import { hole, noParent, type StateTable } from './state-table.js';
 import { type Emission, initialStatesOf, listedStepsOf } from './steps.js';
 import { type Visitor, walking } from './walk.js';
 
@@ -32,16 +32,25 @@ export interface Resumed<S, A extends ActionValue> {
   readonly all: boolean;
 }
 
+/** Whether `ids` are exactly the table's initial states. No behavior would start in one that it holds as a successor. */
+const areInitial = (table: StateTable, ids: ReadonlySet<number>): boolean => {
+  let count = 0;
+  while (count < table.size && table.parentOf(count) === noParent) count++;
+  return ids.size === count && [...ids].every((id) => id < count);
+};
+
 /**
  * Judges every property again, in the order in which they were judged at first, until one is found false. Rests often.
- * Throws `ExploreRefusal` where the bounds have changed, and `ModelFault` where a step leads elsewhere.
+ * Throws `ExploreRefusal` if the bounds or initial states have changed, and `ModelFault` if a step leads elsewhere.
  */
 export function* judgeAgain<S, A extends ActionValue>(resumed: Resumed<S, A>): Generator<void, void> {
   const { model, table, symmetry, key, head, judge, all } = resumed;
 
-  const compare = (state: S): void => {
+  const compare = (state: S): number => {
     key.of(state);
-    if (table.find(key.hi, key.lo) < 0) throw new ModelFault('not-deterministic', elsewhere);
+    const id = table.find(key.hi, key.lo);
+    if (id < 0) throw new ModelFault('not-deterministic', elsewhere);
+    return id;
   };
 
   const found = (id: number, state: S): void => {
@@ -67,7 +76,10 @@ export function* judgeAgain<S, A extends ActionValue>(resumed: Resumed<S, A>): G
   const visitor = { found, visit };
   const again = hasNumericStates(model) ? numbers(resumed, visitor) : walking(model, table, symmetry, visitor, head);
   try {
-    for (const state of initialStatesOf(model)) compare(state);
+    if (!areInitial(table, new Set(initialStatesOf(model).map(compare))))
+      throw new ExploreRefusal(
+        `The checkpoint was made with different initial states than ${model.name} has now: start a new search.`,
+      );
     for (const _ of again) {
       if (!all && judge.found.length > 0) return;
       yield;

@@ -47,6 +47,18 @@ export const scopeOf = <S, A extends ActionValue, F extends Violation>(
   };
 };
 
+/** The scope of a search that stopped early. Liveness is checked only after all states are known. */
+export const withoutLiveness = <S, A extends ActionValue>(
+  { properties, temporal }: StateModel<S, A>,
+  { checked = [], notChecked = [] }: SearchScope,
+): SearchScope => {
+  const skipped = [...properties.filter(({ kind }) => kind === 'leadsTo'), ...(temporal?.properties ?? [])];
+  return {
+    checked: checked.filter((name) => !skipped.some((property) => property.name === name)),
+    notChecked: [...notChecked, ...skipped.map(({ name }) => `${name} (liveness needs a complete search)`)],
+  };
+};
+
 /** The scope of two searches of one model together. */
 export const jointScope = (one: SearchScope, other: SearchScope): SearchScope => {
   const inBoth = (list: 'unreachedActions' | 'unansweredRequests'): readonly string[] =>

@@ -4,6 +4,7 @@
  * searches depth first, and undoes each assignment when it backtracks.
  */
 import { coreOperators } from '../library/core.js';
+import { levels } from '../modules/facts.js';
 import { argOf, formOf, type Term, type TermOf, type Variable } from '../modules/terms.js';
 import { equal, isSame } from '../values/compare.js';
 import { elementsOf } from '../values/expect.js';
@@ -11,6 +12,7 @@ import { settled } from '../values/hash.js';
 import { powerSet } from '../values/products.js';
 import { isMember } from '../values/sets.js';
 import { bindJointly, forEachBinding, jointDomain, loopOver } from './binders.js';
+import { hasEffect, isChoice, maySkipEffect } from './effects.js';
 import {
   assigningLevel,
   type Continuation,
@@ -136,7 +138,11 @@ const writeCall = (
   // An operator argument may turn out to be an assignment, and so may an argument that reads an assigned variable.
   const mayAssign = (arg: Term, i: number): boolean =>
     operator.parameters[i]?.arity !== 0 || analysis.of(arg).level >= assigningLevel(place);
-  if (mustInline(emitter, call) || (args.some(mayAssign) && !analysis.isRecursive(operator))) {
+  const mayBranch = (arg: Term): boolean => (step === undefined || isChoice(arg)) && hasEffect(arg);
+  if (
+    mustInline(emitter, call) ||
+    ((args.some(mayAssign) || args.some(mayBranch)) && !analysis.isRecursive(operator))
+  ) {
     emitter.action(analysis.inlined(call), place, then, step && { name: operator.name, span: operator.span, args: [] });
     return;
   }
@@ -168,8 +174,7 @@ const announce = ({ code, actions, probe }: Emitter, { name, span, args }: StepN
 /** Writes the terms that end the search for the step's name. */
 const writeUnnamed = (emitter: Emitter, term: Term, place: Place, then: Continuation): void => {
   const write = (part: Term, after: Continuation): void => emitter.action(part, place, after);
-  if (emitter.analysis.of(term).level < assigningLevel(place)) guard(emitter, term, place, then);
-  else if (term.kind === 'and') inSequence(term.args, write, then);
+  if (term.kind === 'and') inSequence(term.args, write, then);
   else if (term.kind === 'if' || term.kind === 'case') {
     const after = shared(emitter, then);
     writeArms(emitter, term, place, (arm) => write(arm, after));
@@ -189,22 +194,63 @@ const writeUnnamed = (emitter: Emitter, term: Term, place: Place, then: Continua
 };
 
 /** A step is named after the innermost definition that is reached through disjunctions, `\E` and LET. */
-export const writeAction = (emitter: Emitter, term: Term, place: Place, then: Continuation, step?: StepName): void => {
-  const mayAssign = emitter.analysis.of(term).level >= assigningLevel(place);
+const writeParts = (emitter: Emitter, term: Term, place: Place, then: Continuation, step?: StepName): void => {
   const isDefined =
     term.kind === 'call' &&
     term.operator.body !== undefined &&
     storedVariable(term.operator, place.frame.current) === undefined;
-  if (mayAssign && term.kind === 'or') {
+  if (term.kind === 'or') {
     const after = term.args.length === 1 ? then : shared(emitter, then);
     for (const arg of term.args) emitter.code.nest('{', () => emitter.action(arg, place, after, step));
-  } else if (mayAssign && term.kind === 'binder' && term.form === 'exists')
+  } else if (term.kind === 'binder' && term.form === 'exists')
     forEachBinding(emitter, term, place, (inner) => emitter.action(argOf(term, -1), inner, then, step));
-  else if (mayAssign && term.kind === 'let')
-    emitter.action(argOf(term, 0), enterLet(emitter, term, place, true), then, step);
-  else if (mayAssign && isDefined) writeCall(emitter, term, place, then, step);
+  else if (term.kind === 'let') emitter.action(argOf(term, 0), enterLet(emitter, term, place, true), then, step);
+  else if (isDefined) writeCall(emitter, term, place, then, step);
   else {
     if (step !== undefined) announce(emitter, step);
     writeUnnamed(emitter, term, place, then);
   }
+};
+
+/**
+ * Writes a choice that assigns nothing. As in TLC, every branch runs, unless all variables already have their values.
+ * Only the first true branch continues, because the others would lead to the same states.
+ */
+const writeEveryBranch = (emitter: Emitter, term: Term, place: Place, then: Continuation): void => {
+  const { code, variableCount, levelSlot } = emitter;
+  const [after, isTaken] = [shared(emitter, then), code.fresh('v')];
+  const once = { write: () => code.nest(`if (!${isTaken}) { ${isTaken} = true;`, after.write) };
+  const isComplete = `${assignedState(place).name}.indexOf(undefined) >= ${levelSlot ?? variableCount}`;
+  code.nest(`if (${isComplete}) {`, () => guard(emitter, term, place, after));
+  code.nest(`else { let ${isTaken} = false;`, () => writeParts(emitter, term, place, once));
+};
+
+/** Writes a `\A` that assigns nothing as a loop, so that a large domain cannot overflow the stack. */
+const writeEveryElement = (emitter: Emitter, term: TermOf<'binder'>, place: Place, then: Continuation): void => {
+  const { code } = emitter;
+  const [label, holds] = [code.fresh('b'), code.fresh('v')];
+  code.nest(`${label}: {`, () => {
+    forEachBinding(emitter, term, place, (inner) => {
+      code.line(`let ${holds} = false;`);
+      emitter.action(argOf(term, -1), inner, { write: () => code.line(`${holds} = true;`) });
+      code.line(`if (!${holds}) break ${label};`);
+    });
+    then.write();
+  });
+};
+
+/** Writes the code that runs `then` for each way to satisfy `term`. */
+export const writeAction = (emitter: Emitter, term: Term, place: Place, then: Continuation, step?: StepName): void => {
+  const { level } = emitter.analysis.of(term);
+  if (level >= assigningLevel(place)) {
+    writeParts(emitter, term, place, then, step);
+    return;
+  }
+  if (step !== undefined) announce(emitter, step);
+  const isConstantDefinition =
+    level === levels.constant && term.kind === 'call' && term.args.length === 0 && !term.operator.isNested;
+  if (isConstantDefinition || !maySkipEffect(term)) guard(emitter, term, place, then);
+  else if (isChoice(term)) writeEveryBranch(emitter, term, place, then);
+  else if (term.kind === 'binder' && term.form === 'forall') writeEveryElement(emitter, term, place, then);
+  else writeParts(emitter, term, place, then);
 };

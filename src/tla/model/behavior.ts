@@ -9,6 +9,8 @@ import { conjunctsOf } from './temporal.js';
 export interface Behavior {
   readonly init: Term;
   readonly next: Term;
+  /** The `v` of `[][Next]_v`, if the configuration names a SPECIFICATION. */
+  readonly subscript?: Term;
   /** The other temporal conjuncts. */
   readonly liveness: readonly Term[];
 }
@@ -35,6 +37,7 @@ const split = (spec: Spec, name: Name): Behavior => {
   return {
     init: formOf('and', initial, (initial[0] as Term).span),
     next: argOf(argOf(step, 0), 0),
+    subscript: argOf(argOf(step, 0), 1),
     liveness: conjuncts.filter((term) => term !== step && !initial.includes(term)),
   };
 };

@@ -16,6 +16,7 @@ import { postconditionsOf, withUnmatched } from './postconditions.js';
 import { loadSpec, type Spec, type SpecOptions, withinStack } from './spec.js';
 import { constantAs } from './temporal.js';
 import { type SpecViolation, violationReader } from './traces.js';
+import { formulaWarnings } from './warnings.js';
 
 export interface PrepareOptions extends SpecOptions {
   /** Checks only the invariants and properties whose names contain this text. */
@@ -99,6 +100,7 @@ export class PreparedSpec {
       if (behavior === undefined || this.#early.length > 0) return;
       const compiled = withinStack(() => compileModel(spec, behavior, options.property));
       this.#compiled = { ...compiled, read: violationReader(spec, compiled.steps) };
+      for (const warning of formulaWarnings(spec, behavior)) options.warn?.(warning);
     } catch (error) {
       this.#early = [withoutTrace(violationFrom(asEvaluationError(error)))];
     }
@@ -201,6 +203,7 @@ export class PreparedSpec {
   /** The postconditions are checked only if nothing else is wrong, and no limit has cut the check short. */
   #concluded(found: readonly SpecViolation[], isFinished: boolean): SpecViolation[] {
     const all = found.length === 0 && isFinished ? this.#postconditions().map(withoutTrace) : found;
+    if (all.length === 0) this.spec.compiler.shared.runtime.inputs.warnOfUnreadData();
     return all.map((violation) => withUnmatched(this.spec, violation, this.#compiled?.monitor?.log.unmatched));
   }
 }

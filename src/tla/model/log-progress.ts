@@ -29,12 +29,13 @@ export class LogProgress {
   }
 
   /** Runs work that interrupts a step. */
-  aside(work: () => void): void {
+  aside<T>(work: () => T): T {
     const { furthest } = this.#inputs;
     this.#inputs.furthest = this.#aside;
-    work();
+    const result = work();
     this.#aside = this.#inputs.furthest;
     this.#inputs.furthest = furthest;
+    return result;
   }
 
   /** A line may take several steps, so the last state that reads it decides whether it was matched. */

@@ -2,17 +2,17 @@
 
 import { noDeadlock, type SuccessorModel } from '../../checks/explorer/model.js';
 import type { State } from '../compiler/emitter.js';
-import { levels } from '../modules/facts.js';
 import { TlaError } from '../syntax/source.js';
 import { settled } from '../values/hash.js';
 import { type Packed, pack, unpack } from '../values/plain.js';
 import { show } from '../values/show.js';
 import type { Behavior } from './behavior.js';
+import { constraintsOf } from './constraints.js';
 import { Failures } from './failures.js';
 import { keysOf } from './key.js';
 import { Monitor } from './monitor.js';
 import { Properties } from './properties.js';
-import { type Spec, termNamed } from './spec.js';
+import type { Spec } from './spec.js';
 import { StateCodec } from './state-codec.js';
 import { Steps } from './steps.js';
 import { variablesIn } from './traces.js';
@@ -25,36 +25,15 @@ export interface CompiledModel {
   readonly temporalError: () => unknown;
 }
 
-const boundsOf = (spec: Spec, failures: Failures): ((state: State) => boolean) => {
-  const constraints = spec.config.sections.CONSTRAINT.map((name) =>
-    spec.compiler.predicate(termNamed(spec, name, levels.state)),
-  );
-  const { length } = spec.modules.variables;
-  return (state) => {
-    try {
-      return state.length === length && constraints.every((holds) => holds(state));
-    } catch (error) {
-      failures.add(state, error);
-      return false;
-    }
-  };
-};
-
-interface Transitions extends Pick<Steps, 'successors' | 'hasStep'> {
-  readonly monitor: Monitor | undefined;
-  readonly within: (state: State) => boolean;
-}
-
-const monitored = (spec: Spec, steps: Steps, within: Transitions['within']): Transitions => {
-  if (!spec.isSequential) return { monitor: undefined, successors: steps.successors, hasStep: steps.hasStep, within };
-  const monitor = new Monitor(spec);
+const monitored = (steps: Steps, monitor: Monitor | undefined): Pick<Steps, 'successors' | 'hasStep'> => {
+  if (monitor === undefined) return steps;
   const successors = monitor.steps(steps.successors);
   const hasStep = (state: State): boolean => {
     let count = 0;
     successors(state, () => count++);
     return count > 0;
   };
-  return { monitor, successors, hasStep, within: monitor.bounds(within) };
+  return { successors, hasStep };
 };
 
 /** Compiles the spec and computes its initial states. Throws a `TlaError`. `filter` selects properties by name. */
@@ -72,7 +51,9 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): Compi
     temporalError = error;
   };
   const init = compiler.generator(behavior.init, true, 'Init');
-  const steps = new Steps(spec, behavior.next, failures);
+  const monitor = spec.isSequential ? new Monitor(spec) : undefined;
+  const { within, allows } = constraintsOf(spec, failures, monitor, isInitial);
+  const steps = new Steps(spec, behavior.next, failures, allows);
   const { safety, temporal } = new Properties({ spec, failures, isInitial, filter, onTemporalError }, behavior);
   const [symmetry] = config.sections.SYMMETRY;
   if (symmetry !== undefined && temporal.properties.length > 0)
@@ -80,7 +61,7 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): Compi
       symmetry.span,
       `SYMMETRY can hide violations of the liveness property ${temporal.properties[0]?.name}; remove one of the two`,
     );
-  const { monitor, successors, hasStep, within } = monitored(spec, steps, boundsOf(spec, failures));
+  const { successors, hasStep } = monitored(steps, monitor);
   const model: SuccessorModel<State, number> = {
     name: spec.name,
     init: () => initial,

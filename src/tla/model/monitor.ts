@@ -19,11 +19,11 @@ const idOf = (state: State): string => fingerprintOf(state).join();
 
 export class Monitor {
   readonly log: LogProgress;
-  readonly #spec: Spec;
   readonly #runtime: Runtime;
   readonly #isWalk: boolean;
-  /** The results of the register accesses of each step and constraint that made any. */
+  /** The results of the register accesses of each step that made any. */
   readonly #tapes = new Map<string, Value[]>();
+  readonly #initialBounds = new Map<State, boolean>();
   /** The length of the queue after each state was expanded, which is when TLC evaluates temporal formulas. */
   readonly #queues: Map<string, number> | undefined;
   #counts = { generated: 0, distinct: 0 };
@@ -34,7 +34,6 @@ export class Monitor {
   #distinctBefore = 0;
 
   constructor(spec: Spec) {
-    this.#spec = spec;
     this.#runtime = spec.compiler.shared.runtime;
     const { registers, inputs } = this.#runtime;
     this.log = new LogProgress(inputs);
@@ -57,6 +56,7 @@ export class Monitor {
     this.#diameter ||= 1;
     if (!this.#isWalk) return;
     this.#tapes.clear();
+    this.#initialBounds.clear();
     this.#runtime.seed = hashA(this.#runtime.seed);
   }
 
@@ -78,7 +78,7 @@ export class Monitor {
       this.#isExpanding = true;
       this.log.beginStep();
       // A copy misses the caches of state functions, so the step reads the log itself.
-      this.#taped(`step ${idOf(state)}`, () =>
+      this.#taped(idOf(state), () =>
         successors([...state], (action, next) =>
           registers.withTape(undefined, () => this.log.aside(() => emit(action, next))),
         ),
@@ -86,10 +86,11 @@ export class Monitor {
     };
   }
 
-  /** The same for the constraints. */
-  bounds(within: (state: State) => boolean): (state: State) => boolean {
-    if (this.#spec.config.sections.CONSTRAINT.length === 0) return within;
-    return (state) => this.#taped(`bounds ${idOf(state)}`, () => within(state));
+  /** Evaluates the constraints of an initial state only once in a search, or in a walk. */
+  once(initial: State, within: (state: State) => boolean): boolean {
+    const isWithin = this.#initialBounds.get(initial) ?? within(initial);
+    this.#initialBounds.set(initial, isWithin);
+    return isWithin;
   }
 
   #taped<T>(id: string, work: () => T): T {

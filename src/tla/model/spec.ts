@@ -113,7 +113,7 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
   const { variables, substitutedVariables } = modules;
   const { walks, workers = 1 } = options;
   const dependencies = dependenciesIn(modules, config);
-  warnings.push(...warningsAbout(dependencies, atoms, options));
+  warnings.push(...new Set(modules.warnings), ...warningsAbout(dependencies, atoms, options));
   const readsFiles = dependencies.has('files');
   // A walk that returns to a state must draw anew, or it would repeat its loop forever.
   const isSequential = readsFiles || dependencies.has('search') || (walks !== undefined && dependencies.has('random'));

@@ -1,12 +1,12 @@
 /** The steps of a spec. An action is a number, which identifies one successor of a state and knows its name. */
-import type { Evaluator, Generator } from '../compiler/compiler.js';
+import type { Generator } from '../compiler/compiler.js';
 import type { State } from '../compiler/emitter.js';
-import { levels } from '../modules/facts.js';
 import type { Term } from '../modules/terms.js';
 import type { Span } from '../syntax/source.js';
 import { show } from '../values/show.js';
+import type { Constraints } from './constraints.js';
 import { type Failures, marks } from './failures.js';
-import { type Spec, termNamed } from './spec.js';
+import type { Spec } from './spec.js';
 
 const isIdentical = (a: State, b: State): boolean => {
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
@@ -17,19 +17,17 @@ export class Steps {
   readonly #spec: Spec;
   readonly #failures: Failures;
   readonly #next: Generator;
-  readonly #constraints: readonly Evaluator<boolean>[];
+  readonly #allows: Constraints['allows'];
   /** The number of named actions. The n-th successor by the action `index` is `index + n * count`. */
   readonly #count: number;
 
-  constructor(spec: Spec, next: Term, failures: Failures) {
-    const { compiler, config } = spec;
+  constructor(spec: Spec, next: Term, failures: Failures, allows: Constraints['allows']) {
+    const { compiler } = spec;
     this.#spec = spec;
     this.#failures = failures;
     this.#next = compiler.generator(next, false, 'Next');
     this.#count = compiler.shared.actions.length;
-    this.#constraints = config.sections.ACTION_CONSTRAINT.map((name) =>
-      compiler.predicate(termNamed(spec, name, levels.action)),
-    );
+    this.#allows = allows;
   }
 
   readonly successors = (state: State, emit: (action: number, next: State) => void): void => {
@@ -42,7 +40,7 @@ export class Steps {
       this.#next(state, (found) => {
         // The model checker need not fingerprint a successor that is the state itself.
         const next = isIdentical(state, found) ? state : found;
-        emit(action(), this.#isAllowed(state, next) ? next : [...next, marks.excluded]);
+        emit(action(), this.#allows(state, next) ? next : [...next, marks.excluded]);
         return false;
       });
     } catch (error) {
@@ -80,10 +78,5 @@ export class Steps {
     probe.isTracing = false;
     runtime.print = print;
     return this.definitionOf(action).name + (args.length === 0 ? '' : `(${args.join(', ')})`);
-  }
-
-  #isAllowed(state: State, next: State): boolean {
-    for (const holds of this.#constraints) if (!holds(state, next)) return false;
-    return true;
   }
 }

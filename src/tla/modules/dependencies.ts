@@ -9,15 +9,21 @@ import type { Term, TermOf } from './terms.js';
 export const dependencyOf = ({ operator: { native }, args: [key] }: TermOf<'call'>): Dependency | undefined =>
   native === registerOperators.TLCGet && key?.kind === 'value' ? dependencyOfKey(key.value) : native?.dependsOn;
 
-/** The dependencies of `roots` and of all definitions that they use, each with the place of one use. */
-export const dependenciesOf = (roots: readonly Term[]): ReadonlyMap<Dependency, Span> => {
-  const found = new Map<Dependency, Span>();
+/** The terms that evaluating `roots` may reach, without literal arguments. */
+export const termsUsedBy = (roots: readonly Term[]): ReadonlySet<Term> => {
   const terms = new Set(roots);
   for (const term of terms) {
     for (const arg of term.args) if (arg.kind !== 'value') terms.add(arg);
-    if (term.kind !== 'call') continue;
-    if (term.operator.body !== undefined) terms.add(term.operator.body);
-    const dependency = dependencyOf(term);
+    if (term.kind === 'call' && term.operator.body !== undefined) terms.add(term.operator.body);
+  }
+  return terms;
+};
+
+/** The dependencies of `roots` and of all definitions that they use, each with the place of one use. */
+export const dependenciesOf = (roots: readonly Term[]): ReadonlyMap<Dependency, Span> => {
+  const found = new Map<Dependency, Span>();
+  for (const term of termsUsedBy(roots)) {
+    const dependency = term.kind === 'call' ? dependencyOf(term) : undefined;
     if (dependency !== undefined) found.set(dependency, term.span);
   }
   return found;

@@ -9,6 +9,7 @@ import { Source, type Span, TlaError } from '../syntax/source.js';
 import type { Instance, Module, Name, Parameter, Unit } from '../syntax/tree.js';
 import type { Atoms } from '../values/atoms.js';
 import { Definitions, declare, placeholders } from './definitions.js';
+import { droppedDefinitions } from './dropped.js';
 import { resolveExpression, resolver } from './expressions.js';
 import type { ModuleFiles } from './files.js';
 import { type Hiding, hidingBy } from './hiding.js';
@@ -17,7 +18,7 @@ import { type Linker, type Meaning, type Names, Scope } from './scope.js';
 import { applied } from './substitute.js';
 import {
   callOf,
-  type InstanceId,
+  type Instantiation,
   type Local,
   localTerm,
   newOperator,
@@ -29,7 +30,7 @@ import {
 
 /** The modules that share one set of constants and variables: a module and all that it extends. */
 interface Context {
-  readonly instance: InstanceId;
+  readonly instance: Instantiation | undefined;
   readonly hidden: readonly Local[];
   readonly nested: Operator[] | undefined;
   /** The term that replaces a constant or variable, given its own parameters. The checked module has none. */
@@ -65,6 +66,9 @@ export class LinkedModules implements Linker {
   readonly substitutedVariables: Variable[] = [];
   /** The operators that instances export. */
   readonly instanceExports: Operator[] = [];
+  readonly instantiations: Instantiation[] = [];
+  /** Likely mistakes in the imports, each with its place. */
+  readonly warnings: string[] = [];
   readonly assumptions: Term[] = [];
   /** Unlike assumptions, axioms are not checked. */
   readonly axioms: Term[] = [];
@@ -144,20 +148,22 @@ export class LinkedModules implements Linker {
             own.map((local) => localTerm(local, term.span)),
           );
     };
-    const names = this.#exportsOf(module, scope, { instance: {}, hidden, nested, substitute, exports: new Map() });
+    const instance: Instantiation = { module, hidden, constants: [], assumptions: [], hasVariables: false };
+    this.instantiations.push(instance);
+    const names = this.#exportsOf(module, scope, { instance, hidden, nested, substitute, exports: new Map() });
     for (const { name } of unused)
       throw new TlaError(
         name.span,
         `${name.text} is substituted twice, or is no constant or variable of ${module.text}; remove it`,
       );
     const definitions = [...names].filter(([, meaning]) => !isDeclaration(meaning));
-    return new Map(definitions.map(([name, meaning]) => [name, this.#exported(meaning, nested)]));
+    return new Map(definitions.map(([name, meaning]) => [name, this.#exported(meaning, instance, nested)]));
   }
 
   /** `I!Op` is a copy of the `Op` that the module itself uses, so that an override can change only one of the two. */
-  #exported(meaning: Meaning, nested: Operator[] | undefined): Meaning {
+  #exported(meaning: Meaning, instance: Instantiation, nested: Operator[] | undefined): Meaning {
     if (meaning.kind !== 'operator' || meaning.operator.span.source.isBuiltIn) return meaning;
-    const operator = { ...meaning.operator };
+    const operator = { ...meaning.operator, importedBy: [...(meaning.operator.importedBy ?? []), instance] };
     nested?.push(operator);
     this.instanceExports.push(operator);
     return { ...meaning, operator };
@@ -262,6 +268,7 @@ export class LinkedModules implements Linker {
         else if (!scope.names.has(text)) local.add(text);
         declare(scope, { text, span: from.span }, meaning);
       }
+      this.warnings.push(...droppedDefinitions(from, names, scope));
     };
     for (const name of module.extends) include(name, this.#exportsOf(name, scope, context), false);
     const definitions = new Definitions(resolver, scope, context.hidden, context.nested);
@@ -294,6 +301,8 @@ export class LinkedModules implements Linker {
       const own = placeholders(declared.arity);
       const operator = definitions.create(declared.name, own, { declares, body: context.substitute?.(declared, own) });
       declare(scope, declared.name, { kind: 'operator', operator });
+      if (declares === 'constant') context.instance?.constants.push(operator);
+      else if (context.instance !== undefined) context.instance.hasVariables = true;
     };
     if (unit.kind === 'module') scope.submodules.set(unit.module.name.text, unit.module);
     else if (unit.kind === 'constants') for (const constant of unit.constants) addDeclaration(constant, 'constant');
@@ -307,6 +316,7 @@ export class LinkedModules implements Linker {
       const { name, body } = unit;
       if (unit.kind === 'assume' && context.instance === undefined)
         (unit.isAxiom ? this.axioms : this.assumptions).push(resolveExpression(body, scope));
+      else if (unit.kind === 'assume') context.instance?.assumptions.push(() => resolveExpression(body, scope));
       if (name === undefined) return;
       const resolve = (): Operator => definitions.create(name, [], { body: resolveExpression(body, scope) });
       declare(scope, name, { kind: 'theorem', origin: name, resolve });

@@ -4,6 +4,7 @@
  */
 import type { Native } from '../library/native.js';
 import type { Span } from '../syntax/source.js';
+import type { Name } from '../syntax/tree.js';
 import type { Value } from '../values/value.js';
 
 /** A parameter or a bound variable. It is known by its identity. */
@@ -20,6 +21,18 @@ export interface Pattern {
 
 /** Identifies one INSTANCE of a module. `undefined` stands for the module that is checked. */
 export type InstanceId = object | undefined;
+
+/** What an INSTANCE statement has made of its module's declarations. */
+export interface Instantiation {
+  readonly module: Name;
+  /** Its parameters, and those of the instances around it. */
+  readonly hidden: readonly Local[];
+  /** The body of each constant is its substitute. */
+  readonly constants: Operator[];
+  /** The assumptions and axioms. They may mention what only proof libraries define, so they are resolved on use. */
+  readonly assumptions: (() => Term)[];
+  hasVariables: boolean;
+}
 
 export interface Variable {
   readonly name: string;
@@ -45,6 +58,8 @@ export interface Operator {
   readonly declares: 'constant' | Variable | undefined;
   /** Whether it is defined by LET, and may therefore use the locals around it. */
   readonly isNested: boolean;
+  /** The INSTANCE statements through which it was imported. */
+  readonly importedBy?: readonly Instantiation[];
 }
 
 /**

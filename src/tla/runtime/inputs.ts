@@ -14,6 +14,8 @@ export interface InputOptions {
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** Files that may be read, and directories whose data files may be. */
   readonly data?: readonly string[] | undefined;
+  /** Receives each warning that arises during the search, once. */
+  readonly warn?: ((line: string) => void) | undefined;
 }
 
 /** An element of a log, which is the sequence in a file, or one that the spec has derived from it. */
@@ -28,6 +30,12 @@ const dataExtensions = ['.json', '.ndjson', '.jsonl', '.csv', '.tsv', '.log', '.
 const realPath = (path: string): string =>
   existsSync(path) ? realpathSync(path) : dirname(path) === path ? path : join(realPath(dirname(path)), basename(path));
 
+const isSameFile = (a: string, b: string): boolean => realPath(resolve(a)) === realPath(resolve(b));
+
+/** Whether `path` is `root`, or lies under it. */
+const covers = (root: string, path: string): boolean =>
+  join(realPath(resolve(path)), sep).startsWith(join(realPath(resolve(root)), sep));
+
 export class Inputs {
   readonly env: Readonly<Record<string, string>>;
   /** The furthest element of a log that `apply` has read since this was reset. */
@@ -35,6 +43,8 @@ export class Inputs {
   readonly #atoms: Atoms;
   readonly #data: readonly string[];
   readonly #directory: string | undefined;
+  readonly #warn: InputOptions['warn'];
+  readonly #paths = new Set<string>();
   readonly #contents = new Map<string, Value>();
   /** `path:line` for the elements of each file. */
   readonly #logs = new Map<Value, readonly string[]>();
@@ -43,11 +53,12 @@ export class Inputs {
    */
   readonly #entries = new Map<Value, string>();
 
-  constructor(atoms: Atoms, { env = {}, data = [] }: InputOptions, directory: string | undefined) {
+  constructor(atoms: Atoms, { env = {}, data = [], warn }: InputOptions, directory: string | undefined) {
     this.env = env;
     this.#atoms = atoms;
     this.#data = data;
     this.#directory = directory;
+    this.#warn = warn;
   }
 
   /** The contents of a file, which is read only once. Throws a `ValueError`. */
@@ -58,6 +69,7 @@ export class Inputs {
     const path = this.#allowedPath(name);
     const { value, lines } = readData(path, format, this.#atoms);
     this.#contents.set(key, value);
+    this.#paths.add(path);
     if (lines === undefined) return value;
     const places = lines.map((line) => {
       reserveValue(0);
@@ -87,16 +99,38 @@ export class Inputs {
     return this.#logs.get(log)?.[index] ?? this.#entries.get(log.values[index] as Value);
   }
 
-  #allowedPath(name: string): string {
-    const passed = [...this.#data, ...Object.values(this.env)];
-    const isFromUser = passed.some((path) => name === path || name.startsWith(join(path, sep))) && existsSync(name);
+  /** Warns if the spec has read other files than those that the user named, such as a sample log. */
+  warnOfUnreadData(): void {
+    const read = [...this.#paths];
+    for (const named of read.length === 0 ? [] : this.#data)
+      if (!read.some((path) => covers(named, path)))
+        this.#warn?.(`the spec read ${read.join(', ')}, but nothing from --data ${named}; check the path in the spec`);
+  }
+
+  /** A relative name may start at the working directory, as in TLC, or at the spec. The user's own choice wins. */
+  #locate(name: string, passed: readonly string[]): string {
+    if (isAbsolute(name)) return name;
     const beside = join(this.#directory ?? '.', name);
-    // TLC starts at the working directory, and some specs rely on that.
-    const path = isFromUser || isAbsolute(name) || (!existsSync(beside) && existsSync(name)) ? name : beside;
+    if (!existsSync(beside)) return existsSync(name) ? name : beside;
+    if (existsSync(name) && passed.some((named) => isSameFile(named, name))) return name;
+    if (this.#data.some((named) => isSameFile(named, beside))) return beside;
+    const path = existsSync(name) && passed.some((named) => covers(named, name)) ? name : beside;
+    const candidates = [name, beside, ...this.#data.map((directory) => join(directory, name))];
+    const other = candidates.find((candidate) => existsSync(candidate) && !isSameFile(candidate, path));
+    if (other !== undefined)
+      this.#warn?.(`the spec reads ${resolve(path)}, and not ${resolve(other)}; remove one, or use an absolute path`);
+    else if (!existsSync(name) && passed.includes(name))
+      this.#warn?.(`${name} is not in the working directory, so the spec reads ${path}; pass that path if you mean it`);
+    return path;
+  }
+
+  #allowedPath(name: string): string {
+    const passed = [...this.#data, ...Object.values(this.env).filter((value) => value !== '')];
+    const path = this.#locate(name, passed);
     const real = realPath(resolve(path));
-    if (passed.some((file) => realPath(resolve(file)) === real)) return path;
+    if (passed.some((file) => isSameFile(file, path))) return path;
     const roots = [...this.#data, ...(this.#directory === undefined ? [] : [this.#directory])];
-    if (!roots.some((root) => real.startsWith(join(realPath(resolve(root)), sep))))
+    if (!roots.some((root) => covers(root, path)))
       throw new ValueError(`${path} is outside the directory of the spec; allow it with --data`);
     if (!dataExtensions.includes(extname(real).toLowerCase()) || (existsSync(real) && !statSync(real).isFile()))
       throw new ValueError(`${path} is not a data file (${dataExtensions.join(', ')}); allow it with --data`);

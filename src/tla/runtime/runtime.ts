@@ -10,8 +10,6 @@ import { Registers } from './registers.js';
 export interface RuntimeOptions extends InputOptions {
   /** Receives the output of `Print` and `PrintT`, which is dropped by default. */
   readonly print?: ((line: string) => void) | undefined;
-  /** Receives each warning that arises during the search, once. */
-  readonly warn?: ((line: string) => void) | undefined;
   /** The seed of `RandomElement` and its relatives; 1 by default. */
   readonly seed?: number | undefined;
   /**

@@ -146,8 +146,9 @@ const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay 
   else if (found.length === 0 && result.exited)
     say('0 violations; incomplete: the spec ended the search with TLCSet("exit", TRUE)');
   else if (found.length === 0 && stopped !== undefined) say(`incomplete: ${result.diskFailure ?? stopWords[stopped]}`);
-  // A postcondition says whether a search that the spec has ended went far enough.
-  const isDecided = complete || (result.exited && prepared.spec.config.sections.POSTCONDITION.length > 0);
+  // A postcondition says whether a search that the spec has ended went far enough, but it cannot decide liveness.
+  const mayExit = prepared.spec.config.sections.POSTCONDITION.length > 0 && prepared.livenessProperties.length === 0;
+  const isDecided = complete || (result.exited && mayExit);
   const unfinished = stopped === 'interrupted' && !result.exited ? exitCodes.interrupted : exitCodes.inconclusive;
   const symmetry = prepared.spec.config.sections.SYMMETRY.length > 0;
   const fields = {
