@@ -6,7 +6,7 @@ import { askedOf, askForms } from '../system/ask-words.js';
 import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
 import { importModule, isModulePath } from '../system/modules.js';
-import { type AnyService, isService } from '../system/service/api.js';
+import { type AnyService, isRefusal, isService } from '../system/service/api.js';
 import type { RequestFailure, ToolResult } from '../system/tools/answer.js';
 import { type ClientOperation, type ClientOperations, fitsArguments } from '../system/tools/operations.js';
 import { exitCodes, UsageError } from '../system/tools/outcome.js';
@@ -66,12 +66,14 @@ export const serviceOf = async ({
 
 /** The requests of a service that is a cluster's application. The engine's operation `request` carries each. */
 const applicationOperations = async (api: AnyService, request: ClientOperation): Promise<ClientOperations> => {
-  const language = (await import('../system/service/definition.js')).languageOf(api);
+  const service = (await import('../system/service/definition.js')).definitionOf(api);
+  const { explainedRefusal, loggedLine } = await import('../system/service/logged-request.js');
+  const { language } = service;
   const operation = (name: string, args: readonly string[]): ClientOperation => ({
     args,
     run: async (context) => {
       const line = E.tryCatch(
-        () => language.lineOf(language.asWritten(askedOf([name, ...context.args]))),
+        () => loggedLine(service, language.asWritten(askedOf([name, ...context.args]))),
         (error) => (error as Error).message,
       );
       if (E.isLeft(line)) throw new UsageError(`The arguments are not valid for ${api.name}: ${line.left}.`);
@@ -81,7 +83,9 @@ const applicationOperations = async (api: AnyService, request: ClientOperation):
         bytes: () => Buffer.from(line.right),
         hex: false,
       });
-      return result.failure === undefined ? showResult(language.resultIn(name, result.text ?? '')) : result;
+      if (result.failure !== undefined) return result;
+      const reply = language.resultIn(name, result.text ?? '');
+      return showResult(isRefusal(reply) ? { error: explainedRefusal(reply.error) } : reply);
     },
   });
   return Object.fromEntries(Object.entries(language.askArguments).map(([name, args]) => [name, operation(name, args)]));
@@ -94,8 +98,11 @@ export const operationsOf = async (system: System, api?: AnyService): Promise<Cl
     Object.entries(askForms(system)).map(([name, args]) => [name, askOperation(name, args)]),
   );
   const request = system.applicationFiles ? operations?.request : undefined;
-  if (api && request) return { request, ...(await applicationOperations(api, request)) };
-  return { ...asks, ...(store && storeOperations(store)), ...operations };
+  const all =
+    api && request
+      ? { request, ...(await applicationOperations(api, request)) }
+      : { ...asks, ...(store && storeOperations(store)), ...operations };
+  return api ? (await import('../system/code-guard/client-check.js')).withLayoutCheck(all, api, system) : all;
 };
 
 const syntaxOf = (name: string, { args = [], argsIfAbsent, hint }: ClientOperation): string => {

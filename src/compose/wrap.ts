@@ -6,8 +6,8 @@ import { ModuleFault } from '../system/modules.js';
 import { type InnerView, type ProjectedPart, type ProjectedParts, projectedParts } from './projection.js';
 import { projectedProof } from './proofs.js';
 
-/** `proofs` has no row: the result keeps them if the view has `transition`. */
-type Part = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, 'proofs'>;
+/** Two parts have no row. The result keeps `proofs` if the view has `transition`, and `userCode` if `constants` stay. */
+type Part = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, 'proofs' | 'userCode'>;
 
 /**
  * What becomes of each part of a wrapped system. `same`: it is copied. `projected`: it is restated for the wrapper's
@@ -37,16 +37,22 @@ export const wrapSystem = <T extends ActionTypes & SystemTypes, O extends Action
     throw new ModuleFault(
       `the wrapper of ${inner.name} supplies "${undeclared}": mark it as derived in its table of parts`,
     );
-  const { proofs } = inner.parts;
+  const { proofs, userCode } = inner.parts;
   const { constants, transition } = view;
   const proved = proofs &&
     transition && {
       proofs: async () => (await proofs()).map((proof) => projectedProof<T, O>(proof, constants, transition)),
     };
+  const { stateOf, stateOfHost: _, ...code } = userCode ?? {};
+  const guarded = userCode &&
+    table.constants === 'same' && {
+      userCode: { ...code, ...(stateOf && { stateOf: (state: O['state']) => stateOf(view.state(state)) }) },
+    };
   return systemOf({
     ...marked('same', inner.parts),
     ...marked('projected', projected),
     ...proved,
+    ...guarded,
     ...derived,
   } as SystemParts<O>);
 };

@@ -89,6 +89,14 @@ export interface Probes<T extends HostTypes> {
   readonly onRunning?: (birth: Birth | undefined) => void;
 }
 
+/** Checks a user's code against the code that the cluster has run so far. `Left`: why the node cannot start. */
+export interface CodeCheck {
+  /** Called after recovery, which replayed the WAL up to `lastStep`. It writes nothing. */
+  admit(isAlone: boolean, lastStep: number): E.Either<string, void>;
+  /** Called once the WAL has begun, before the first step. */
+  commit(): E.Either<string, void>;
+}
+
 /** What a node runs on. */
 export interface Environment<T extends HostTypes> {
   /** Its owner passes the aside messages to `Node.receiveAside`, and closes it. */
@@ -111,6 +119,7 @@ export interface Environment<T extends HostTypes> {
   readonly memoryLimit?: MemoryLimit;
   /** Opens the audit journal, if the node writes one. */
   readonly openJournal?: ((kept: KeptNode<T> | undefined) => E.Either<string, AuditJournal<T['action']>>) | undefined;
+  readonly codeCheck?: CodeCheck | undefined;
   readonly shortStart?: ShortStart<T> | undefined;
   readonly probes: Probes<T>;
 }

@@ -133,6 +133,12 @@ export class NodeJudge<T extends HostTypes> {
     return actor instanceof ProtocolRunner ? (actor.state as T['state']) : undefined;
   }
 
+  /** The part of the state that a user's code computes, after the last step. */
+  get userState(): unknown {
+    const [{ userCode }, { state }] = [this.#definition, this];
+    return state === undefined ? userCode?.stateOfHost?.(this.host) : userCode?.stateOf?.(state);
+  }
+
   /** Whose steps are judged. */
   get actor(): Host<T['message'], T['action']> {
     return (this.#understudy as Host<T['message'], T['action']> | undefined) ?? this.host;

@@ -288,6 +288,11 @@ export class Node<T extends HostTypes> {
     else if (!this.isStopped) this.#refused(diskFailure(message));
   }
 
+  /** Stops the node for a reason that would have prevented its start, had it been known then. */
+  refuseStart(why: string): void {
+    if (!this.isStopped) this.#cannotStart(why);
+  }
+
   /** Without a `reason` the journals get no end mark: the contents of a disk that failed once are unknown. */
   #stop(reason?: string): void {
     this.close();
@@ -363,10 +368,11 @@ export class Node<T extends HostTypes> {
 
   /** Brings the host into the recovered state, and begins to enter the cluster. */
   #resume(start: NodeStart<T>, state: T['state'] | undefined): void {
-    const { machine, openJournal, shortStart } = this.#environment;
+    const { machine, openJournal, shortStart, codeCheck } = this.#environment;
     const kept = this.#kept;
     this.#startHost(state);
     if (this.isStopped) return;
+    if (codeCheck && !this.#passed(codeCheck.admit(this.#isAloneIn(state), kept?.store.recovered.step ?? 0))) return;
     const journal = openJournal?.(kept) ?? E.right(undefined);
     if (!this.#passed(journal)) return;
     this.#journal = journal.right;
@@ -381,6 +387,11 @@ export class Node<T extends HostTypes> {
     if (shortStart?.bootstraps === false) this.#run(undefined);
     else this.#enter(start, time, isRestored ? state : undefined);
     this.#listener.onRecovered?.((kept?.store.birth ?? null) !== null);
+  }
+
+  #isAloneIn(state: T['state'] | undefined): boolean {
+    const health = state === undefined ? undefined : this.#setup.definition.health?.state?.(state);
+    return (health?.members ?? this.#contacts).every((member) => member === this.#me);
   }
 
   #startHost(state: T['state'] | undefined): void {
@@ -542,7 +553,7 @@ export class Node<T extends HostTypes> {
    */
   #beginLoop(): MainLoop<T['message'], T['action']> | undefined {
     this.#beginWal();
-    if (this.isStopped) return undefined;
+    if (this.isStopped || !this.#passed(this.#environment.codeCheck?.commit() ?? E.right(undefined))) return undefined;
     const time = this.#clock?.start() ?? E.right(this.#environment.machine.timeAt(0));
     return this.#passed(time) ? this.#newLoop(time.right) : undefined;
   }

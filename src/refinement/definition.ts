@@ -11,6 +11,7 @@ import { versionInvariant } from './host/version-invariant.js';
 import { witnessOf } from './host/witness.js';
 import { type AnswersFirst, ProtocolRunner } from './run/protocol-runner.js';
 import type { HostOf, HostTypes } from './system-types.js';
+import type { UserCode } from './user-code.js';
 import { copied } from './values/index.js';
 
 /** A node as the cluster's file names it. */
@@ -181,6 +182,8 @@ export interface NodeDefinition<T extends HostTypes> {
   readonly constantsFor?: ConstantsFor<T['constants']>;
   /** What of the constants all members must have alike, and no parameter says: values by name. */
   readonly agreed?: (constants: T['constants']) => Readonly<Record<string, string>>;
+  /** Set by the engines, `raft`, `primaryBackup` and `handlers`, whose nodes refuse undeclared edits of a user's code. */
+  readonly userCode?: UserCode<T['constants'], T['state'], T['host']>;
   /** The fields of a node's state that come from the constants and never change. Traces and checkpoints omit them. */
   readonly fixed: readonly (keyof T['state'])[];
   /** Replaces `fixed` for a state whose fixed fields are nested: removes them from a state, and puts them back. */
@@ -268,6 +271,7 @@ export interface SystemDefinition<T extends HostTypes> {
   readonly constantsFor: ConstantsFor<T['constants']>;
   readonly agreed: NonNullable<NodeDefinition<T>['agreed']>;
   readonly service: NodeDefinition<T>['service'];
+  readonly userCode?: NodeDefinition<T>['userCode'];
   readonly returning?: NodeDefinition<T>['returning'];
   readonly members?: Hosted<T>['members'];
   readonly openerOf?: NodeDefinition<T>['openerOf'];
@@ -302,6 +306,7 @@ export const hostedBy = <T extends ActionTypes>(
     constants,
     constantsFor,
     agreed,
+    userCode,
     fixed,
     stored,
     service,
@@ -330,6 +335,7 @@ export const hostedBy = <T extends ActionTypes>(
     agreed: agreed ?? (() => ({})),
     service,
     openerOf,
+    ...(userCode && { userCode }),
     ...(returning && { returning }),
     ...(members && { members }),
     ...(counters && { counters }),

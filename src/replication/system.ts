@@ -22,7 +22,7 @@ type SharedPart =
 
 /** What `serviceParts` returns. */
 export type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>> &
-  Pick<SystemParts<T>, 'changesAdministrators'>;
+  Pick<SystemParts<T>, 'changesAdministrators' | 'userCode'>;
 
 /** What `serviceParts` needs to know of an engine. */
 export interface EngineParts<H> {
@@ -47,6 +47,11 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
     administrators: 'own',
     changesAdministrators: true,
     joins: true,
+    userCode: {
+      machineOf: ({ app }) => (Object.hasOwn(applications, app.name) || app.name === etcdApplication ? undefined : app),
+      stateOf: ({ executor }) => executor.machine.app,
+      stateOfHost: ({ executor }) => executor.app,
+    },
     status: {
       request: (nonce) => ({ tag: 'statusRequest', nonce }) as const,
       fieldsIn: (message, nonce) => {

@@ -11,6 +11,7 @@ import type { Identity } from './identity.js';
 import type { StoredClock } from './node-clock.js';
 import { NodeStore, type StoreParts } from './node-store.js';
 import type { Replay } from './replay.js';
+import { stepDigests } from './state-digests.js';
 import type { StorageProblem } from './storage-problem.js';
 import { SyncGate, type Syncing } from './sync-gate.js';
 
@@ -26,6 +27,8 @@ export interface StateKeeper<S> {
 export interface KeptParts<T extends HostTypes> extends StoreParts<T> {
   readonly keeper: StateKeeper<T['state']>;
   readonly identity: Omit<JournalIdentity, 'incarnation'>;
+  /** The user's part of the state after the last step. With it, each step in the WAL gets a digest. */
+  readonly userState?: (() => unknown) | undefined;
   /** Calls back when the step that runs now has ended. */
   readonly afterStep: (callback: () => void) => void;
   /** Whether the process waits for a quick disk, and does nothing beside it. */
@@ -57,6 +60,7 @@ export class KeptNode<T extends HostTypes> {
   #first: T['state'] | undefined;
   #records: JournalWriter<T['action']> | undefined;
   #lastStep = 0;
+  #digestOf = stepDigests(undefined);
 
   private constructor(parts: KeptParts<T>, store: NodeStore<T>, recovered: T['state'] | undefined) {
     this.store = store;
@@ -68,6 +72,7 @@ export class KeptNode<T extends HostTypes> {
     this.gate = new SyncGate(syncing, { afterStep, nowMs, waits, heldMax }, onFailure);
     this.#parts = parts;
     this.#first = recovered;
+    if (recovered !== undefined) this.#digestFrom(recovered);
   }
 
   /**
@@ -107,7 +112,12 @@ export class KeptNode<T extends HostTypes> {
     const fileBytesMax = Number.MAX_SAFE_INTEGER; // A new file begins whenever a state is written.
     try {
       const limits = { fileBytesMax, heldBytesMax, preallocatedBytes };
-      const identity = { ...this.#parts.identity, life: this.store.life, ...versionField(this.store.writtenVersion) };
+      const identity = {
+        ...this.#parts.identity,
+        life: this.store.life,
+        ...versionField(this.store.writtenVersion),
+        ...(this.#parts.userState && { hasStateDigests: true }),
+      };
       const writer = new JournalWriter({ disk, directory, identity, actionText, ...limits, durable: true });
       this.store.begin(writer, this.#first ?? definition.refinement.protocol.init(constants, me));
       this.#records = writer;
@@ -149,11 +159,18 @@ export class KeptNode<T extends HostTypes> {
   /** The node takes part in another life, and begins in `state`: on the disk when this returns. */
   beginIn(state: T['state']): void {
     this.store.beginIn(this.#writer, state);
+    this.#digestFrom(state);
+  }
+
+  #digestFrom(state: T['state']): void {
+    const { definition, userState } = this.#parts;
+    if (userState !== undefined) this.#digestOf = stepDigests(definition.userCode?.stateOf?.(state));
   }
 
   /** Writes a step that passed. What it sends is to be handed to `gate`. Throws a `JournalWriteError`. */
   keep(record: StepRecord<T['action']>): void {
-    this.#writer.append(record, false);
+    const state = this.#parts.userState?.();
+    this.#writer.append(state === undefined ? record : { ...record, stateDigest: this.#digestOf(state) }, false);
     this.#lastStep = record.step;
     this.store.kept(record, this.#writer, () => this.#parts.keeper.state, this.#notWritten);
   }

@@ -25,6 +25,7 @@ import { E } from '../spec/prelude.js';
 import { type Identity, otherVersion, type StoreOwner, snapshotTerm, startThat, versionsIn } from './identity.js';
 import type { Replay } from './replay.js';
 import { damagedSnapshot, readSnapshot } from './snapshot.js';
+import { editIn } from './state-digests.js';
 import { strangeField } from './state-form.js';
 import { type Damage, damaged, type StorageProblem } from './storage-problem.js';
 
@@ -228,11 +229,14 @@ const runThrough = <T extends HostTypes>(
         `step ${record.step} in ${reader.path} cannot be replayed until the code is fixed: ${error.message}`,
       );
     }
+    const after = E.isLeft(verdict) ? undefined : (verdict.right.at(-1)?.after ?? state);
+    const edit = editIn(definition, replay, me, record, state, after);
+    if (edit !== undefined) return E.left(`step ${record.step} in ${reader.path} ${edit}`);
     if (E.isLeft(verdict))
       return E.left(
         `step ${record.step} in ${reader.path} is not allowed by this build's protocol (${verdict.left.code} under version ${replay.version} of ${definition.name}): if the protocol has changed, declare the earlier rules in versions.earlier, or start the build that wrote the WAL and stop it with SIGTERM`,
       );
-    state = verdict.right.at(-1)?.after ?? state;
+    state = after;
     for (const event of record.events) if (event.tag === 'clock') lastMs = event.timeMs;
   }
   return E.right({ state, lastMs });

@@ -183,6 +183,7 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
     fixed: [],
     explorations: defaultExplorations<T>(explored),
     ...(service && { agreed: () => ({ 'version of the service': String(service.version) }) }),
+    ...(service && { userCode: { api: parts.api, requestSchema: parts.schema } }),
     ...parts,
     ...(service && clients && { asks, askArguments: service.language.askArguments, clients }),
     ...(host && { host: () => hostOf(given) }),

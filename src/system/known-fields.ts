@@ -61,6 +61,7 @@ export const partNames = [
   'toleratesClockLeap',
   'toleratesRetries',
   'tools',
+  'userCode',
   'uses',
   'varying',
   'versions',

@@ -5,6 +5,7 @@ import { drawNumber } from '../birth/draw.js';
 import type { Term } from '../birth/messages.js';
 import { type Disk, overwriteFile, systemDisk } from '../host/disk.js';
 import { folderProblem, restrictToOwner } from '../host/folder.js';
+import type { JournalHeader } from '../host/journal/index.js';
 import { realTime } from '../host/real-time.js';
 import { limitSlabs } from '../key-value/slabs.js';
 import { wireVersion } from '../network/frame.js';
@@ -33,6 +34,7 @@ import { hasIdentity } from '../storage/identity.js';
 import { replayFor } from '../storage/replay.js';
 import { NodeAccess } from './access/node-access.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
+import type { CodeGuard } from './code-guard/code-guard.js';
 import { memoryBudget } from './memory-limit.js';
 import { ReportServer } from './monitoring/report-server.js';
 import { rememberedByOthers, type WithMembers } from './remembered.js';
@@ -129,8 +131,10 @@ const openSocket = <T extends HostTypes>(
 const environmentOn = <T extends HostTypes>(
   transport: Transport<T['message']>,
   { definition, config, options: { me, journal: directory, times, memoryBytesMax } }: Request<T>,
+  codeCheck: CodeGuard<T> | undefined,
 ): Environment<T> => ({
   transport,
+  codeCheck,
   wireVersion,
   machine: realMachine,
   timers: realTime,
@@ -152,19 +156,37 @@ const environmentOn = <T extends HostTypes>(
   },
 });
 
+/** `undefined` for a system that runs no user's code. */
+const guardFor = async <T extends HostTypes>(
+  request: Request<T> & Pick<RealNode<T>, 'constants'>,
+  judge: NodeJudge<T>,
+  transport: Transport<T['message']>,
+  onLateObjection: (why: string) => void,
+): Promise<CodeGuard<T> | undefined> => {
+  const { userCode } = request.definition;
+  if (userCode === undefined || (userCode.machineOf && !userCode.machineOf(judge.constants))) return undefined;
+  const { CodeGuard } = await import('./code-guard/code-guard.js');
+  const constants = [judge.constants, request.constants] as const;
+  return new CodeGuard({ ...request, constants, transport, userState: () => judge.userState, onLateObjection });
+};
+
 const storageIn = <T extends HostTypes>(
   disk: Disk,
   directory: string,
   { definition, config, options, terms }: Request<T>,
-  constants: T['constants'],
+  judge: NodeJudge<T>,
+  guard: CodeGuard<T> | undefined,
   { reject }: Outcome,
 ): NodeStorage<T> => {
   const { me, onStateNotWritten } = options;
   const identity = journalIdentity(config, me);
+  const replayOf = async (header: JournalHeader) =>
+    replayFor(definition, directory, (await guard?.replayHeader(header)) ?? header);
   return {
     parts: {
       definition,
-      constants,
+      constants: judge.constants,
+      userState: guard && judge.userState !== undefined ? () => judge.userState : undefined,
       me,
       terms,
       disk,
@@ -181,7 +203,7 @@ const storageIn = <T extends HostTypes>(
     mayRejoin: letsForgottenIn(definition) && canReturn(definition, config, { ...options, join: true }),
     overwrite: overwriteFile,
     hasPast: hasIdentity(disk, directory),
-    loadReplay: (header, done) => void replayFor(definition, directory, header).then(done).catch(reject),
+    loadReplay: (header, done) => void replayOf(header).then(done).catch(reject),
     proceed: (callback) => void Promise.resolve().then(callback).catch(reject),
     // An operator or an earlier release may have created the directory with wider permissions.
     onOpened: () => restrictToOwner(directory),
@@ -280,6 +302,7 @@ export const startRealNode = async <T extends HostTypes>(
   const access = new NodeAccess<T>(withKeys, shape, options.me);
   const given = { definition, config: withKeys, options };
   let node: Node<T> | undefined;
+  let guard: CodeGuard<T> | undefined;
   let watch: DirectoryWatch | undefined;
   const opened = await openSocket(given, access, () => node?.members ?? []);
   if (E.isLeft(opened)) return opened;
@@ -289,13 +312,13 @@ export const startRealNode = async <T extends HostTypes>(
   const copies = new CopyServer(transport, access.readers, options.dataDir);
   transport.onAside(
     (source, bytes) =>
-      [reports, copies, access].some((server) => server.receive(source, bytes)) || node?.receiveAside(source, bytes),
+      [reports, copies, access, guard].some((server) => server?.receive(source, bytes)) ||
+      node?.receiveAside(source, bytes),
   );
   const lock = new FolderLock(options.onUnlocked);
   const close = async (): Promise<void> => {
     node?.close();
-    copies.close();
-    access.close();
+    for (const server of [guard, copies, access]) server?.close();
     watch?.stop();
     await transport.close();
     lock.release();
@@ -314,12 +337,15 @@ export const startRealNode = async <T extends HostTypes>(
       return E.left(
         `its data directory ${dataDir} is in use by another process. Stop that process, or choose another directory`,
       );
+    guard = await guardFor(prepared.right, judge, transport, (why) => node?.refuseStart(why));
+    const checked = await guard?.prepare(mayRejoin);
+    if (checked !== undefined && E.isLeft(checked)) return checked;
     if (dataDir !== undefined) access.store(dataDir);
     return new Promise((resolve, reject) => {
       const started = () => E.right({ node: made, constants, transport, access, close });
       const outcome: Outcome = { resolve: (why) => resolve(why === undefined ? started() : E.left(why)), reject };
       const setup = { definition, cluster: config, terms, judge, allowsUnderstudy: options.understudy === true };
-      const made: Node<T> = new Node(setup, environmentOn(transport, request), listenerFor(request, outcome));
+      const made: Node<T> = new Node(setup, environmentOn(transport, request, guard), listenerFor(request, outcome));
       node = made;
       access.watch(made);
       let storage: NodeStorage<T> | undefined;
@@ -327,7 +353,7 @@ export const startRealNode = async <T extends HostTypes>(
         watch = new DirectoryWatch(times ? timedDisk(times.sync) : systemDisk, dataDir, (error) =>
           made.diskFailed(error),
         );
-        storage = storageIn(watch.disk, dataDir, request, judge.constants, outcome);
+        storage = storageIn(watch.disk, dataDir, request, judge, guard, outcome);
       }
       made.start({
         storage,

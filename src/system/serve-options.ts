@@ -47,6 +47,10 @@ export interface ServeOptions extends NodeEvents {
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
   /** The highest protocol version that this node proposes to the cluster; by default that of its build. */
   readonly holdVersion?: number | undefined;
+  /** Starts even if the user's code behaves differently from the cluster's. A WAL must still replay exactly. */
+  readonly acceptChangedCode?: boolean | undefined;
+  /** The node starts with such code, because of `acceptChangedCode` or because it is the only member. */
+  readonly onCodeChanged?: (message: string) => void;
   /** A version that every member is known to support, so that it needs no agreement. */
   readonly versionMin?: number | undefined;
   /** How much a key-value store may hold on this node (docs/memory.md). By default it follows the heap limit. */

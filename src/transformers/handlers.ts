@@ -7,7 +7,8 @@ import { joinSchemas, tagsOf } from '../network/codec/join.js';
 import { type Schema, schema } from '../network/codec/schema.js';
 import type { ActionStep } from '../protocol/actions.js';
 import type { ClusterModel, Evidence, Tagged } from '../refinement/cluster/cluster.js';
-import type { Members, ParameterTable } from '../spec/constants.js';
+import type { UserCode } from '../refinement/user-code.js';
+import { defaultsIn, type Members, type ParameterTable } from '../spec/constants.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { type AskArguments, wordsOf } from '../system/ask-words.js';
 import type { ClientParts } from '../system/asked-system.js';
@@ -18,8 +19,9 @@ import { ModuleFault } from '../system/modules.js';
 import type { Predicates } from '../system/predicates.js';
 import type { AnyService } from '../system/service/api.js';
 import type { Carrier } from '../system/service/clients.js';
-import { definitionOf } from '../system/service/definition.js';
+import { definitionOf, languageOf } from '../system/service/definition.js';
 import type { ShortSimulation } from '../system/short-simulation.js';
+import { handlerInstance } from './handlers/instance.js';
 import {
   type ClientMessage,
   type HandledMessage,
@@ -200,11 +202,24 @@ export const handlers = <
   // A system that describes its own simulation and clients also says whether it has a model.
   const isShort = api !== undefined || parts.simulation?.liveUnder === undefined;
   if (isShort) assertFields(name, parts, [...ownParts, ...handlerNames, ...passedOn]);
+  const protocol = handlerProtocol(name, peerTags, isShort ? adapted(parts, api !== undefined) : parts);
+  const inputOf = (line: string): unknown => (api ? languageOf(api).parse(line) : clients?.parse(wordsOf(line)));
+  const userCode: UserCode<Members<P>, Types['state'], unknown> = {
+    stateOf: ({ state }) => state,
+    // Node-local parameters may differ between nodes and between starts.
+    instanceOf: (constants) =>
+      handlerInstance(protocol, { ...constants, parameters: defaultsIn(parts.parameters ?? ({} as P)) }, inputOf),
+    api,
+    asks: clients?.asks,
+    requestSchema: api?.request,
+    peerSchema: messages,
+  };
   const declaration = {
     ...(!isShort && { explorations: () => ({}) }),
     ...Object.fromEntries(passedOn.flatMap((part) => (parts[part] === undefined ? [] : [[part, parts[part]]]))),
     nodes,
-    protocol: handlerProtocol(name, peerTags, isShort ? adapted(parts, api !== undefined) : parts),
+    protocol,
+    userCode,
     schema: joinSchemas(...schemas) as Schema<Types['message']>,
     fixed: ['place'] as const,
     invariants: overStates(invariants),

@@ -47,6 +47,7 @@ export const primaryBackup = <A>(given: StateMachine<A> | ServiceOver<A>): Typed
     schema: pairSchema,
     fixed: ['me', 'constants'],
     agreed,
+    ...(machine.unchecked !== true && { userCode: { machineOf: () => machine, stateOf: (s) => s.machine } }),
     cluster: (constants) => checked(pairCluster(machine, constants)),
     ...(api && { api }),
     health: ({ me, constants: { nodes }, queue, count }) => ({

@@ -105,6 +105,13 @@ export const raft = <A>(
     fixed: ['me', 'constants'],
     varying: ['app'],
     agreed,
+    ...(machine.unchecked !== true && {
+      userCode: {
+        machineOf: () => machine,
+        stateOf: (s) => s.machine.app,
+        stateOfHost: (host: { readonly app: unknown }) => host.app,
+      },
+    }),
     returning: {
       from: (initial, life) => ({ ...initial, life }),
       isIn: ({ raft: { configs }, me, life }) => configs[0] !== undefined && hasVoter(configs[0].members, me, life),

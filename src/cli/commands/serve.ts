@@ -65,6 +65,7 @@ interface ServeFlags extends GatewayFlags, EtcdFlags {
   readonly key?: string;
   readonly trustNetwork?: boolean;
   readonly holdVersion?: number;
+  readonly acceptChangedCode?: boolean;
   readonly maxMemory?: number;
   readonly logLevel: string;
 }
@@ -268,6 +269,8 @@ class NodeLife {
   #versionOptions(takingPart: TakingPart): Partial<ServeOptions> {
     return {
       holdVersion: this.#flags.holdVersion,
+      acceptChangedCode: this.#flags.acceptChangedCode,
+      onCodeChanged: (message) => this.#log('warn', 'codeChanged', { message }),
       onMigrated: (versions) => this.#log('info', 'migrated', versions),
       onTooOld: (found) => this.#excluded(takingPart.tooOld(found)),
       onOutdatedPeer: (found) => takingPart.outdatedPeer(found),
@@ -500,6 +503,10 @@ export const registerServe = (program: Command): void => {
       '--hold-version <n>',
       'keep the cluster from switching to a protocol version above this one, so that you can still roll back',
       wholeFlag('--hold-version', 1),
+    )
+    .option(
+      '--accept-changed-code',
+      'start although your service or handlers behave differently under the same version',
     )
     .addOption(maxMemoryOption())
     .option('--run <who>', runHelp)

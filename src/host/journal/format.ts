@@ -92,6 +92,12 @@ export const recordName = (kind: number): string =>
 /** Bytes of the number of an action record. */
 export const actionNumberBytes = 4;
 
+/**
+ * An `action` record with this number holds the step's state digest. No step refers to the number, so releases without
+ * digests read the file as before, and a node can be rolled back to them.
+ */
+export const stateDigestNumber = 0xffff_ffff;
+
 /** A file with more numbered action records than this begins to number them anew. */
 export const numberedActionsMax = 0xffff;
 
@@ -134,6 +140,8 @@ export interface JournalIdentity {
   readonly life?: number;
   /** Only in the audit journal of a durable node. Releases that do not know this field ignore it. */
   readonly recovery?: Recovery;
+  /** Only in a WAL whose steps have state digests. Releases that do not know this field ignore it. */
+  readonly hasStateDigests?: boolean;
   /** The version of the system's protocol whose rules the steps follow; absent: 1. */
   readonly protocolVersion?: number;
   /** From 1: how often the node has begun to write a journal. */

@@ -13,6 +13,7 @@ import {
   recordHeaderBytes,
   recordKinds,
   recordName,
+  stateDigestNumber,
 } from './format.js';
 
 /** Why a block cannot be read, and in which of its records the reason lies (`undefined`: in none). */
@@ -57,7 +58,10 @@ export class StepBlock<W> {
       if (why !== undefined) return fault(record, why);
       at = payload.right.to + checksumBytes;
     }
-    return E.right({ step: this.#step, events: this.#events, actions: this.#actions, touches: [] });
+    const step = { step: this.#step, events: this.#events, actions: this.#actions, touches: [] };
+    const stateDigest = table.get(stateDigestNumber) as StepRecord<W>['stateDigest'];
+    table.delete(stateDigestNumber);
+    return E.right(stateDigest === undefined ? step : { ...step, stateDigest });
   }
 
   #payload(record: number, at: number, to: number): E.Either<BlockFault, Payload> {

@@ -30,6 +30,7 @@ import {
   recordChecksum,
   recordHeaderBytes,
   recordKinds,
+  stateDigestNumber,
   writeDigest,
 } from './format.js';
 
@@ -303,7 +304,7 @@ export class JournalWriter<W> {
   }
 
   /** Whether the step sent anything. */
-  #appendStep({ step, events, actions }: StepRecord<W>, kind: number): boolean {
+  #appendStep({ step, events, actions, stateDigest }: StepRecord<W>, kind: number): boolean {
     this.#beginBlock();
     if (this.#numbersByText.size > numberedActionsMax) this.#forgetNumbers();
     const ids = actions.map((action) => this.#numberOf(action, step));
@@ -322,6 +323,10 @@ export class JournalWriter<W> {
         this.#addEvent(event, step);
       }
       last = bytes;
+    }
+    if (stateDigest !== undefined) {
+      const text = Buffer.from(JSON.stringify(stateDigest));
+      this.#addRecord(recordKinds.action, step, actionNumberBytes, stateDigestNumber, text);
     }
     this.#endBlock(kind, step);
     return sends;

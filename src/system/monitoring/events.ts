@@ -64,6 +64,7 @@ export interface EventFields {
   noRestore: Described;
   specWarning: Described;
   stateNotWritten: Described;
+  codeChanged: Described;
   stopped: Partial<NodeStats> & { exitCode: number };
   stopping: { why: string };
   storageRolledBack: Described;

@@ -2,6 +2,7 @@
 
 import { isWriteRefused } from '../../protocol/purity/pure.js';
 import { freeze, storageMistake } from '../../protocol/purity/storable.js';
+import { noteRequest } from '../../refinement/user-code.js';
 import { showValue } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';
 import { ModuleFault } from '../modules.js';
@@ -111,6 +112,7 @@ export const execute = (
   const { requests, language } = service;
   const { tag } = request;
   const args = language.argumentsOf(request);
+  noteRequest(tag);
   freeze(args);
   freeze(state);
   try {

@@ -3,6 +3,7 @@ import { S } from '../../network/codec/fields.js';
 import type { Schema } from '../../network/codec/schema.js';
 import { UnsupportedValue } from '../../protocol/values/kind.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
+import { noteRequest } from '../../refinement/user-code.js';
 import type { ParameterTable } from '../../spec/constants.js';
 import { isRefusal, type Request } from '../../system/service/api.js';
 import type { Carrier } from '../../system/service/clients.js';
@@ -45,7 +46,12 @@ export const adapted = <State, M, In, Out, P extends ParameterTable>(
   return {
     ...given,
     ...(onStart && { onStart: (state, context) => onStart(state, own(context)) }),
-    ...(onInput && { onInput: (state, input, request, context) => onInput(state, input, request, own(context)) }),
+    ...(onInput && {
+      onInput: (state, input, request, context) => {
+        if (hasService) noteRequest((input as Request).tag);
+        return onInput(state, input, request, own(context));
+      },
+    }),
     ...(onMessage && { onMessage: (state, message, from, context) => onMessage(state, message, from, own(context)) }),
     ...(onTimeout && { onTimeout: (state, context) => onTimeout(state, own(context)) }),
   };

@@ -1,0 +1,58 @@
+/** Where a system runs a user's code, so that its nodes can notice an edit of that code (docs/code-changes.md). */
+import type { Schema } from '../network/codec/schema.js';
+
+/** A replicated state machine. One that executes a service has `api`. */
+export interface UserMachine {
+  readonly api?: unknown;
+  /** For a service with versions. */
+  readonly control?: { status(state: unknown): { readonly active: number } | undefined } | undefined;
+  readonly initial: unknown;
+  readonly requests?: readonly (string | Uint8Array)[] | undefined;
+  apply(state: unknown, request: Uint8Array, timeMs: number): { readonly state: unknown; readonly reply: Uint8Array };
+}
+
+/** A private instance of the code, for sample requests. */
+export interface CodeInstance {
+  state(): unknown;
+  /** Executes a request, and returns its reply. */
+  send(line: string): unknown;
+}
+
+/** `C`, `S` and `H` are the system's constants, protocol state and host. */
+export interface UserCode<C, S, H> {
+  /** The part of the state that the code computes. The WAL holds a digest of each change to it. */
+  stateOf?(state: S): unknown;
+  /** The same part, for a node with `--check off`. */
+  stateOfHost?(host: H): unknown;
+  /** For a system that replicates a state machine. It returns `undefined` for a built-in one, which is not checked. */
+  machineOf?(constants: C): UserMachine | undefined;
+  /** For other systems: a whole cluster in memory. */
+  instanceOf?(constants: C): CodeInstance;
+  /** The service that such a system implements, or else some of its requests. */
+  readonly api?: unknown;
+  readonly asks?: readonly string[] | undefined;
+  /** The messages that carry the service's requests, unless those travel as text. */
+  readonly requestSchema?: Schema<unknown> | undefined;
+  /** The messages between nodes, if the user declares them. */
+  readonly peerSchema?: Schema<unknown> | undefined;
+}
+
+/** How an error about changed behavior ends. */
+export const declareVersionAdvice =
+  "To change what a request does, keep the old declaration and add a version: service({ ..., version: 2, upgrade: { from: v1, migrate } }). For code that is not an engine's service, see docs/code-changes.md";
+
+let executed: Set<string> | undefined;
+
+/** Services call this for each request that they execute. */
+export const noteRequest = (name: string): void => void executed?.add(name);
+
+/** The names of the requests that `work` executes. */
+export const requestsDuring = (work: () => void): readonly string[] => {
+  executed = new Set();
+  try {
+    work();
+    return [...executed];
+  } finally {
+    executed = undefined;
+  }
+};

@@ -1,0 +1,54 @@
+/**
+ * The digests of a user's state in the WAL. Packets alone do not show edited code: a follower sends no replies, and a
+ * reply such as 'ok' says nothing about the state.
+ */
+import type { StepRecord } from '../host/step/step-io.js';
+import type { SystemDefinition } from '../refinement/definition.js';
+import { refineStep } from '../refinement/host/macro-step.js';
+import type { HostTypes } from '../refinement/system-types.js';
+import { declareVersionAdvice, requestsDuring } from '../refinement/user-code.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { changeDigest } from './change-digest.js';
+import type { Replay } from './replay.js';
+
+type StateDigest = NonNullable<StepRecord<unknown>['stateDigest']>;
+
+/**
+ * Returns the function that gives the digest of each step, from the user's state after it. `recovered` is absent on a
+ * new node. Its first digest covers the whole state, because no checkpoint holds the initial state.
+ */
+export const stepDigests = (recovered: unknown): ((state: unknown) => StateDigest) => {
+  let last = recovered;
+  return (state) => {
+    const before = last;
+    last = state;
+    const digest = changeDigest(before, state);
+    return before === undefined ? { whole: digest } : digest;
+  };
+};
+
+/** Whether a replayed step changed the user's state as the original step did. */
+const matchesDigest = (digest: StateDigest, before: unknown, after: unknown): boolean =>
+  typeof digest === 'number' ? digest === changeDigest(before, after) : digest.whole === changeDigest(undefined, after);
+
+/**
+ * Reports a replayed step that shows edited code, as the rest of a sentence about that step. `after` is absent if the
+ * protocol did not allow the step at all, as when a reply has changed.
+ */
+export const editIn = <T extends HostTypes>(
+  { userCode }: SystemDefinition<T>,
+  { refinement }: Replay,
+  me: EndPoint,
+  record: StepRecord<unknown>,
+  before: T['state'],
+  after: T['state'] | undefined,
+): string | undefined => {
+  const [{ stateDigest }, stateOf] = [record, userCode?.stateOf];
+  if (stateDigest === undefined || stateOf === undefined) return undefined;
+  if (after !== undefined && matchesDigest(stateDigest, stateOf(before), stateOf(after))) return undefined;
+  const names = requestsDuring(() => refineStep(refinement, me, before, record)).map((name) => `"${name}"`);
+  const unnamed = typeof stateDigest === 'number' ? 'a request or a handler' : 'the initial state';
+  const cause = names.length === 0 ? unnamed : `the request ${names.join(' or ')}`;
+  const found = after === undefined ? 'gives other messages' : 'gives another state';
+  return `${found} than when it was written, because ${cause} has changed under the same version. Start the code that wrote the WAL, and stop it with SIGTERM. ${declareVersionAdvice}`;
+};

@@ -1,0 +1,47 @@
+/** `code.json` in a data directory: what the node knows of the code that wrote its data. */
+import { hash } from 'node:crypto';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemDisk } from '../../host/disk.js';
+import { refusalWords } from '../../host/folder.js';
+import { E } from '../../spec/prelude.js';
+import { otherVersion } from '../../storage/identity.js';
+import type { Layout } from './layout.js';
+import type { Fingerprint } from './samples.js';
+
+export interface CodeRecord {
+  readonly requests: Layout;
+  readonly messages: Layout;
+  /** By the version of the service. */
+  readonly fingerprints: Readonly<Record<number, Fingerprint>>;
+}
+
+const fileName = 'code.json';
+const version = 1;
+
+const digestOf = (record: unknown): string => hash('sha256', JSON.stringify(record ?? null));
+
+/** `undefined` if the file is missing or damaged: it holds no data, and the peers have a copy. `Left`: one sentence. */
+export const readCodeFile = (directory: string): E.Either<string, CodeRecord | undefined> => {
+  const path = join(directory, fileName);
+  type Content = { readonly version?: number; readonly record?: CodeRecord; readonly digest?: string } | null;
+  const read = E.tryCatch((): Content => JSON.parse(readFileSync(path, 'utf8')), String);
+  if (E.isLeft(read) || read.right === null) return E.right(undefined);
+  const { version: found = version, record, digest } = read.right;
+  if (found > version) return E.left(`${path} ${otherVersion(found, version)}`);
+  return E.right(digest === digestOf(record) ? record : undefined);
+};
+
+/** Replaces the file durably. `Left`: one sentence. */
+export const writeCodeFile = (directory: string, record: CodeRecord): E.Either<string, void> => {
+  const path = join(directory, fileName);
+  const text = JSON.stringify({ format: 'ironkeel-code', version, record, digest: digestOf(record) });
+  return E.tryCatch(
+    () => {
+      writeFileSync(`${path}.draft`, `${text}\n`, { mode: 0o600, flush: true });
+      renameSync(`${path}.draft`, path);
+      systemDisk.syncFolder(directory);
+    },
+    (error) => `${path} cannot be written: ${refusalWords(error)}`,
+  );
+};

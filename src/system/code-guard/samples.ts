@@ -1,0 +1,188 @@
+/**
+ * A fingerprint of behavior: generated requests, with digests of their replies and effects. A hash of the source would
+ * miss imports, and object to comments. The requests themselves are stored, so their generator may change.
+ */
+import { getHeapStatistics } from 'node:v8';
+import { endsWithin, stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
+import { Random } from '../../checks/simulator/random.js';
+import { Probe, underProbe } from '../../protocol/purity/ambient.js';
+import { changeDigest } from '../../storage/change-digest.js';
+import { printable } from '../../text/printable.js';
+import type { Definition } from '../service/definition.js';
+import { type Subject, serviceSubject } from './subjects.js';
+
+type Sequence = readonly (readonly [line: string, digest: number])[];
+
+/** The samples that were taken when the code had the requests `names`. */
+interface SampleSet {
+  readonly names: readonly string[];
+  readonly sequences: readonly Sequence[];
+}
+
+/** The fingerprint of one version. Each deployment that added requests has added a set. */
+export interface Fingerprint {
+  /** `null` if the initial state is not reproducible. */
+  readonly initial: number | null;
+  readonly sets: readonly SampleSet[];
+}
+
+const samplesMax = 600;
+const sequencesMax = 200;
+const cpuMsMax = 400;
+
+/** A generated argument can make a request loop or allocate without end. Such requests are not sampled. */
+const sequenceMsMax = 100;
+const heapBytesMax = 32 * 1024 * 1024;
+
+const endless = 'endless';
+
+const cpuMs = (): number => process.cpuUsage().user / 1000;
+const heapBytes = (): number => getHeapStatistics().used_heap_size;
+
+/**
+ * Runs user code with fixed clocks, and returns what stopped it, if anything. No client sent these requests, so they
+ * must neither print nor end the process.
+ */
+const contained = (msMax: number, level: number, work: () => void): string | undefined => {
+  const { stdout, stderr, exit } = process;
+  const writes = [stdout.write, stderr.write] as const;
+  stdout.write = stderr.write = () => true;
+  process.exit = () => {
+    throw new Error('it called process.exit');
+  };
+  try {
+    return underProbe(new Probe(level), endsWithin, [msMax, work]) ? undefined : endless;
+  } catch (error) {
+    return error instanceof Error ? error.message : 'it threw';
+  } finally {
+    [stdout.write, stderr.write] = writes;
+    process.exit = exit;
+  }
+};
+
+const initialOf = (subject: Subject, level = 0): number | null => {
+  let digest: number | null = null;
+  contained(stepMsMaxDefault, level, () => {
+    digest = changeDigest(undefined, subject.start(false).initial);
+  });
+  return digest;
+};
+
+/** How many samples of a sequence the code reproduces, and what stopped it then. */
+const reproduced = (subject: Subject, sequence: Sequence, isStrict: boolean): readonly [number, string | undefined] => {
+  let count = 0;
+  const failure = contained(stepMsMaxDefault, Number(isStrict), () => {
+    const run = subject.start(isStrict);
+    for (const [line, digest] of sequence) {
+      if (run.send(line).digest !== digest) return;
+      count++;
+    }
+  });
+  return [count, failure];
+};
+
+/** Runs the requests `names` in order, up to the first that fails. */
+const newSequence = (subject: Subject, random: Random, names: readonly string[]): Sequence => {
+  const sequence: [string, number][] = [];
+  let fill = (): void => undefined;
+  // Copying a large initial state does not count against the requests' time.
+  contained(stepMsMaxDefault, 0, () => {
+    const [run, lineFor] = [subject.start(false), subject.generator(random)];
+    const heapLimit = heapBytes() + heapBytesMax;
+    fill = () => {
+      let last: unknown;
+      for (const name of names) {
+        const line = lineFor(name, last);
+        const { reply, digest } = run.send(line);
+        if (heapBytes() > heapLimit) return;
+        sequence.push([line, digest]);
+        last = reply;
+      }
+    };
+  });
+  contained(sequenceMsMax, 0, fill);
+  return sequence;
+};
+
+/** Requests that fail or are not deterministic are left out, so that they can be repaired. */
+const newSet = (subject: Subject, copy: Subject): SampleSet => {
+  const { names } = subject;
+  const random = new Random(1);
+  const sequences: Sequence[] = [];
+  const endMs = cpuMs() + cpuMsMax;
+  let suspects: readonly string[] = [];
+  for (let i = 0, count = 0; i < sequencesMax && count < samplesMax && (i < 4 || cpuMs() < endMs); i++) {
+    const weighted = names
+      .filter((name) => !suspects.includes(name) || random.chance(0.3))
+      .flatMap((name) => Array<string>(random.pick([1, 1, 4])).fill(name));
+    if (weighted.length === 0) continue;
+    const plan = Array.from({ length: i % 8 === 3 ? 120 : 20 }, () => random.pick(weighted));
+    const sequence = newSequence(subject, random.fork(), plan);
+    const [length] = reproduced(copy, sequence, true);
+    suspects = [...suspects.filter((name) => !weighted.includes(name)), ...plan.slice(length, length + 1)];
+    if (length > 0) sequences.push(sequence.slice(0, length));
+    count += length;
+  }
+  return { names, sequences };
+};
+
+/** A later set does not apply to code that lacks its requests: a deployment that added them can be rolled back. */
+const setsFor = ({ names }: Subject, { sets }: Fingerprint): readonly SampleSet[] =>
+  sets.filter((set, i) => i === 0 || set.names.every((name) => names.includes(name)));
+
+/** The fingerprint of `subject`, which matches `known` if that is given. `copy` is a second copy of the same code. */
+export const fingerprintOf = (subject: Subject, copy: Subject, known?: Fingerprint): Fingerprint => {
+  if (known === undefined) {
+    const initial = initialOf(subject);
+    return { initial: initial === initialOf(copy, 1) ? initial : null, sets: [newSet(subject, copy)] };
+  }
+  const sets = setsFor(subject, known);
+  const isCovered = subject.names.every((name) => sets.some(({ names }) => names.includes(name)));
+  return { ...known, sets: isCovered ? sets : [...sets, newSet(subject, copy)] };
+};
+
+const shown = (sequence: Sequence): string =>
+  `${sequence.length > 4 ? '...; ' : ''}${sequence
+    .slice(-4)
+    .map(([line]) => printable(line.slice(0, 80)))
+    .join('; ')}`;
+
+/** How the code differs from the fingerprint, as a clause; `undefined` if it does not. */
+export const differenceFrom = (subject: Subject, known: Fingerprint): string | undefined => {
+  if (known.initial !== null && known.initial !== initialOf(subject)) return 'the initial state is different';
+  let shortest: Sequence | undefined;
+  for (const sequence of setsFor(subject, known).flatMap(({ sequences }) => sequences)) {
+    const tried = sequence.slice(0, shortest && shortest.length - 1);
+    const [count, failure = ''] = reproduced(subject, tried, false);
+    // The depth of the stack differs between runs of the same code.
+    if (count < tried.length && !/\bstack\b/.test(failure)) shortest = sequence.slice(0, count + 1);
+  }
+  if (shortest === undefined) return undefined;
+  const name = subject.nameOf(shortest.at(-1)?.[0] ?? '');
+  return subject.isDeclared && !subject.names.includes(name)
+    ? `the request "${name}" is missing`
+    : `the request "${printable(name)}" has another result or effect (sample: ${shown(shortest)})`;
+};
+
+/**
+ * A short fingerprint of one version of a service and its migration, which nodes of one release can compare. Unlike the
+ * stored samples, these have no budget, because the result must not depend on a machine's speed.
+ */
+export const behaviorOf = (service: Definition): string => {
+  const subject = serviceSubject(service);
+  const digests: number[] = [];
+  for (let seed = 1; seed <= 24; seed++) {
+    const random = new Random(seed);
+    const failure = contained(stepMsMaxDefault, 0, () => {
+      const [run, lineFor] = [subject.start(false), subject.generator(random)];
+      let last: unknown;
+      for (let i = 0; i < 20; i++) {
+        const { reply, digest } = run.send(lineFor(random.pick(subject.names.toSorted()), last));
+        digests.push(digest);
+        last = reply;
+      }
+    });
+    if (failure === endless) return endless;
+  }
+  return changeDigest(undefined, digests).toString(16);
+};
