@@ -1,7 +1,7 @@
 /** The options and the result of `connect`. */
 import type { E } from '../spec/prelude.js';
 import type { System } from '../system/define-system.js';
-import type { AnyService, ServiceCalls } from '../system/service/api.js';
+import type { AnyService, InputOf, ServiceCalls } from '../system/service/api.js';
 import type { CallError } from './call-error.js';
 
 /** The settings of calls. */
@@ -42,7 +42,9 @@ export interface Connection {
 /** A method for each request of a service. A request with the name of a member of `Connection` needs `call`. */
 export type ServiceMethods<Calls extends ServiceCalls> = {
   readonly [Name in Exclude<keyof Calls, keyof Connection>]: (
-    ...args: keyof Calls[Name]['args'] extends never ? [args?: Record<string, never>] : [args: Calls[Name]['args']]
+    ...args: keyof Calls[Name]['args'] extends never
+      ? [args?: Record<string, never>]
+      : [args: InputOf<Calls[Name]>] | (Record<never, never> extends InputOf<Calls[Name]> ? [] : never)
   ) => Promise<Calls[Name]['result']>;
 };
 

@@ -19,6 +19,9 @@ const api = service({
 });
 const language = languageOf(api);
 
+const returning = (returns: Schema<unknown>): unknown =>
+  service({ name: 'reader', init: 0, requests: { get: { returns, read: () => 0 } } });
+
 const lookalikes = ['_', '"_"', '7', 'null', '[]', '{"x":1}', '"', ''];
 const samples = [
   ...fc.sample(arbitraryOf(messages), { seed: 1, numRuns: 200 }),
@@ -32,6 +35,9 @@ describe('optional fields, floats and unions', () => {
       readonly y: number;
       readonly label?: string | null | undefined;
     }>();
+    expect(api.apply(0, { tag: 'put', value: [{ x: 1 }] })).toEqual([1, [{ x: 1, y: 0 }]]);
+    // @ts-expect-error: the value is required
+    expect(() => api.apply(0, { tag: 'put', note: 'a' })).toThrow('"value" of put must be');
   });
 
   it('survive the codec, a line and a history', () => {
@@ -82,6 +88,8 @@ describe('optional fields, floats and unions', () => {
 
   it.each<[string, () => unknown]>([
     ['use S.nullable', () => S.list(S.optional(S.nat), 2)],
+    ['cannot be S.optional', () => returning(S.optional(S.nat))],
+    ['looks like a refusal', () => returning(S.struct({ error: S.text(9), code: S.optional(S.nat) }))],
     ['does not fit its type', () => S.optional(S.nat, -1)],
     ['argument 1 of S.union is not a schema', () => S.union([S.nat] as never)],
   ])('are refused with: %s', (words, declare) => expect(declare).toThrow(words));

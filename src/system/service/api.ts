@@ -16,6 +16,16 @@ export type RequestOf<Calls extends ServiceCalls> = {
   [K in keyof Calls & string]: Merged<{ tag: K } & Calls[K]['args']>;
 }[keyof Calls & string];
 
+/** The arguments that a caller gives, which may leave out the optional ones. */
+export type InputOf<Call extends ServiceCalls[string]> =
+  | Call['args']
+  | ('input' extends keyof Call ? NonNullable<Call['input']> : never);
+
+/** `RequestOf`, as a caller gives it. */
+type GivenRequest<Calls extends ServiceCalls> = {
+  [K in keyof Calls & string]: { readonly tag: K } & InputOf<Calls[K]>;
+}[keyof Calls & string];
+
 /** The reply to any request. */
 export type ReplyOf<Calls extends ServiceCalls> = Calls[keyof Calls]['result'] | Refusal;
 
@@ -65,7 +75,7 @@ export interface ServiceApi<State = unknown, Calls extends ServiceCalls = Servic
    * Executes one request, and returns the next state and the reply. A request that fails leaves the state as it is.
    * A `timed` request gets the time of `context`, by default 0, and its timers are passed on to `context`.
    */
-  apply<R extends RequestOf<Calls>>(
+  apply<R extends RequestOf<Calls> | GivenRequest<Calls>>(
     state: State,
     request: R,
     context?: Partial<ServiceContext>,

@@ -1,6 +1,15 @@
 /** `service`: declares typed requests and their sequential meaning once (docs/services.md). */
 
-import { assertSchema, type Fields, type Merged, messagesOf, S, type ValuesOf } from '../../network/codec/fields.js';
+import {
+  assertRequired,
+  assertSchema,
+  type Fields,
+  type InputsOf,
+  type Merged,
+  messagesOf,
+  S,
+  type ValuesOf,
+} from '../../network/codec/fields.js';
 import type { Schema, TypeOf } from '../../network/codec/schema.js';
 import { storageMistake } from '../../protocol/purity/storable.js';
 import { assertFields } from '../known-fields.js';
@@ -18,7 +27,7 @@ import {
 import { type Definition, definitionKey, definitionOf, execute, type RequestDefinition } from './definition.js';
 import { reportFailure } from './failures.js';
 import { errorLengthMax, Language } from './language.js';
-import { alternativesOf, typeOf } from './shape.js';
+import { allowsRefusal, typeOf } from './shape.js';
 
 type ResultAt<Returns, K> = K extends keyof Returns ? (unknown extends Returns[K] ? 'ok' : TypeOf<Returns[K]>) : 'ok';
 
@@ -26,13 +35,13 @@ type ResultAt<Returns, K> = K extends keyof Returns ? (unknown extends Returns[K
 type ContextAt<Timed, K> = K extends keyof Timed ? (unknown extends Timed[K] ? undefined : ServiceContext) : undefined;
 
 /** Without the mention of `'ok'`, TypeScript would widen it to `string` in a function without parameters. */
-interface Meaning<State, Args, Result, Context = never> {
+interface Meaning<State, Args, Result, Context = never, Input = Args> {
   /** Returns the next state and the result, or `{ error }` to refuse. It must be pure. */
   readonly apply?: (state: State, args: Args, context: Context) => readonly [State, Result | (Result & 'ok')] | Refusal;
   /** In the place of `apply`, for a request that changes nothing: returns the result. */
   readonly read?: (state: State, args: Args, context: Context) => Result | Refusal;
   /** Arguments for simulated clients, if the service would refuse generated ones. */
-  readonly examples?: readonly Args[];
+  readonly examples?: readonly (Args | Input)[];
 }
 
 /** The argument of `service`. TypeScript infers one type per mapped type, so `requests` is an intersection of three. */
@@ -43,7 +52,9 @@ interface ServiceDeclaration<State, Args, Returns, Timed, Old> {
     readonly [K in keyof Args]: {
       /** The type of each argument. The command line takes them in this order. */
       readonly args?: Args[K] & Fields;
-    } & NoInfer<Meaning<State, Merged<ValuesOf<Args[K]>>, ResultAt<Returns, K>, ContextAt<Timed, K>>>;
+    } & NoInfer<
+      Meaning<State, Merged<ValuesOf<Args[K]>>, ResultAt<Returns, K>, ContextAt<Timed, K>, InputsOf<Args[K]>>
+    >;
   } & {
     readonly [K in keyof Timed]: {
       /** Passes the log's time, `schedule` and `cancel` to the request as its third argument. */
@@ -93,9 +104,9 @@ const requestOf = (tag: string, declared: Declared): RequestDefinition => {
       throw new ModuleFault(`${place} cannot have an argument called "${name}": rename it`);
     assertSchema(`the argument "${name}" of ${place}`, field);
   }
-  assertSchema(`"returns" of ${place}`, returns);
+  assertRequired(`"returns" of ${place}`, returns);
   const result = typeOf(returns);
-  if (alternativesOf(result.shape).some((one) => one.kind === 'struct' && `${Object.keys(one.fields)}` === 'error'))
+  if (allowsRefusal(result.shape))
     throw new ModuleFault(`the result of ${place} looks like a refusal: rename its field "error"`);
   const reading: RequestDefinition['apply'] = (state, given, context) => {
     const value = read?.(state, given, context);
@@ -154,7 +165,10 @@ const clientMessages = (declared: readonly (readonly [string, Declared])[]): Sch
  */
 export const service = <State, Args, Returns, Timed = unknown, Old = unknown>(
   declaration: ServiceDeclaration<State, Args, Returns, Timed, Old>,
-): ServiceApi<State, { [K in keyof Args]: { args: Merged<ValuesOf<Args[K]>>; result: ResultAt<Returns, K> } }> => {
+): ServiceApi<
+  State,
+  { [K in keyof Args]: { args: Merged<ValuesOf<Args[K]>>; input?: InputsOf<Args[K]>; result: ResultAt<Returns, K> } }
+> => {
   const { name, init, invariants = {}, linearizable = true } = declaration;
   assertFields('a service', declaration, [
     'name',
