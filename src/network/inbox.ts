@@ -38,6 +38,7 @@ export class Inbox<M> {
   #size = 0;
   #bytes = 0;
   #dropped = 0;
+  #accepts: ((message: M) => boolean) | undefined;
 
   /** Holds at most `capacity` packets, of at most `bytesMax` bytes together (but one packet of any size). */
   constructor(capacity: number, bytesMax: number = 64 * 1024 * 1024) {
@@ -56,6 +57,11 @@ export class Inbox<M> {
     return this.#dropped;
   }
 
+  /** From now on, `push` discards the messages that `accepts` rejects, as if the network had lost them. */
+  filter(accepts: (message: M) => boolean): void {
+    this.#accepts = accepts;
+  }
+
   /** Adds a packet at the end; `false` (and counted) where the inbox is full. */
   push(datum: Datum<M>): boolean {
     const bytes = this.#bytes + countedBytes(datum);
@@ -63,6 +69,7 @@ export class Inbox<M> {
       this.#dropped++;
       return false;
     }
+    if (this.#accepts?.(datum.packet.message) === false) return true;
     if (this.#size === this.#slots.length) this.#grow();
     this.#slots[(this.#head + this.#size) & (this.#slots.length - 1)] = datum;
     this.#size++;

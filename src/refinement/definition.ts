@@ -10,6 +10,7 @@ import type { Component, HostRefinement, ServiceCheck, StepInvariant } from './h
 import { versionInvariant } from './host/version-invariant.js';
 import { witnessOf } from './host/witness.js';
 import { type AnswersFirst, ProtocolRunner } from './run/protocol-runner.js';
+import type { ServiceAccess } from './service-control.js';
 import type { HostOf, HostTypes } from './system-types.js';
 import type { UserCode } from './user-code.js';
 import { copied } from './values/index.js';
@@ -149,6 +150,8 @@ export interface Switchover<S, M> {
    * receives it from `versionSource` while it reports another quota, unless another node is its leader.
    */
   readonly quota?: { readonly since: number; readonly message: (limitBytes: number) => M };
+  /** For a replication engine: how its node rolls out the versions of a user's service. */
+  readonly service?: ServiceAccess<S, M> | undefined;
 }
 
 /** The versions of a protocol (docs/guides/evolve-a-system.md). */

@@ -5,7 +5,7 @@ import type { Schema } from '../network/codec/schema.js';
 export interface UserMachine {
   readonly api?: unknown;
   /** For a service with versions. */
-  readonly control?: { status(state: unknown): { readonly active: number } | undefined } | undefined;
+  activeVersion?(state: unknown): number;
   readonly initial: unknown;
   readonly requests?: readonly (string | Uint8Array)[] | undefined;
   apply(state: unknown, request: Uint8Array, timeMs: number): { readonly state: unknown; readonly reply: Uint8Array };

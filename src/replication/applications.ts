@@ -2,12 +2,12 @@
 
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { fromPlain, toPlain } from '../protocol/values/plain.js';
+import { joinPiece } from '../protocol/values/pieces.js';
 import { E } from '../spec/prelude.js';
 import { importApart } from '../system/modules.js';
 import { isService } from '../system/service/api.js';
-import { machineOf } from '../system/service/machine.js';
-import { type AnyApplication, type Application, wholeState } from './shared/application.js';
+import { compatiblePiece, serviceApplication } from './service/application.js';
+import type { AnyApplication, Application } from './shared/application.js';
 import { counter } from './shared/applications/counter.js';
 import { kv } from './shared/applications/kv.js';
 import { heldToContract } from './shared/contract.js';
@@ -18,15 +18,12 @@ export const applications: Readonly<Record<string, AnyApplication>> = { kv, coun
 /** The name of the built-in application that is not in `applications`, because it loads on use. */
 export const etcdApplication = 'etcd';
 
-/** The state as text, for applications that say nothing else: in one piece, so not for states of many megabytes. */
-const asText = wholeState<unknown>(
-  (state) => new TextEncoder().encode(JSON.stringify(toPlain(state))),
-  (bytes) => E.chain(fromPlain)(E.tryCatch(() => JSON.parse(new TextDecoder().decode(bytes)), String)),
-);
+/** For an application that defines no `piece` and `join`. */
+const inPieces = { piece: compatiblePiece, join: joinPiece };
 
 const applicationIn = (exported: unknown): E.Either<string, AnyApplication> => {
-  if (isService(exported)) return applicationIn(machineOf(exported));
-  const { name, initial, apply, piece, join } = (exported ?? {}) as Partial<Application<unknown>>;
+  const service = isService(exported) ? serviceApplication(exported) : undefined;
+  const { name, initial, apply, piece, join } = (service ?? exported ?? {}) as Partial<Application<unknown>>;
   if (typeof name !== 'string' || name === '' || typeof apply !== 'function' || initial === undefined)
     return E.left('is not an application: expected an object with name, initial and apply');
   if ((piece === undefined) !== (join === undefined))
@@ -34,7 +31,7 @@ const applicationIn = (exported: unknown): E.Either<string, AnyApplication> => {
   if (Object.hasOwn(applications, name))
     return E.left(`has the name of the built-in application ${name}: choose another name`);
   return E.tryCatch(
-    () => heldToContract({ ...asText, ...(exported as Application<unknown>) }),
+    () => service ?? heldToContract({ ...inPieces, ...(exported as Application<unknown>) }),
     (error) =>
       `has an invalid initial state: ${error instanceof Error ? error.message.replace(/\.$/, '') : String(error)}`,
   );

@@ -24,6 +24,7 @@ import {
   type ServiceMessage,
   serviceWireName,
   sessionIdsMax,
+  type UpgradeRequest,
   wireMax,
 } from './shared/messages.js';
 
@@ -91,8 +92,8 @@ export type RsmStep =
   | { readonly tag: 'tick' }
   /** An administrator sets other bounds: of those who are served nobody is told, and what is live stays. */
   | { readonly tag: 'limit'; readonly limits: Limits }
-  /** A built-in application converts its state for a protocol version or, with `quotaBytes`, gets a memory quota. */
-  | { readonly tag: 'upgrade'; readonly version: number; readonly quotaBytes?: number }
+  /** The application converts its state for a protocol version, gets a memory quota, or executes a command. */
+  | UpgradeRequest
   /** `instead`: the session that gives room to this one; null where there is some. */
   | {
       readonly tag: 'open';
@@ -308,9 +309,17 @@ const askedFirst = (s: RsmSpec, step: RsmStep & { tag: 'ask' }): RsmSpec | undef
   return s.reads.has(name) ? undefined : { ...s, reads: s.reads.set(name, s.version) };
 };
 
-const upgraded = (s: RsmSpec, { version, quotaBytes }: RsmStep & { tag: 'upgrade' }, c: Configuration): RsmSpec => {
-  const app =
-    (quotaBytes === undefined ? c.app.upgraded?.(s.app, version) : c.app.quota?.set(s.app, quotaBytes)) ?? s.app;
+const appAfter = (
+  s: RsmSpec,
+  { version, quotaBytes, command, values = [] }: UpgradeRequest,
+  c: Configuration,
+): unknown => {
+  if (command !== undefined) return c.app.command?.(s.app, { command, values }, timeOfApplication(s));
+  return quotaBytes === undefined ? c.app.upgraded?.(s.app, version) : c.app.quota?.set(s.app, quotaBytes);
+};
+
+const upgraded = (s: RsmSpec, step: UpgradeRequest, c: Configuration): RsmSpec => {
+  const app = appAfter(s, step, c) ?? s.app;
   return { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
 };
 
@@ -497,7 +506,11 @@ export const rsmService = (c: Configuration): Service<RsmSpec, RsmStep, ServiceM
     if (step.tag === 'forget' || step.tag === 'advance' || step.tag === 'skip' || step.tag === 'tick') return holds;
     if (step.tag === 'upgrade') {
       const isInput = (m: ServiceMessage): boolean =>
-        m.tag === 'upgrade' && m.version === step.version && m.quotaBytes === step.quotaBytes;
+        m.tag === 'upgrade' &&
+        m.version === step.version &&
+        m.quotaBytes === step.quotaBytes &&
+        m.command === step.command &&
+        String(m.values) === String(step.values);
       if (didSend(sent, versionSource, isInput)) return holds;
       const rule = 'the cluster switches only to a version that all members support';
       return violated('EXECUTED_UNASKED', rule, { version: step.version });

@@ -9,6 +9,7 @@ import { type HostGuard, hostGuard } from '../node/host-guard.js';
 import type { JudgedSteps } from '../node/judged-steps.js';
 import type { QuotaStatus } from '../node/memory-quota.js';
 import type { VersionStatus } from '../node/node-versions.js';
+import type { ServiceStatus } from '../node/service-rollout.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { NodeHealth } from '../refinement/health.js';
 import type { HostTypes } from '../refinement/system-types.js';
@@ -77,6 +78,7 @@ export interface ObservedNode {
   readonly understudy?: Understudy | undefined;
   readonly versions?: VersionStatus;
   readonly quota?: QuotaStatus | undefined;
+  readonly service?: ServiceStatus | undefined;
 }
 
 const cpuMs = (): number => {

@@ -39,7 +39,7 @@ const { changes: _, ...simulationOptions } = shared.simulationOptions;
 /** The upper layer alone. It can be simulated and explored on the registers' spec, but not served. */
 export const wormpaxosLayer = systemOf<PaxosTypes>({
   ...shared,
-  ...serviceNodes<PaxosTypes>({ parameters: parameterTable, mistakes, hasLeft: () => false }),
+  ...serviceNodes<PaxosTypes>({ parameters: parameterTable, mistakes, hasLeft: () => false, mayGainTime: true }),
   uses: registers,
   protocol: paxosProtocol,
   schema: paxosSchema,

@@ -42,6 +42,7 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
     ...guide('replace-a-node'),
   ],
   'changing members': () => [...localCluster(), ...guide('change-members')],
+  'evolving a service': () => guide('evolve-a-service'),
   'running IronKV': () => page('docs/ironkv.md'),
 };
 

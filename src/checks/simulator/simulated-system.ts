@@ -128,6 +128,8 @@ export interface SimulatedCluster<T extends HostTypes> {
   readonly store?: StoreUnderTest | undefined;
   /** Whether the nodes get small memory quotas. The clients must expect refused writes then. */
   readonly hasQuotas?: boolean | undefined;
+  /** An input from `versionSource` for a node whose protocol step has led to `state`, if any. */
+  readonly inputAfter?: ((state: T['state']) => T['message'] | undefined) | undefined;
   /** Whether leaders transfer leadership periodically, unless the run sets the option `handOvers`. */
   readonly handsOver?: boolean | undefined;
   /** For a light run: a few long partitions of the busiest node, in place of many short outages. */

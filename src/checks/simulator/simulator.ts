@@ -15,6 +15,7 @@ import { type Check, holds, type Violation, violated } from '../../spec/check.js
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
+import { versionSource } from '../../spec/version-source.js';
 import { actionNamesOf } from './action-names.js';
 import { Births, type LivingNode } from './births.js';
 import { blamed, tookWithoutRight } from './blame.js';
@@ -824,6 +825,8 @@ class Run<T extends SystemTypes> {
     }
     const quota = this.#quotas?.after(transition);
     if (quota !== undefined) this.#offer(quota);
+    const message = this.#cluster.inputAfter?.(transition.after);
+    if (message !== undefined) this.#offer({ source: versionSource, target: transition.host, message });
     this.#store?.observe(transition);
     this.#transitions++;
     if (this.#transitions < this.#nextFullJudgement) return check;

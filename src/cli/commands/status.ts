@@ -12,6 +12,7 @@ import { keyFlag, loadAsClient } from '../own-key.js';
 import { contextOf, openMonitor, toolsOf } from '../tool-context.js';
 import { groupTable } from './status/group-table.js';
 import { type NodeRow, nodeTable } from './status/node-table.js';
+import { serviceWords } from './status/service-words.js';
 
 /** How long answers are waited for where nobody says. */
 export const statusTimeoutMsDefault = 1000;
@@ -95,8 +96,8 @@ const withGroups = (loaded: LoadedCluster, status: ClusterStatus, cluster: Clust
 
 /** The fields that every system's row has in the JSON output. A system's own field of the same name replaces one. */
 const commonFields = (view: NodeView) => {
-  const { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes, quota } = view;
-  return { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes, quota };
+  const { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes, quota, service } = view;
+  return { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes, quota, service };
 };
 
 const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags: StatusFlags): Promise<void> => {
@@ -121,7 +122,10 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
   const json = flags.json === true;
   if (!json) {
     const heading = `${process.stdout.isTTY ? clearScreen : '\n'}${config.cluster} at ${new Date().toISOString()}\n`;
-    const below = (text === '' || text.endsWith('\n') ? text : `${text}\n`) + rows.map(understudyWords).join('');
+    const below =
+      (text === '' || text.endsWith('\n') ? text : `${text}\n`) +
+      rows.map(understudyWords).join('') +
+      serviceWords(cluster.nodes);
     process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);
   }
   for (const problem of problems) process.stderr.write(`ironkeel: ${problem}.\n`);

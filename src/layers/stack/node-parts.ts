@@ -72,11 +72,17 @@ const versionsOf = ({ systems }: Stack): Parts => {
       { ...(migrate && { migrate: converting(migrate) }), ...(revert && { revert: converting(revert) }) },
     ]);
   const { current, switchover } = versions;
+  const access = switchover?.service;
+  const service = access && {
+    since: access.since,
+    inState: ({ upper }: { readonly upper: unknown }) => access.inState(upper as never),
+    inHost: (host: unknown) => access.inHost((host as { readonly upper?: unknown }).upper ?? host),
+  };
   return {
     versions: {
       current,
       earlier: Object.fromEntries(earlier),
-      ...(switchover && { switchover: { ...switchover, active: ({ upper }) => switchover.active(upper) } }),
+      ...(switchover && { switchover: { ...switchover, service, active: ({ upper }) => switchover.active(upper) } }),
     },
   };
 };

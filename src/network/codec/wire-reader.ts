@@ -314,16 +314,21 @@ const sum =
       read: () => {
         const length = readArrayLength();
         let member = length < 1 ? undefined : members[readNumber()];
-        if (member !== undefined && length > member.fieldCount + 1) member = member.longer;
+        while (member !== undefined && length > member.fieldCount + 1) member = member.longer;
         if (member === undefined || length !== member.fieldCount + 1) return FAIL;
         return member.read() as A[keyof A] | typeof FAIL;
       },
     };
   };
 
+const extended = <A>(base: WireReader<A>, longer: WireReader<A>): WireReader<A> => ({
+  ...base,
+  longer: base.longer === undefined ? longer : extended(base.longer, longer),
+});
+
 const readerWords: IronSchemable1<'IronWireReader'> = {
   URI: 'IronWireReader',
-  extended: (base, longer) => ({ ...base, longer }),
+  extended,
   literal: (...values) => literal(values),
   boolean,
   nullable,

@@ -28,8 +28,8 @@ export interface Wire<A> {
   readonly fields?: readonly Field[];
   /** The one value of a literal, so that a sum can check its members' tags. */
   readonly only?: Literal;
-  /** The form of a sum's member when it has its optional field. */
-  readonly extension?: Field;
+  /** The optional field of a sum's member, and the member's forms with and without it. */
+  readonly extension?: readonly [field: string, longer: Wire<unknown>, shorter: Wire<unknown>];
   readonly isOptional?: true;
 }
 
@@ -154,10 +154,11 @@ const memberOf = (tagName: string, tag: string, wire: Wire<unknown>, index: numb
   const fields = wire.fields.filter((field) => field !== tagged);
   const compileBase = (): ToArray => compiled(String(index), fields, fields.length + 1);
   if (wire.extension === undefined) return compileBase;
-  const [optional, longerWire] = wire.extension;
+  const [optional, longerWire, shorterWire] = wire.extension;
+  const compileShorter = memberOf(tagName, tag, shorterWire, index);
   const compileLonger = memberOf(tagName, tag, longerWire, index);
   return () => {
-    const [base, longer] = [compileBase(), compileLonger()];
+    const [base, longer] = [compileShorter(), compileLonger()];
     return (value) => (optional in (value as object) ? longer(value) : base(value));
   };
 };
@@ -184,7 +185,7 @@ const sum =
 
 const wireWords: IronSchemable1<'IronWire'> = {
   URI: 'IronWire',
-  extended: (base, longer, field) => ({ ...base, extension: [field, longer] }),
+  extended: (base, longer, field) => ({ ...base, extension: [field, longer, base] }),
   literal: (...values) => literal(values),
   boolean: {
     toWire: (value) => (typeof value === 'boolean' ? value : refuse('a boolean')),

@@ -36,6 +36,7 @@ interface ComparedState {
   readonly opsComplete: number;
   readonly time: number;
   readonly app: unknown;
+  readonly members?: { readonly version: number };
   readonly sessions: { readonly uses: number; readonly nextId: number };
 }
 
@@ -109,13 +110,13 @@ export class Comparison {
     this.#judge(opn, digests);
   }
 
-  #begin({ opsComplete: opn, app, sessions }: ComparedState, turn: number): void {
+  #begin({ opsComplete: opn, app, sessions, members }: ComparedState, turn: number): void {
     this.#advance(Infinity);
     if (this.#isComplete)
       this.#underWay = {
         opn,
         replies: this.#replies,
-        state: new Digestion([sessions.uses, sessions.nextId, this.#comparedPart(app, turn)], turn),
+        state: new Digestion([sessions.uses, sessions.nextId, this.#comparedPart(app, turn, members?.version)], turn),
       };
     this.#turn = turn;
     this.#replies = 0;

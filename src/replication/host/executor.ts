@@ -6,7 +6,7 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import { successor } from '../../spec/nat.js';
 import { E } from '../../spec/prelude.js';
-import type { AnyApplication } from '../shared/application.js';
+import type { AnyApplication, ServiceCommand } from '../shared/application.js';
 import type { Measurement } from '../shared/measured-time.js';
 import {
   type Ballot,
@@ -14,6 +14,7 @@ import {
   batchGapMsMax,
   type DoneRecord,
   type ExecuteRequest,
+  isCommand,
   isOfMembers,
   joined,
   type Message,
@@ -227,6 +228,7 @@ export class Executor {
       else if (request.tag === 'open') this.#open(request, answering);
       else if (request.tag === 'close') this.sessions.drop(request.session);
       else if (request.tag === 'upgrade' && request.quotaBytes !== undefined) this.#setQuota(request.quotaBytes);
+      else if (request.tag === 'upgrade' && isCommand(request)) this.#command(request);
       else if (request.tag === 'upgrade') this.#upgrade(request.version);
       else if (request.tag === 'tick') this.#tick();
       else this.members.execute(request, this.opsComplete);
@@ -258,6 +260,12 @@ export class Executor {
   #setQuota(limitBytes: number): void {
     if (this.#application.quota === undefined) return;
     this.app = this.#application.quota.set(this.app, limitBytes);
+    this.#scope.touch('executor.app');
+  }
+
+  #command(command: ServiceCommand): void {
+    if (this.#application.command === undefined) return;
+    this.app = this.#application.command(this.app, command, this.applicationTime);
     this.#scope.touch('executor.app');
   }
 

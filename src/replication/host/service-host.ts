@@ -9,6 +9,7 @@ import {
   type AdmittedMessage,
   joined,
   type Message,
+  managedVersion,
   parted,
   partHeaderBytes,
   type Request,
@@ -80,8 +81,9 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
       case 'change':
         return this.members.orderOf(source, message);
       case 'upgrade':
-        if (message.quotaBytes !== undefined) {
-          const isActive = this.members.version >= quotaVersion && message.version <= this.members.version;
+        if (message.quotaBytes !== undefined || message.command !== undefined) {
+          const since = message.command === undefined ? quotaVersion : managedVersion;
+          const isActive = this.members.version >= since && message.version <= this.members.version;
           return isActive && source === versionSource ? message : undefined;
         }
         return source === versionSource && this.executor.owes(message) ? { ...message } : undefined;

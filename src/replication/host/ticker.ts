@@ -7,6 +7,9 @@ import type { ServiceScope } from './step-scope.js';
 /** Between two samples of the keys with a TTL, at least. */
 const samplePeriodMs = 100;
 
+/** Between two ticks for timers, at least. A timer that reschedules itself would otherwise fill the log. */
+const timerGapMs = 10;
+
 /** What the ticker asks of an engine. */
 export interface Leadership {
   leading(): boolean;
@@ -21,6 +24,7 @@ export class Ticker {
   /** When it last asked for a tick. */
   #tickAtMs = 0;
   #nextSampleMs = 0;
+  #isTickInFlight = false;
   readonly #application: AnyApplication;
   readonly #scope: ServiceScope;
   readonly #executor: Executor;
@@ -39,9 +43,23 @@ export class Ticker {
     if (members.version < 2 || !members.includeMe) return Infinity;
     const { expiry, takesTime = false } = this.#application;
     if (!(expiry?.isPending(app) ?? takesTime)) return Infinity;
-    if (this.#leadership.leading()) return this.#tickAtMs + tickPeriodMs;
+    if (this.#leadership.leading()) return Math.min(this.#tickAtMs + tickPeriodMs, this.#timerDueMs);
     this.#batchAtMs ??= this.#scope.now;
     return this.#batchAtMs + tickSilenceMsMax;
+  }
+
+  /** For an engine that otherwise polls at its heartbeats: when to wake for the application's next timer. */
+  get timerWakeMs(): number {
+    const dueMs = this.#leadership.leading() ? this.#timerDueMs : Infinity;
+    return dueMs > this.#scope.now ? dueMs : Infinity;
+  }
+
+  /** The application's next due time on this replica's clock. While a tick is in flight, no other is due for it. */
+  get #timerDueMs(): number {
+    const { app, time, applicationTime } = this.#executor;
+    const dueMs = this.#application.expiry?.nextDueMs?.(app) ?? Infinity;
+    const earliestMs = this.#tickAtMs + (this.#isTickInFlight ? tickPeriodMs : timerGapMs);
+    return Math.max(earliestMs, dueMs + (time - applicationTime) - this.#leadership.ahead);
   }
 
   /** Whether to ask for a tick now. A `true` restarts the timers. */
@@ -51,16 +69,20 @@ export class Ticker {
     if (dueMs === Infinity || (now < dueMs && !this.#findsBacklog())) return false;
     this.#batchAtMs = now;
     this.#tickAtMs = now;
+    this.#isTickInFlight = true;
     return true;
   }
 
   /** A batch was executed. After a tick, the leader samples at once, so a backlog is removed without a pause. */
   executed(requests: readonly Request[]): void {
     this.#batchAtMs = this.#scope.now;
-    if (requests.some(({ tag }) => tag === 'tick')) this.#nextSampleMs = 0;
+    if (!requests.some(({ tag }) => tag === 'tick')) return;
+    this.#nextSampleMs = 0;
+    this.#isTickInFlight = false;
   }
 
   #findsBacklog(): boolean {
+    if (this.#application.expiry?.nextDueMs !== undefined) return false;
     const { now } = this.#scope;
     if (now < this.#nextSampleMs || !this.#leadership.leading()) return false;
     this.#nextSampleMs = now + samplePeriodMs;

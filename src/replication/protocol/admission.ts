@@ -9,6 +9,7 @@ import {
   isOfMembers,
   type MembersRequest,
   type Message,
+  managedVersion,
   type Request,
   requestDigest,
   type ServiceMessage,
@@ -79,10 +80,8 @@ const changeRequest = (s: ServiceReplica, source: EndPoint, m: Message<'change'>
 };
 
 /** The request names an active version, so it is never owed. The leader's node repeats it if it is lost. */
-const admitQuota = (s: ServiceReplica, source: EndPoint, m: Message<'upgrade'>): Admission =>
-  source === versionSource && versionOf(membershipOf(s)) >= Math.max(quotaVersion, m.version)
-    ? { request: m }
-    : ignored;
+const admitSetting = (s: ServiceReplica, source: EndPoint, m: Message<'upgrade'>, since: number): Admission =>
+  source === versionSource && versionOf(membershipOf(s)) >= Math.max(since, m.version) ? { request: m } : ignored;
 
 /** What a replica does with `m`. It judges by what it has executed, so a request may be ordered more than once. */
 export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): Admission => {
@@ -98,7 +97,8 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
     case 'change':
       return { request: changeRequest(s, source, m) };
     case 'upgrade':
-      if (m.quotaBytes !== undefined) return admitQuota(s, source, m);
+      if (m.quotaBytes !== undefined) return admitSetting(s, source, m, quotaVersion);
+      if (m.command !== undefined) return admitSetting(s, source, m, managedVersion);
       return source === versionSource && isOwed(s, m) ? { request: { tag: 'upgrade', version: m.version } } : ignored;
   }
 };
@@ -126,6 +126,7 @@ export const keyOf = (r: Request, window: number): RequestKey => {
   if (r.tag === 'execute') return slotOf(r.session, r.seqno, window);
   if (r.tag === 'replace') return `${r.configuration}/${r.member}/${r.life}`;
   if (r.tag === 'upgrade' && r.quotaBytes !== undefined) return `q${r.quotaBytes}`;
+  if (r.tag === 'upgrade' && r.command !== undefined) return `${r.command} ${r.values}`;
   if (r.tag === 'upgrade') return `v${r.version}`;
   if (r.tag === 'tick') return 'tick';
   if (r.tag === 'change')

@@ -6,7 +6,7 @@ import type { MapDraft, PersistentMap } from '../../protocol/maps/persistent-map
 import type { EndPoint } from '../../spec/endpoint.js';
 import { successor } from '../../spec/nat.js';
 import { E } from '../../spec/prelude.js';
-import type { AnyApplication } from '../shared/application.js';
+import type { AnyApplication, ServiceCommand } from '../shared/application.js';
 import type { Configuration, Limits } from '../shared/configuration.js';
 import type { Measurement } from '../shared/measured-time.js';
 import {
@@ -17,6 +17,7 @@ import {
   type CloseRequest,
   type DoneRecord,
   type ExecuteRequest,
+  isCommand,
   isOfMembers,
   joined,
   type Membership,
@@ -154,6 +155,10 @@ class BatchRun {
 
   tick(): void {
     this.app = this.#application.expiry?.sweep(this.app, this.#applicationTime) ?? this.app;
+  }
+
+  command(command: ServiceCommand): void {
+    this.app = this.#application.command?.(this.app, command, this.#applicationTime) ?? this.app;
   }
 
   close({ session }: CloseRequest): void {
@@ -345,6 +350,7 @@ export const ran = (
         else if (isOfMembers(r)) membership = changed(membership, r, opn);
         else if (r.tag === 'execute') run.execute(r);
         else if (r.tag === 'tick') run.tick();
+        else if (isCommand(r)) run.command(r);
         else if (r.quotaBytes !== undefined) run.app = c.app.quota?.set(run.app, r.quotaBytes) ?? run.app;
         else if (r.version > versionOf(membership)) {
           membership = { ...membership, version: r.version };

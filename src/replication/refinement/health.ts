@@ -45,6 +45,7 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
   const { membership, view, owed, opsComplete, logStart, highestCheckpoint, isAsking, sessionsMissed } = parts;
   const members = membership.members.map(({ address }) => address);
   const lag = Math.max(0, highestCheckpoint - opsComplete);
+  const quota = parts.application?.quota;
   const seqno = view.seqno % ballotSpan;
   return {
     members,
@@ -55,7 +56,7 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
     applied: { value: opsComplete, unit: 'batches' },
     requests: parts.uses + (parts.readsAnswered ?? 0),
     ...sizeOf(parts),
-    ...(parts.application?.quota && { memory: parts.application.quota.of(parts.app) ?? {} }),
+    ...(quota && quota.isSupported?.(parts.app) !== false && { memory: quota.of(parts.app) ?? {} }),
     leader: { view: `${configurationOf(view)}.${seqno}.${view.proposer}`, address: members[view.proposer] },
     ...((isAsking || lag > lagMax) && { behind: lag }),
     owed,

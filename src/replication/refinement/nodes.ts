@@ -2,13 +2,25 @@
 
 import { quotaVersion } from '../../key-value/quota.js';
 import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../refinement/definition.js';
+import type { ServiceAccess } from '../../refinement/service-control.js';
 import { defaultsIn, memberMistakes, type ParameterTable, parameterMistakes } from '../../spec/constants.js';
 import { E } from '../../spec/prelude.js';
 import { applicationApart, applications, etcdApplication } from '../applications.js';
+import type { ServiceRoles } from '../host/service-host.js';
 import { comingBack, isMember } from '../protocol/members.js';
+import { serviceOf } from '../service/application.js';
+import { controlOf, prepareFingerprints } from '../service/control.js';
 import type { AnyApplication } from '../shared/application.js';
 import { type Configuration, defaultServiceParameters, type ServiceParameters } from '../shared/configuration.js';
-import { type Awaited, type Membership, protocolVersion, replicasMax, versionOf } from '../shared/messages.js';
+import {
+  type Awaited,
+  applicationTime,
+  type Membership,
+  managedVersion,
+  protocolVersion,
+  replicasMax,
+  versionOf,
+} from '../shared/messages.js';
 import { batchService } from './service.js';
 import type { EngineTypes, ServiceTypes } from './types.js';
 
@@ -20,6 +32,8 @@ export interface EngineNodes<T extends EngineTypes> {
   readonly mistakes?: (parameters: T['constants']['parameters']) => readonly string[];
   /** Whether the replica was removed, and the others no longer need what it knows. */
   readonly hasLeft: (state: T['state']) => boolean;
+  /** Set it if the application's time can run ahead of real time. The engine then refuses a service that is `timed`. */
+  readonly mayGainTime?: boolean;
 }
 
 /** A replica drops what a supply holds beyond the log's length, and asks for it again only once it has stalled. */
@@ -53,6 +67,8 @@ const configurationOf = (
   ];
   if (replicas.length < 1 || replicas.length > replicasMax)
     mistakes.push(`a cluster must have 1 to ${replicasMax} replicas, not ${replicas.length}`);
+  if (engine.mayGainTime && app.takesTime && serviceOf(app) !== undefined)
+    mistakes.push(`${app.name} has timed requests, and this engine could fire their timers early: use ironrsm or raft`);
   const parameters = {
     ...defaultServiceParameters,
     ...defaultsIn(engine.parameters),
@@ -97,6 +113,16 @@ const constantsOf = (
   return E.left([known, ...(E.isLeft(others) ? others.left : [])]);
 };
 
+const serviceAccess: ServiceAccess<ServiceTypes['state'], ServiceTypes['message']> = {
+  since: managedVersion,
+  inState: ({ constants, executor: { machine } }) =>
+    controlOf(constants.configuration.app, machine.app, applicationTime(machine)),
+  inHost: (host) => {
+    const { executor } = host as Partial<ServiceRoles>;
+    return executor && controlOf(executor.application, executor.app, executor.applicationTime);
+  },
+};
+
 type SharedPart =
   | 'constants'
   | 'constantsFor'
@@ -119,6 +145,7 @@ export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>)
     constants: (cluster) => constantsOf(engine, cluster),
     constantsFor: async (cluster, side) => {
       const app = await applicationApart(cluster.application ?? '', side);
+      if (E.isRight(app)) await prepareFingerprints(app.right);
       return E.isLeft(app) ? E.left([app.left]) : configurationOf(engine, cluster, app.right);
     },
     agreed: ({ app }) => ({ application: `${app.name} ${app.version ?? 1}` }),
@@ -137,7 +164,7 @@ export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>)
     versions: {
       current: protocolVersion,
       // What later versions add to the state is absent until the switch, so there is nothing to migrate or revert.
-      earlier: { 1: {}, 2: {} },
+      earlier: { 1: {}, 2: {}, 3: {} },
       inGroups: { startVersion: 2 },
       switchover: {
         message: (version) => ({ tag: 'upgrade', version }),
@@ -145,6 +172,7 @@ export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>)
           since: quotaVersion,
           message: (quotaBytes) => ({ tag: 'upgrade', version: quotaVersion, quotaBytes }),
         },
+        service: serviceAccess,
         active: ({ executor }) => versionOf(executor.machine.membership),
       },
     },

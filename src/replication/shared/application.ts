@@ -81,21 +81,31 @@ export interface AppliedMany<A> {
   readonly replies: readonly Uint8Array[];
 }
 
-/** How a built-in application removes expired entries in the background. */
+/** How a built-in application removes expired entries in the background, and how a service fires its timers. */
 export interface Expiry<A> {
   /** Whether any entry has an expiry time. */
   isPending(state: A): boolean;
   /** Whether so many entries have expired that `sweep` should run now. It reads a small sample. */
   hasBacklog(state: A, timeMs: number): boolean;
+  /** The time from which `hasBacklog` holds, if the application knows it. The leader then wakes for it. */
+  nextDueMs?(state: A): number;
   /** Removes a bounded number of expired entries. Repeated calls reach all of them. It must be deterministic. */
   sweep(state: A, timeMs: number): A;
 }
 
 /** How the log sets the memory quota of a built-in application. */
 export interface QuotaAccess<A> {
+  /** Whether this state can have a quota; by default it can. */
+  isSupported?(state: A): boolean;
   /** `undefined` before the first `set`. */
   of(state: A): Quota | undefined;
   set(state: A, limitBytes: number): A;
+}
+
+/** What the leader's node logs for a user's service (README.md, "Services"). */
+export interface ServiceCommand {
+  readonly command: 'switch' | 'fail' | 'allow';
+  readonly values: readonly number[];
 }
 
 /** An application whose state the replica does not look into. */
@@ -111,8 +121,10 @@ export interface AnyApplication extends Application<unknown> {
   readonly expiry?: Expiry<unknown>;
   /** Built-in applications only. */
   readonly quota?: QuotaAccess<unknown>;
+  /** Services only: executes a command of the leader's node. */
+  command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
   /** Built-in applications only: the bounded part of the state that replicas compare in a turn. */
-  comparedPart?(state: unknown, turn: number): unknown;
+  comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
   /** Built-in applications only: further metrics, each with its description. */
   healthFigures?(state: unknown): Readonly<Record<string, readonly [number, string]>>;
 }

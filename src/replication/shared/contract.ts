@@ -7,8 +7,10 @@ import { BytePool } from '../../network/codec/byte-pool.js';
 import { pureApply } from '../../protocol/purity/machine.js';
 import { ImpureStep } from '../../protocol/purity/pure.js';
 import { storageMistake } from '../../protocol/purity/storable.js';
+import { sampleOf } from '../../protocol/values/sample.js';
 import { E } from '../../spec/prelude.js';
 import type { AnyApplication, Application, AppliedMany } from './application.js';
+import { managedVersion } from './requests.js';
 
 /** The application broke its contract; the message says how. An understudy would run it too. */
 export class BrokenContract extends StopNode {
@@ -43,8 +45,15 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
     return applied;
   };
   // A module that spreads a built-in application may have another state than the one that these hooks expect.
-  const { upgraded: _upgraded, expiry: _expiry, quota: _quota, ...fields } = application as AnyApplication;
+  const {
+    upgraded: _upgraded,
+    expiry: _expiry,
+    quota: _quota,
+    command: _command,
+    ...fields
+  } = application as AnyApplication;
   return {
+    comparedPart: (state, turn, version = 1) => (version >= managedVersion ? sampleOf(state, turn) : state),
     ...fields,
     takesTime: application.apply.length > 2,
     ...(application.applyMany && { applyMany }),

@@ -2,7 +2,6 @@
 import type { Codec } from '../../network/codec/codec.js';
 import { codecOf } from '../../network/codec/message-codec.js';
 import type { IronSchemable, Schema } from '../../network/codec/schema.js';
-import { withOptional } from '../../network/codec/schema.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { HKT } from '../../spec/prelude.js';
 import type { Limits } from './configuration.js';
@@ -15,7 +14,8 @@ import {
   protocolVersion,
   replicasMax,
   replyFields,
-  upgradeFields,
+  type UpgradeRequest,
+  upgradeSchema,
   wireMax,
 } from './requests.js';
 import { type Ballot, viewFields } from './view.js';
@@ -107,7 +107,7 @@ export type ServiceMessage =
     }
   | { readonly tag: 'read'; readonly reader: number; readonly number: number; readonly value: Uint8Array }
   | { readonly tag: 'answer'; readonly reader: number; readonly number: number; readonly value: Uint8Array | null }
-  | { readonly tag: 'upgrade'; readonly version: number; readonly quotaBytes?: number };
+  | UpgradeRequest;
 
 /** One message of a kind. */
 export type Message<T extends ServiceMessage['tag']> = Extract<ServiceMessage, { tag: T }>;
@@ -235,7 +235,7 @@ export const engineSchema =
     const own: [string, unknown][] = Object.entries(peers(S));
     const first = Object.entries(sessionMessages(S));
     const second = Object.entries(otherMessages(S));
-    const last = version < 2 ? [] : Object.entries({ upgrade: withOptional(S, upgradeFields(S), 'quotaBytes', S.nat) });
+    const last = version < 2 ? [] : Object.entries({ upgrade: upgradeSchema(S) });
     const taken = [...first, ...second, ...last].find(([tag]) => own.some(([other]) => other === tag));
     if (taken !== undefined)
       throw new Error(`the message "${taken[0]}" belongs to the replication library: rename the engine's message`);

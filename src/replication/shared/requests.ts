@@ -10,6 +10,7 @@ import { type IronSchemable, type Schema, schema, withOptional } from '../../net
 import type { EndPoint } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
 import { E } from '../../spec/prelude.js';
+import type { ServiceCommand } from './application.js';
 import { type Limits, serviceParameterTable } from './configuration.js';
 import { type Measurement, measurementBytes } from './measured-time.js';
 
@@ -75,8 +76,14 @@ export interface ChangeRequest {
   readonly limits: Limits | null;
 }
 
-/** Switches all replicas to a protocol version, from this position in the batch on. */
-export interface UpgradeRequest {
+/** The longest list of a `ServiceCommand`. */
+export const commandValuesMax = 256;
+
+/**
+ * Switches all replicas to a protocol version, from this position in the batch on. With `command`, it is a command
+ * for the application instead.
+ */
+export interface UpgradeRequest extends Partial<ServiceCommand> {
   readonly tag: 'upgrade';
   readonly version: number;
   /** From version 3 on: the request sets the application's memory quota instead. */
@@ -138,7 +145,13 @@ export interface Membership {
 }
 
 /** The protocol version of this build. */
-export const protocolVersion: number = 3;
+export const protocolVersion: number = 4;
+
+/** The first protocol version in which a user's service has a quota and commands, and is compared by samples. */
+export const managedVersion = 4;
+
+/** Whether an `upgrade` is a command for the application. */
+export const isCommand = <R extends Partial<ServiceCommand>>(r: R): r is R & ServiceCommand => r.command !== undefined;
 
 /** The protocol version under which the next request executes. */
 export const versionOf = ({ version }: Pick<Membership, 'version'>): number => version ?? 1;
@@ -161,6 +174,13 @@ export const upgradeFields = <S>(S: IronSchemable<S>) => ({
   tag: S.literal('upgrade'),
   version: S.int(2, protocolVersion),
 });
+
+/** `upgrade` in its three forms, which differ in their number of fields. */
+export const upgradeSchema: Schema<UpgradeRequest> = <S>(S: IronSchemable<S>) => {
+  const earlier = withOptional(S, upgradeFields(S), 'quotaBytes', S.nat);
+  const command = { command: S.literal('switch', 'fail', 'allow'), values: S.list(S.nat, commandValuesMax) };
+  return S.extended?.<UpgradeRequest>(earlier, S.struct({ ...upgradeFields(S), ...command }), 'command') ?? earlier;
+};
 
 /** Replicas of one cluster: their indices are below. */
 export const replicasMax = 256;
@@ -253,7 +273,7 @@ export const requestsSchema: Schema<readonly Request[]> = schema((S) =>
         remove: S.nullable(S.endPoint),
         limits: S.nullable(limitsOf(S)),
       }),
-      upgrade: withOptional(S, upgradeFields(S), 'quotaBytes', S.nat),
+      upgrade: upgradeSchema(S),
       tick: S.struct({ tag: S.literal('tick'), opn: S.nat }),
     }),
     wireMax.batchRequests,

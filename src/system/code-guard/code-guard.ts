@@ -122,7 +122,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
 
   get #activeVersion(): number {
     const { definition, constants, userState } = this.#parts;
-    return definition.userCode?.machineOf?.(constants[0])?.control?.status(userState())?.active ?? 0;
+    return definition.userCode?.machineOf?.(constants[0])?.activeVersion?.(userState()) ?? 0;
   }
 
   #describe(topic: Topic): Uint8Array | undefined {

@@ -71,6 +71,15 @@ export interface NodeView {
     readonly isReached: boolean;
     readonly setBy?: string | undefined;
   };
+  /** The versions of a user's service. `waitingFor` names the members that lack the code of `supported`. */
+  readonly service?: {
+    readonly name: string;
+    readonly active: number;
+    readonly supported: number;
+    readonly waitingFor: readonly string[];
+    /** Whether this node cannot switch, for example because `migrate` fails. */
+    readonly isBlocked: boolean;
+  };
   readonly memoryBytes?: number;
   /** 1 is one busy core. */
   readonly cpuShare?: number;

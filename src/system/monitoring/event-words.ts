@@ -41,6 +41,8 @@ const refusalWords = (fields: EventFields['violation'], withUserData: boolean): 
 const summaries = {
   hostThrew: 'Host code threw an exception outside a step',
   internal: 'The node failed with an internal error',
+  requestFailed: 'A request of the service failed',
+  serviceBlocked: 'The service cannot switch to its new version',
   runtimeWarning: 'Node.js issued a warning',
   stateNotWritten: 'A checkpoint failed',
 } as const;
@@ -66,6 +68,8 @@ const textOf = (published: Exclude<NodeEvent, { event: 'violation' }>, withUserD
       return `Node ${fields.peer} is unreachable`;
     case 'ready':
       return 'The node is ready';
+    case 'serviceVersion':
+      return `The service ${fields.service} is at version ${fields.version}`;
     case 'stopped':
       return `The node stopped with exit code ${fields.exitCode}`;
     case 'stopping':
@@ -76,6 +80,8 @@ const textOf = (published: Exclude<NodeEvent, { event: 'violation' }>, withUserD
       return `The members have agreed on protocol version ${fields.version}`;
     case 'hostThrew':
     case 'internal':
+    case 'requestFailed':
+    case 'serviceBlocked':
     case 'runtimeWarning':
     case 'stateNotWritten':
       return withUserData ? `${summaries[event]}: ${fields.message}` : `${summaries[event]}; see the node's log`;

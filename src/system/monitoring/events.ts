@@ -58,8 +58,12 @@ export interface EventFields {
   };
   reloaded: Described;
   reloadRefused: Described;
+  requestFailed: Described & { request: string; stack: string | undefined };
   returning: Described;
   runtimeWarning: Described & { name: string; code: string | undefined };
+  serviceBlocked: Described & { active: number; supported: number };
+  serviceVersion: { service: string; version: number };
+  serviceWaiting: Described & { active: number; supported: number; for: readonly string[] };
   sessionExpired: Described & { requests: number };
   noRestore: Described;
   specWarning: Described;

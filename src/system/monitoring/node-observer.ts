@@ -160,7 +160,7 @@ export class NodeObserver {
   }
 
   #readState(): ReportedState {
-    const { health, peers = [], versions, understudy, quota } = this.#node?.observed() ?? {};
+    const { health, peers = [], versions, understudy, quota, service } = this.#node?.observed() ?? {};
     const stats = this.#node?.stats();
     const { user, system } = process.cpuUsage();
     const { command, step, judge, sync } = this.times;
@@ -183,6 +183,14 @@ export class NodeObserver {
         usedBytes: quota.usedBytes,
         isReached: quota.isReached,
         setBy: quota.lowest && this.nameOf(quota.lowest.node),
+      },
+      service: service && {
+        name: service.name,
+        active: service.active,
+        supported: service.supported,
+        waitingFor: service.waitingFor.map((address) => this.nameOf(address)),
+        // The reason may quote users' data, which not every reader of a report may see.
+        isBlocked: service.obstacle !== undefined,
       },
       understudy,
       peers: peers.map(({ address, answers }) => ({ address, answers })),

@@ -146,6 +146,7 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
       roundTripMs: answer.roundTripMs,
       storageBytes: reported.storageBytes,
       quota: reported.quota,
+      service: reported.service,
       memoryBytes: reported.memoryBytes,
       uptimeMs: reported.uptimeMs,
       understudy: reported.understudy,

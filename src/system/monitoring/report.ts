@@ -47,6 +47,15 @@ const state = t.type({
   quota: optional(
     t.type({ limitBytes: t.number, usedBytes: t.number, isReached: t.boolean, setBy: optional(t.string) }),
   ),
+  service: optional(
+    t.type({
+      name: t.string,
+      active: t.number,
+      supported: t.number,
+      waitingFor: t.readonlyArray(t.string),
+      isBlocked: t.boolean,
+    }),
+  ),
   understudy: optional(t.type({ sinceMs: t.number, code: t.string, rule: t.string })),
   peers: t.array(t.type({ address: t.string, answers: t.boolean })),
   times: t.type({ command: durations, step: durations, judge: durations, sync: durations }),

@@ -5,8 +5,10 @@ import type { VersionStatus } from '../../node/node-versions.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ServedNode } from '../serve.js';
+import { onRequestFailure } from '../service/failures.js';
 import type { Log } from './events.js';
 import { watchQuota } from './quota-watch.js';
+import { watchService } from './service-watch.js';
 
 /** How often a node is looked at. A view lasts longer than this: `viewTimeoutMs` is 500 unless told. */
 const lookMs = 200;
@@ -24,6 +26,8 @@ export class NodeWatch {
   readonly #nameOf: (address: EndPoint) => string;
   readonly #timer: NodeJS.Timeout;
   readonly #compareQuota: ReturnType<typeof watchQuota>;
+  readonly #compareService: ReturnType<typeof watchService>;
+  readonly #stopFailures: () => void;
   #looks = 0;
   #looksWithoutQuorum = 0;
   #last: NodeHealth | undefined;
@@ -36,6 +40,10 @@ export class NodeWatch {
     this.#log = log;
     this.#nameOf = nameOf;
     this.#compareQuota = watchQuota(log, nameOf);
+    this.#compareService = watchService(log, nameOf);
+    this.#stopFailures = onRequestFailure(({ request, error, stack }) =>
+      log('error', 'requestFailed', { message: error, request, stack }),
+    );
     this.#timer = setInterval(() => this.look(), lookMs).unref();
     this.look();
   }
@@ -43,9 +51,10 @@ export class NodeWatch {
   /** Looks once. */
   look(): void {
     if (this.#looks++ % looksPerQuestion === 0) this.#node.askPeers();
-    const { health, peers, versions, quota } = this.#node.observed();
+    const { health, peers, versions, quota, service } = this.#node.observed();
     if (versions !== undefined) this.#compareVersions(versions);
     if (quota !== undefined) this.#compareQuota(quota);
+    if (service !== undefined) this.#compareService(service);
     this.#comparePeers(peers);
     if (health !== undefined) this.#compareQuorum(health, peers);
     if (health !== undefined && this.#last !== undefined) this.#compare(this.#last, health);
@@ -55,6 +64,7 @@ export class NodeWatch {
   /** Looks no more. */
   end(): void {
     clearInterval(this.#timer);
+    this.#stopFailures();
   }
 
   #compareVersions(now: VersionStatus): void {

@@ -1,5 +1,6 @@
 /** A service as the framework sees it: without its types, and with every execution checked. */
 
+import { isStackOverflow, warmedUp } from '../../protocol/purity/call-stack.js';
 import { isWriteRefused } from '../../protocol/purity/pure.js';
 import { freeze, storageMistake } from '../../protocol/purity/storable.js';
 import { noteRequest } from '../../refinement/user-code.js';
@@ -10,7 +11,6 @@ import type { Predicates } from '../predicates.js';
 import { type AnyService, isRefusal, isService, type Refusal, type Request, type ServiceContext } from './api.js';
 import { recordingContext, type TimerChange } from './context.js';
 import { failure, jsonOf, type Language, refusal, resultBytesMax, type Signature } from './language.js';
-import { isStackOverflow, warmedUp } from './stack.js';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
@@ -133,8 +133,6 @@ export const execute = (
     return { state: next, reply, timerChanges };
   } catch (thrown) {
     if (isStackOverflow(thrown)) return { state, reply: overflowFailure(tag), thrown };
-    // Another replica may have enough memory, and would then reach another state.
-    if (thrown instanceof RangeError && thrown.message.includes('allocation failed')) throw thrown;
     const why = isWriteRefused(thrown)
       ? 'changed its state in place: return a changed copy'
       : `threw ${thrownText(thrown)} (to refuse a request, return { error })`;

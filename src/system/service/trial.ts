@@ -4,8 +4,7 @@
  */
 
 import { Random } from '../../checks/simulator/random.js';
-import { applyWords } from '../../protocol/purity/machine.js';
-import { ImpureStep, pureStep } from '../../protocol/purity/pure.js';
+import { ImpureStep } from '../../protocol/purity/pure.js';
 import { equalValues, showValue } from '../../refinement/values/index.js';
 import { type Check, holds, type Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
@@ -15,6 +14,7 @@ import { evidenceOf } from '../predicates.js';
 import { isRefusal, type Request } from './api.js';
 import { type Definition, type Executed, execute } from './definition.js';
 import { isFailure } from './language.js';
+import { ReferenceService } from './reference.js';
 import { RequestSource } from './workload.js';
 
 const sequenceCount = 100;
@@ -44,49 +44,117 @@ export const violationIn = ({ invariants }: Definition, { state, reply, thrown }
   return undefined;
 };
 
+/** `violationIn`, except for the bugs of earlier versions: those cannot be edited, and `latest` may exist to fix them. */
+export const violationUnder = (
+  latest: Definition,
+  active: Definition,
+  executed: Executed,
+  isMigration = false,
+): Violation | undefined =>
+  active === latest || (isMigration && isFailure(executed.reply)) ? violationIn(active, executed) : undefined;
+
 type OnStep = (request: Request, before: unknown, after: Executed) => void;
 
-const run = (service: Definition, requests: readonly Request[], onStep?: OnStep): Violation | undefined => {
-  let last: Executed = { state: service.init, reply: null };
-  for (const request of requests) {
-    const violation = violationIn(service, last);
-    if (violation !== undefined) return violation;
-    const { state } = last;
-    try {
-      const words = applyWords(request.tag);
-      last = pureStep(words, (before: unknown) => execute(service, before, request))(state);
-    } catch (error) {
-      if (!(error instanceof ImpureStep)) throw error;
-      const rule = `${request.tag} depends only on the state and its arguments, and its state can be stored`;
-      return { code: 'INVARIANT', rule, evidence: { message: error.message } };
+/** A request, a wait for the next timer, or the switch to a version. */
+type Step = { readonly request: Request } | 'timer' | { readonly version: Definition };
+
+/** Steps from the initial state of `start`. */
+interface Script {
+  readonly start: Definition;
+  readonly latest: Definition;
+  readonly steps: readonly Step[];
+}
+
+/** The time between two requests, in turn. */
+const gapsMs = [1, 0, 7, 1, 100, 0, 2, 1500];
+
+const impure = (name: string, { message }: ImpureStep): Violation => ({
+  code: 'INVARIANT',
+  rule: `${name} depends only on the state and its arguments, and its state can be stored`,
+  evidence: { message },
+});
+
+/** The evidence of a violation lists the steps that led to it. */
+const run = ({ start, latest, steps }: Script, onStep?: OnStep): Violation | undefined => {
+  const reference = new ReferenceService(start);
+  const lines: (() => string)[] = [];
+  let [nowMs, name] = [0, ''];
+  const take = (step: Step): Executed | undefined => {
+    const { service, state, timers } = reference;
+    if (step !== 'timer' && 'version' in step) {
+      name = 'migrate';
+      lines.push(() => `(switch to version ${step.version.version})`);
+      return reference.switchTo(step.version, nowMs);
     }
-    onStep?.(request, state, last);
+    const timer = step === 'timer' ? timers[0] : undefined;
+    const request = step === 'timer' ? timer?.request : step.request;
+    if (request === undefined) return undefined;
+    name = request.tag;
+    nowMs = Math.max(nowMs + (gapsMs[lines.length % gapsMs.length] as number), (timer?.dueMs ?? 0) + 1);
+    const note = timer || service.requests.get(name)?.isTimed ? ` (${timer ? 'timer ' : ''}at ${nowMs} ms)` : '';
+    lines.push(() => service.language.lineOf(request) + note);
+    const executed = timer ? reference.fire(timer, nowMs) : reference.execute(request, nowMs);
+    onStep?.(request, state, executed);
+    return executed;
+  };
+  let violation = violationUnder(latest, start, { state: start.init, reply: null });
+  try {
+    for (const step of steps) {
+      const executed = violation === undefined ? take(step) : undefined;
+      if (executed !== undefined) violation = violationUnder(latest, reference.service, executed, name === 'migrate');
+    }
+  } catch (error) {
+    if (!(error instanceof ImpureStep)) throw error;
+    violation = impure(name, error);
   }
-  return violationIn(service, last);
+  if (violation === undefined) return undefined;
+  return {
+    ...violation,
+    evidence: { requests: lines.map((line) => line()).join('; ') || 'none', ...violation.evidence },
+  };
 };
 
-const shrunk = (service: Definition, requests: readonly Request[], found: Violation): Violation => {
-  for (let i = requests.length - 1; i >= 0; i--) {
-    const fewer = requests.toSpliced(i, 1);
-    const violation = run(service, fewer);
-    if (violation?.rule === found.rule) return shrunk(service, fewer, violation);
+const shrunk = (script: Script, found: Violation): Violation => {
+  const { steps } = script;
+  for (const [i, step] of [...steps.entries()].reverse()) {
+    // The requests after a switch belong to the new version.
+    if (step !== 'timer' && 'version' in step) continue;
+    const fewer = { ...script, steps: steps.toSpliced(i, 1) };
+    const violation = run(fewer);
+    if (violation?.rule === found.rule) return shrunk(fewer, violation);
   }
-  const lines = requests.map((request) => service.language.lineOf(request));
-  return { ...found, evidence: { requests: lines.join('; ') || 'none', ...found.evidence } };
+  return found;
+};
+
+const stepsOf = (requests: readonly Request[], random: Random): readonly Step[] =>
+  requests.flatMap((request): Step[] => (random.chance(0.2) ? [{ request }, 'timer'] : [{ request }]));
+
+/** Some requests of each earlier version, each followed by its switch, and then `script`. */
+const afterSwitches = (script: Script, random: Random): Script => {
+  const { previous } = script.start;
+  if (previous === undefined) return script;
+  const source = new RequestSource(previous, random);
+  const before = Array.from({ length: random.int(0, sequenceLength) }, () => source.next(random));
+  const steps = [...stepsOf(before, random), { version: script.start }, ...script.steps];
+  return afterSwitches({ ...script, start: previous, steps }, random);
 };
 
 const newTrial = (service: Definition): Trial => {
-  const random = new Random(1);
+  // Saved runs depend on the generated requests, so timers and switches have a random source of their own.
+  const [random, schedule] = [new Random(1), new Random(2)];
   const trial = { sequences: [] as Request[][], accepted: new Set<string>(), writers: new Set<string>() };
+  const note: OnStep = ({ tag }, before, { state, reply, timerChanges }) => {
+    if (!isRefusal(reply)) trial.accepted.add(tag);
+    if (timerChanges !== undefined || !equalValues(before, state)) trial.writers.add(tag);
+  };
   while (trial.sequences.length < sequenceCount) {
     const source = new RequestSource(service, random);
     const requests = Array.from({ length: sequenceLength }, () => source.next(random));
     trial.sequences.push(requests);
-    const violation = run(service, requests, ({ tag }, before, { state, reply }) => {
-      if (!isRefusal(reply)) trial.accepted.add(tag);
-      if (!equalValues(before, state)) trial.writers.add(tag);
-    });
-    if (violation !== undefined) return { ...trial, verdict: E.left(shrunk(service, requests, violation)) };
+    const own: Script = { start: service, latest: service, steps: stepsOf(requests, schedule) };
+    const script = trial.sequences.length % 2 === 0 ? afterSwitches(own, schedule) : own;
+    const violation = run(script, note);
+    if (violation !== undefined) return { ...trial, verdict: E.left(shrunk(script, violation)) };
   }
   return { ...trial, verdict: holds };
 };

@@ -327,7 +327,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
 
   #admit(source: EndPoint, message: AdmittedMessage): void {
     const request = this.#service.admit(source, message);
-    if (request?.tag === 'upgrade' && request.quotaBytes !== undefined && !this.proposer.isMine()) return;
+    if (request?.tag === 'upgrade' && (request.quotaBytes ?? request.command) !== undefined && !this.proposer.isMine())
+      return;
     // A follower holds no close: it must not suspect the leader over one, and the session expires once it is idle.
     if (request !== undefined && (request.tag !== 'close' || this.proposer.isMine())) this.#hold(request);
   }

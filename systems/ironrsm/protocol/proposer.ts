@@ -76,7 +76,7 @@ export const processAdmitted = (s: Replica, source: EndPoint, m: AdmittedMessage
   const { answer, request } = admit(s, source, m);
   if (answer !== undefined) return { state: s, sends: [packetTo(s, source, answer)] };
   // The leader's own node offers the quota.
-  if (m.tag === 'upgrade' && m.quotaBytes !== undefined && !isMine(s)) return nothing(s);
+  if (m.tag === 'upgrade' && (m.quotaBytes ?? m.command) !== undefined && !isMine(s)) return nothing(s);
   // A follower holds no close: it must not suspect the leader over one, and the session expires once it is idle.
   return request === undefined || (request.tag === 'close' && !isMine(s)) ? nothing(s) : held(s, request);
 };

@@ -112,7 +112,7 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
   }
 
   wakeAtMs(): number {
-    return Math.min(this.#resumeAtMs, this.consensus.wakeAtMs());
+    return Math.min(this.#resumeAtMs, this.consensus.wakeAtMs(), this.#ticker.timerWakeMs);
   }
 
   /** Clients wait for a follower's acknowledgement, not for its execution, so it acknowledges a long batch first. */

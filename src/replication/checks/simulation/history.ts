@@ -19,6 +19,7 @@ import type { ServiceMessage } from '../../shared/messages.js';
 import { operationsIn } from '../../spec.js';
 import type { KeyVersions } from './key-versions.js';
 import { type AppendedIn, LogOrder, type ProposedIn } from './log-order.js';
+import { dependsOnLog } from './module-application.js';
 import { type Recording, recordingOf } from './recording.js';
 
 /** A request under way. */
@@ -52,7 +53,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
   ) {
     this.#keepsDeadlines = keepsDeadlines;
     this.#versions = versions;
-    this.#timedReplies = configuration.app.takesTime === true ? 0 : undefined;
+    this.#timedReplies = dependsOnLog(configuration.app) ? 0 : undefined;
     const recording = recordingOf(configuration.app);
     this.#recording = recording;
     this.#order = new LogOrder(configuration, recording, this.#guesses, proposedIn, versions, appendedIn);

@@ -12,14 +12,20 @@ import {
   type Result,
   type RunJudgement,
 } from '../../../checks/linearizability/index.js';
+import { Random } from '../../../checks/simulator/random.js';
 import { underOtherClock } from '../../../refinement/host/other-clock.js';
 import { equalValues, showValue, toPlain } from '../../../refinement/values/index.js';
 import { E, O } from '../../../spec/prelude.js';
 import { isService } from '../../../system/service/api.js';
-import { type Definition, definitionOf } from '../../../system/service/definition.js';
+import { type Definition, definitionOf, versionsOf } from '../../../system/service/definition.js';
 import { fromJson } from '../../../system/service/language.js';
-import { assertExercised, trialOf, violationIn } from '../../../system/service/trial.js';
+import { loggedLine } from '../../../system/service/logged-request.js';
+import { assertExercised, trialOf, violationUnder } from '../../../system/service/trial.js';
+import { RequestSource } from '../../../system/service/workload.js';
 import { applicationApart } from '../../applications.js';
+import { serviceOf } from '../../service/application.js';
+import { activeDefinition } from '../../service/execution.js';
+import { ownStateOf } from '../../service/state.js';
 import type { AnyApplication } from '../../shared/application.js';
 import { BrokenContract } from '../../shared/contract.js';
 
@@ -82,18 +88,19 @@ const modelOf = (app: AnyApplication): CallModel<number, RequestCall, Result> =>
   };
 };
 
-/**
- * How such histories are recorded. An application that takes the log's time has none: nobody but the replicas knows the
- * time of a request, and whether each reply is right is judged with the service.
- */
+/** Whether replies depend on the log's time or on a switch of versions, which only the replicas know. */
+export const dependsOnLog = (app: AnyApplication): boolean =>
+  app.takesTime === true || serviceOf(app)?.previous !== undefined;
+
+/** How such histories are recorded. An application that `dependsOnLog` has none, and the spec checks its replies. */
 export const moduleRecording = (app: AnyApplication) => {
   const model = modelOf(app);
   return {
     judge: (recorder: HistoryRecorder<Call, Result>, judgement: RunJudgement): HistoryVerdict =>
       judgeRecordedBy(model, recorder, judgement),
     calls: (request: Uint8Array): readonly Call[] =>
-      app.takesTime === true ? [] : [{ op: 'request', args: [textOf(request)] }],
-    results: (_: Uint8Array, reply: Uint8Array): readonly Result[] => (app.takesTime === true ? [] : [textOf(reply)]),
+      dependsOnLog(app) ? [] : [{ op: 'request', args: [textOf(request)] }],
+    results: (_: Uint8Array, reply: Uint8Array): readonly Result[] => (dependsOnLog(app) ? [] : [textOf(reply)]),
     // No reply is null.
     spoil: (recorder: HistoryRecorder<Call, Result>): void => {
       recorder.returned(recorder.call('canary', { op: 'request', args: ['canary'] }), null);
@@ -122,17 +129,28 @@ const asOne = (ours: AnyApplication, theirs: AnyApplication): AnyApplication => 
   },
 });
 
+const linesOfOldClients = (version: Definition): readonly string[] =>
+  Array.from({ length: 20 }, (_, seed) => new Random(seed + 1)).flatMap((random) => {
+    const source = new RequestSource(version, random);
+    return Array.from({ length: 30 }, () => loggedLine(version, source.next(random)));
+  });
+
 /** Adds the generated requests of a service. A broken invariant or an internal error stops the run. */
 const withServiceChecks = (application: AnyApplication, service: Definition): AnyApplication => {
   assertExercised(service);
   const { verdict, sequences } = trialOf(service);
   return {
     ...application,
-    requests: sequences.flat().map((request) => service.language.lineOf(request)),
+    requests: [
+      ...sequences.flat().map((request) => loggedLine(service, request)),
+      ...versionsOf(service).slice(0, -1).flatMap(linesOfOldClients),
+    ],
     apply: (state, request, timeMs) => {
       const applied = application.apply(state, request, timeMs);
-      const executed = { state: applied.state, reply: fromJson(Buffer.from(applied.reply).toString()) };
-      const violation = E.isLeft(verdict) ? verdict.left : violationIn(service, executed);
+      const executed = { state: ownStateOf(applied.state), reply: fromJson(Buffer.from(applied.reply).toString()) };
+      const violation = E.isLeft(verdict)
+        ? verdict.left
+        : violationUnder(service, activeDefinition(service, state), executed);
       if (violation === undefined) return applied;
       throw new BrokenContract(`it breaks the rule "${violation.rule}": ${JSON.stringify(violation.evidence)}`);
     },

@@ -19,6 +19,7 @@ import { E } from '../../../spec/prelude.js';
 import { ModuleFault } from '../../../system/modules.js';
 import { etcdApplication } from '../../applications.js';
 import type { EngineTypes, ServiceTypes } from '../../refinement/types.js';
+import { serviceOf } from '../../service/application.js';
 import type { AnyApplication } from '../../shared/application.js';
 import { counter } from '../../shared/applications/counter.js';
 import { kv } from '../../shared/applications/kv.js';
@@ -32,11 +33,12 @@ import { KeyVersions } from './key-versions.js';
 import type { AppendedIn, ProposedIn } from './log-order.js';
 import { MemberLosses } from './losses.js';
 import { Misuser } from './misuser.js';
-import { simulatedApplication } from './module-application.js';
+import { dependsOnLog, simulatedApplication } from './module-application.js';
 import { Operator } from './operator.js';
 import type { OrderBook } from './order-book.js';
 import { serviceProgress } from './progress.js';
 import { RsmScheduledClients } from './scheduled-clients.js';
+import { withServiceMonitor } from './service-monitor.js';
 import type { RsmSteering } from './steering.js';
 import { probed } from './ttl-probe.js';
 
@@ -197,6 +199,12 @@ const scenarioOf = (chosen: Scenario, { tier, seed = 1, workloadVersion = reader
   return isDefault && tier === 'light' && workloadVersion >= readersWorkload && seed % 6 === 0 ? withReaders : chosen;
 };
 
+const withServiceChecks = (cluster: Cluster, random: Random): Cluster => {
+  const { app } = cluster.constants;
+  const service = serviceOf(app);
+  return service !== undefined && dependsOnLog(app) ? withServiceMonitor(cluster, service, random.fork()) : cluster;
+};
+
 const drawCluster = (
   engine: SimulatedEngine<ServiceTypes>,
   fixed: Scenario,
@@ -273,7 +281,7 @@ const drawCluster = (
       counts: () => ({ ...operator?.book.counts, ...versions?.counts }),
     },
   };
-  if (application !== kv) return cluster;
+  if (application !== kv) return withServiceChecks(cluster, random);
   if (drawsProbe(random, options)) return probed(cluster, parts, options, engine.hasExactTtls);
   return { ...cluster, hasQuotas: scenario.workload === undefined && drawsQuotas(random, options, quotaVersion) };
 };

@@ -5,6 +5,7 @@
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { equalValues } from '../../../refinement/values/index.js';
 import { E } from '../../../spec/prelude.js';
+import type { ServiceCommand } from '../../shared/application.js';
 import { type Configuration, firstLimits, type ServiceParameters } from '../../shared/configuration.js';
 import {
   type Batch,
@@ -16,6 +17,7 @@ import {
   type ExecuteRequest,
   type Former,
   formerMax,
+  isCommand,
   type Membership,
   type MembersRequest,
   type OpenRequest,
@@ -204,6 +206,12 @@ class Operation {
     this.#took({ tag: 'upgrade', version, quotaBytes });
   }
 
+  command(version: number, command: ServiceCommand): void {
+    const f = this.#fold;
+    this.#fold = { ...f, app: this.#c.app.command?.(f.app, command, this.#applicationTime) ?? f.app };
+    this.#took({ tag: 'upgrade', version, ...command });
+  }
+
   upgrade(version: number): void {
     const f = this.#fold;
     if (version <= (f.membership.version ?? 1)) return;
@@ -378,6 +386,7 @@ export const folded = (
     else if (r.tag === 'close') operation.close(r);
     else if (r.tag === 'replace' || r.tag === 'change') operation.changeMembers(r, opn);
     else if (r.tag === 'upgrade' && r.quotaBytes !== undefined) operation.setQuota(r.version, r.quotaBytes);
+    else if (r.tag === 'upgrade' && isCommand(r)) operation.command(r.version, r);
     else if (r.tag === 'upgrade') operation.upgrade(r.version);
     else if (r.tag === 'tick') operation.tick();
     else operation.execute(r);

@@ -1,0 +1,47 @@
+/** Connects a user's service to the node that runs it: its rollouts, and the screening of its requests. */
+import type { ServiceAccess, ServiceControl } from '../refinement/service-control.js';
+import type { HostTypes } from '../refinement/system-types.js';
+import { type Environment, every } from './environment.js';
+import type { NodeJudge } from './node-judge.js';
+import { requestScreen, requestStackSlots } from './request-screen.js';
+import { type RolloutParts, ServiceRollout } from './service-rollout.js';
+
+interface NodeServiceParts<T extends HostTypes> extends Pick<RolloutParts<T['message']>, 'birth' | 'health' | 'offer'> {
+  readonly access: ServiceAccess<T['state'], T['message']> | undefined;
+  readonly judge: NodeJudge<T>;
+  readonly environment: Environment<T>;
+  readonly holdVersion: number | undefined;
+  readonly protocolVersion: () => number;
+}
+
+export interface NodeService<M> {
+  readonly rollout: ServiceRollout<M>;
+  readonly stop: () => void;
+}
+
+/** `undefined` if the node runs no service, or will have nothing to do for it. */
+export const startService = <T extends HostTypes>(
+  given: NodeServiceParts<T>,
+): NodeService<T['message']> | undefined => {
+  const { access, judge, environment, holdVersion = Infinity, protocolVersion } = given;
+  const { transport, timers, askPeriodMs, draw } = environment;
+  if (access === undefined) return undefined;
+  const current = (): ServiceControl<T['message']> | undefined =>
+    judge.state === undefined ? access.inHost(judge.host) : access.inState(judge.state);
+  const first = current();
+  const isHeld = Math.max(holdVersion, protocolVersion()) < access.since;
+  if (first === undefined || (isHeld && first.active === first.supported)) return undefined;
+  const parts: RolloutParts<T['message']> = {
+    ...given,
+    me: transport.me,
+    run: draw(),
+    stackSlots: requestStackSlots(),
+    service: current as () => ServiceControl<T['message']>,
+    acceptsInputs: () => protocolVersion() >= access.since,
+    send: (target, message) => transport.sendAside(target, message),
+  };
+  const rollout = new ServiceRollout(parts);
+  transport.inbox.filter(requestScreen(parts, rollout));
+  rollout.tick();
+  return { rollout, stop: every(timers, askPeriodMs, () => rollout.tick()) };
+};

@@ -1,0 +1,166 @@
+/**
+ * Decides when a user's service switches to the version in this node's code (docs/adr/0070-services-on-engines.md).
+ *
+ * Once all members have the same code, each migrates a copy of its state. The leader logs the switch only after all have
+ * succeeded. A `migrate` that throws thus stays out of the log, where old or repaired code could not replay it.
+ */
+import { hash } from 'node:crypto';
+import { codecOf } from '../network/codec/message-codec.js';
+import { schema, type TypeOf } from '../network/codec/schema.js';
+import type { NodeHealth } from '../refinement/health.js';
+import type { ServiceControl } from '../refinement/service-control.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { E } from '../spec/prelude.js';
+
+/** Keeps the message apart from the others on the aside channel. */
+const magic = 'service';
+
+const announcementSchema = schema((S) =>
+  S.struct({
+    magic: S.text(magic.length),
+    birth: S.nat,
+    /** A random ID of the sender's process. */
+    run: S.nat,
+    /** A digest of the pending version and its behavior; empty if there is none. */
+    code: S.text(64),
+    /** The round in which the sender's dry run succeeded; empty if none did. */
+    readyIn: S.text(64),
+    /** The words of stack that the sender has for a request. */
+    stackSlots: S.nat,
+  }),
+);
+const announcementCodec = codecOf(announcementSchema);
+type Announcement = TypeOf<typeof announcementSchema>;
+
+/** A tick is 100 ms on a real node. */
+const ticks = { announce: 10, fresh: 50, retry: 300, newCluster: 50 } as const;
+
+const digestOf = (...parts: readonly unknown[]): string => hash('sha256', JSON.stringify(parts), 'base64');
+
+/** A service's versions on one node, for operators. */
+export interface ServiceStatus {
+  readonly name: string;
+  readonly active: number;
+  readonly supported: number;
+  /** The members that have other code than this node's pending version, or that do not answer. */
+  readonly waitingFor: readonly EndPoint[];
+  /** Why this node cannot switch, although all members have the code. */
+  readonly obstacle?: string | undefined;
+}
+
+/** What a `ServiceRollout` needs. */
+export interface RolloutParts<M> {
+  readonly me: EndPoint;
+  /** The cluster ID. */
+  readonly birth: number;
+  readonly run: number;
+  readonly stackSlots: number;
+  readonly service: () => ServiceControl<M>;
+  /** Whether the active protocol version accepts the service's inputs. */
+  readonly acceptsInputs: () => boolean;
+  readonly health: () => Pick<NodeHealth, 'members' | 'joining' | 'leader'> | undefined;
+  readonly send: (target: EndPoint, message: Uint8Array) => void;
+  readonly offer: (message: M) => void;
+}
+
+/** One node's part. Its owner calls `tick` about ten times a second. */
+export class ServiceRollout<M> {
+  readonly #parts: RolloutParts<M>;
+  readonly #received = new Map<EndPoint, Announcement & { readonly tick: number }>();
+  #own: Announcement;
+  #peers: readonly EndPoint[] = [];
+  #leads = false;
+  #tick = 0;
+  #nextOfferTick = 0;
+  #dryRun: { readonly round: string; readonly tick: number; readonly mistake: string | undefined } | undefined;
+
+  constructor(parts: RolloutParts<M>) {
+    const { birth, run, stackSlots } = parts;
+    this.#parts = parts;
+    this.#own = { magic, birth, run, code: '', readyIn: '', stackSlots };
+  }
+
+  get status(): ServiceStatus {
+    const { name, active, supported } = this.#parts.service();
+    if (active >= supported) return { name, active, supported, waitingFor: [] };
+    const waitingFor = this.#waitingFor;
+    const isHeld = !this.#parts.acceptsInputs() && this.#tick > ticks.newCluster;
+    const obstacle = isHeld
+      ? 'the cluster uses an older protocol version: remove --hold-version'
+      : this.#dryRun?.mistake;
+    return { name, active, supported, waitingFor, obstacle: waitingFor.length === 0 ? obstacle : undefined };
+  }
+
+  /** Whether this node orders the service's inputs. */
+  get leads(): boolean {
+    return this.#leads;
+  }
+
+  /** The smallest stack among the members. */
+  get stackSlots(): number {
+    let slots = this.#own.stackSlots;
+    for (const { stackSlots } of this.#received.values()) slots = Math.min(slots, stackSlots);
+    return slots;
+  }
+
+  /** A new cluster starts at the oldest version. Its first requests wait for the switch, so that old code runs none. */
+  get delaysRequests(): boolean {
+    if (this.#tick > ticks.newCluster || this.#dryRun?.mistake !== undefined) return false;
+    const { active, supported, isUnused } = this.#parts.service();
+    return active < supported && isUnused && !this.#waitingFor.some((peer) => this.#received.get(peer)?.code);
+  }
+
+  /** Takes an aside message; `false` if it is not about the service. */
+  receive(source: EndPoint, bytes: Uint8Array): boolean {
+    const decoded = announcementCodec.decode(bytes);
+    if (E.isLeft(decoded) || decoded.right.magic !== magic) return false;
+    if (decoded.right.birth !== this.#own.birth || !this.#peers.includes(source)) return true;
+    const isNew = this.#received.get(source)?.run !== decoded.right.run;
+    this.#received.set(source, { ...decoded.right, tick: this.#tick });
+    if (isNew) this.#announceTo([source]);
+    return true;
+  }
+
+  tick(): void {
+    const { me, health, acceptsInputs, offer } = this.#parts;
+    const service = this.#parts.service();
+    const { members = [], joining = [], leader } = health() ?? {};
+    this.#peers = [...members, ...joining].filter((member) => member !== me);
+    this.#leads = acceptsInputs() && members.includes(me) && leader?.address === me;
+    for (const [peer, { tick }] of this.#received)
+      if (this.#tick - tick > ticks.fresh || !this.#peers.includes(peer)) this.#received.delete(peer);
+    const before = this.#own;
+    const code = service.active < service.supported ? digestOf(service.supported, service.fingerprint()) : '';
+    this.#own = { ...before, code };
+    const readyIn = code !== '' && acceptsInputs() && this.#waitingFor.length === 0 ? this.#prepare(service) : '';
+    this.#own = { ...before, code, readyIn };
+    const isDue = this.#tick++ % ticks.announce === 0 || readyIn !== before.readyIn;
+    if (isDue && (code !== '' || acceptsInputs())) this.#announceTo(this.#peers);
+    const areAllReady = readyIn !== '' && this.#peers.every((peer) => this.#received.get(peer)?.readyIn === readyIn);
+    if (!this.#leads || !areAllReady || this.#tick < this.#nextOfferTick) return;
+    this.#nextOfferTick = this.#tick + ticks.announce;
+    offer(service.switchInput());
+  }
+
+  get #waitingFor(): readonly EndPoint[] {
+    return this.#peers.filter((peer) => this.#received.get(peer)?.code !== this.#own.code);
+  }
+
+  /**
+   * Returns the current round if this node's dry run succeeded in it. A restart of any member starts a new round. Without
+   * that, the last announcement of a member that has since been rolled back could complete the switch.
+   */
+  #prepare(service: ServiceControl<M>): string {
+    const runs = [this.#own, ...this.#received.values()].map(({ run }) => run);
+    const round = digestOf(runs.sort(), service.active, service.failedSwitches);
+    // Requests may have removed the data on which the migration failed.
+    const isRetryDue = this.#dryRun?.mistake !== undefined && this.#tick - this.#dryRun.tick >= ticks.retry;
+    if (this.#dryRun?.round !== round || isRetryDue)
+      this.#dryRun = { round, tick: this.#tick, mistake: service.switchMistake() };
+    return this.#dryRun.mistake === undefined ? round : '';
+  }
+
+  #announceTo(targets: readonly EndPoint[]): void {
+    for (const target of targets) this.#parts.send(target, announcementCodec.encode(this.#own));
+  }
+}

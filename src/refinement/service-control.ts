@@ -1,0 +1,34 @@
+/** The interface between a node's runtime and a user's service on a replication engine. */
+
+/** A view of the service in one state of its replica. Inputs reach the protocol from `versionSource`. */
+export interface ServiceControl<M> {
+  readonly name: string;
+  /** The latest version in this node's code. */
+  readonly supported: number;
+  readonly active: number;
+  /** Log entries at which a migration failed. */
+  readonly failedSwitches: number;
+  /** Whether the state is still the initial one. */
+  readonly isUnused: boolean;
+  /** Why this node's code cannot run the state; `undefined` if it can. */
+  problem(): string | undefined;
+  /** A digest of how the versions after the active one behave. */
+  fingerprint(): string;
+  /** Migrates the state and discards the result. Returns why that failed, if it did. */
+  switchMistake(): string | undefined;
+  /** The input that switches to `supported`. */
+  switchInput(): M;
+  /** Equal for a client's request and its retries; `undefined` for other messages. */
+  requestIdOf(message: M): string | undefined;
+  /** Tries a request on the caller's stack. Returns the input that must be executed before it, if any. */
+  overflowInput(message: M): M | undefined;
+}
+
+/** How a node finds the service. Both functions return `undefined` for other applications. */
+export interface ServiceAccess<S, M> {
+  /** The first protocol version that accepts the inputs. */
+  readonly since: number;
+  readonly inState: (state: S) => ServiceControl<M> | undefined;
+  /** For a node whose refinement check is off, and which therefore has no protocol state. */
+  readonly inHost: (host: unknown) => ServiceControl<M> | undefined;
+}

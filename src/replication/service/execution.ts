@@ -1,0 +1,121 @@
+/** Executes a service's requests and timers under its active version and its memory quota. */
+import { growthOf } from '../../protocol/values/footprint.js';
+import { E } from '../../spec/prelude.js';
+import { StopNode } from '../../spec/stop-node.js';
+import type { Request } from '../../system/service/api.js';
+import {
+  type Definition,
+  type Executed,
+  execute,
+  overflowFailure,
+  versionsOf,
+} from '../../system/service/definition.js';
+import { reportFailure } from '../../system/service/failures.js';
+import { jsonOf, refusal } from '../../system/service/language.js';
+import { loggedRequest, replyToWriter } from '../../system/service/logged-request.js';
+import { bytesOf, textOf } from '../../system/service/machine.js';
+import type { Applied } from '../shared/application.js';
+import { requestDigest } from '../shared/requests.js';
+import { isManaged, type ManagedState, managed, ownStateOf } from './state.js';
+import { changedTimers, firstTimer } from './timers.js';
+
+/** Bounds the time for which one log entry delays the clients' requests. */
+export const timersPerTickMax = 256;
+
+/** How long a timer waits for room in a full service. */
+const postponedMs = 1000;
+
+/** The share of the quota by which timers, and requests that add no entry, may exceed it. */
+const reserveShare = 1 / 8;
+
+const outOfMemory = refusal(
+  'OOM: the request would exceed the memory quota, so nothing was changed; remove data or raise the quota',
+);
+
+/** Why the code `latest` cannot run `version`; `undefined` if it can. */
+export const missingVersion = (latest: Definition, version: number): string | undefined =>
+  versionsOf(latest).some((one) => one.version === version)
+    ? undefined
+    : `the cluster has switched to version ${version} of ${latest.name}, which this code (version ${latest.version}) lacks. A switch cannot be rolled back: start the node with the code of version ${version}, or with a later one that upgrades it`;
+
+/** Throws a `StopNode` if this code lacks the version. */
+export const definitionAt = (latest: Definition, version: number): Definition => {
+  for (let one: Definition | undefined = latest; one !== undefined; one = one.previous)
+    if (one.version === version) return one;
+  throw new StopNode(missingVersion(latest, version));
+};
+
+/** The version that executes requests in the state `app`. */
+export const activeDefinition = (latest: Definition, app: unknown): Definition =>
+  isManaged(app) ? definitionAt(latest, app.version) : versionsOf(latest)[0];
+
+/** `Left` says why the operation is not a request. */
+export const requestOf = (service: Definition, operation: Uint8Array): E.Either<string, Request> =>
+  E.tryCatch(
+    () => loggedRequest(service, textOf(operation)),
+    (error) => (error as Error).message,
+  );
+
+/**
+ * `app` with the effects of a call; `undefined` if the quota refuses them. A full queue must still lease its jobs, or it
+ * could never drain. A call that adds no entry to the service's state may therefore use the reserve.
+ */
+export const withEffects = (
+  app: ManagedState,
+  { state, timerChanges = [] }: Omit<Executed, 'reply'>,
+  nowMs: number,
+  usesReserve = false,
+): ManagedState | undefined => {
+  const timers = changedTimers(app.timers, timerChanges, nowMs);
+  if (state === app.state && timers === app.timers) return app;
+  const { bytes, entries } = growthOf(app.state, state);
+  const usedBytes = app.usedBytes + bytes + growthOf(app.timers, timers).bytes;
+  const limitBytes = (app.limitBytes ?? Infinity) * (usesReserve || entries <= 0 ? 1 + reserveShare : 1);
+  return usedBytes > Math.max(limitBytes, app.usedBytes) ? undefined : { ...app, state, timers, usedBytes };
+};
+
+/** The application's `apply`. */
+export const applyOperation = (
+  latest: Definition,
+  app: unknown,
+  operation: Uint8Array,
+  nowMs: number,
+): Applied<unknown> => {
+  const service = activeDefinition(latest, app);
+  const request = requestOf(service, operation);
+  if (E.isLeft(request)) return { state: app, reply: bytesOf(jsonOf(refusal(request.left))), timeless: true };
+  const { tag } = request.right;
+  const executed: Executed =
+    isManaged(app) && app.overflows.length > 0 && app.overflows.includes(requestDigest(operation))
+      ? { state: app.state, reply: overflowFailure(tag) }
+      : execute(service, ownStateOf(app), request.right, { nowMs });
+  reportFailure(service.name, tag, executed);
+  const isBare = !isManaged(app) && executed.timerChanges === undefined;
+  const next = isBare ? executed.state : withEffects(managed(app, service.version), executed, nowMs);
+  const reply = next === undefined ? outOfMemory : replyToWriter(service, textOf(operation), tag, executed.reply);
+  return {
+    state: next === undefined ? app : next,
+    reply: bytesOf(jsonOf(reply)),
+    timeless: service.requests.get(tag)?.isTimed !== true,
+  };
+};
+
+/** Executes the timers that are due. One that is scheduled meanwhile waits for a later time, and so for another tick. */
+export const fireTimers = (latest: Definition, before: ManagedState, nowMs: number): ManagedState => {
+  const service = activeDefinition(latest, before);
+  let app = before;
+  for (let fired = 0; fired < timersPerTickMax; fired++) {
+    const timer = firstTimer(app.timers);
+    if (timer === undefined || timer.dueMs >= nowMs) break;
+    const { key, request } = timer;
+    const executed = execute(service, app.state, request, { nowMs });
+    reportFailure(service.name, request.tag, executed);
+    const timerChanges = [{ key }, ...(executed.timerChanges ?? [])];
+    // No client would retry a timer that the quota refused.
+    app = withEffects(app, { state: executed.state, timerChanges }, nowMs, true) ?? {
+      ...app,
+      timers: changedTimers(app.timers, [{ key, timer: { afterMs: postponedMs, request } }], nowMs),
+    };
+  }
+  return app;
+};

@@ -1,0 +1,45 @@
+/** What an engine replicates for a service: the service's own state, and the bookkeeping around it. */
+import { bytesOfValue } from '../../protocol/values/footprint.js';
+import { noTimers, type Timers } from './timers.js';
+
+const marker = 'ironkeel.service';
+
+/**
+ * Until protocol version 4, the replicated state is the service's state alone, which earlier releases can read. A
+ * service that schedules a timer cannot run on those, so its first timer also ends that form.
+ */
+export interface ManagedState {
+  readonly [marker]: 1;
+  /** The active version of the service. */
+  readonly version: number;
+  readonly state: unknown;
+  readonly timers: Timers;
+  /** The footprint of `state` and `timers`. */
+  readonly usedBytes: number;
+  readonly limitBytes: number | null;
+  /** Digests of the operations that fail without executing, because they overflowed the leader's stack. */
+  readonly overflows: readonly number[];
+  /** Log entries at which a migration failed. */
+  readonly failedSwitches: number;
+}
+
+export const isManaged = (app: unknown): app is ManagedState =>
+  typeof app === 'object' && app !== null && (app as ManagedState)[marker] === 1 && 'failedSwitches' in app;
+
+/** `app` in the managed form. A bare state belongs to the oldest version, `version`. */
+export const managed = (app: unknown, version: number): ManagedState =>
+  isManaged(app)
+    ? app
+    : {
+        [marker]: 1,
+        version,
+        state: app,
+        timers: noTimers,
+        usedBytes: bytesOfValue(app) + bytesOfValue(noTimers),
+        limitBytes: null,
+        overflows: [],
+        failedSwitches: 0,
+      };
+
+/** The state that the service's code sees. */
+export const ownStateOf = (app: unknown): unknown => (isManaged(app) ? app.state : app);

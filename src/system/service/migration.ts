@@ -1,0 +1,25 @@
+/** Runs a version's `migrate`, with the checks that a request gets. */
+import { isWriteRefused } from '../../protocol/purity/pure.js';
+import { freeze, storageMistake } from '../../protocol/purity/storable.js';
+import { recordingContext, type TimerChange } from './context.js';
+import { type Definition, dismissPromise, type Executed, thrownText } from './definition.js';
+import { failure } from './language.js';
+
+/** Converts a state of `service.previous`. On a mistake, the reply is a failure and the state is unchanged. */
+export const executeMigration = (service: Definition, state: unknown, nowMs: number): Executed => {
+  const failed = (why: string): Executed => ({ state, reply: failure(`migrate of version ${service.version} ${why}`) });
+  const timerChanges: TimerChange[] = [];
+  freeze(state);
+  try {
+    const next = service.migrate?.(state, recordingContext(service, nowMs, timerChanges));
+    if (dismissPromise(next)) return failed('returned a promise: it must not be asynchronous');
+    if (next === undefined) return failed('returned nothing: return the new state');
+    const unstorable = storageMistake(state, next);
+    return unstorable === undefined ? { state: next, reply: 'ok', timerChanges } : failed(`failed: ${unstorable}`);
+  } catch (thrown) {
+    const why = isWriteRefused(thrown)
+      ? 'changed its state in place: return a changed copy'
+      : `threw ${thrownText(thrown)}`;
+    return { ...failed(why), thrown };
+  }
+};

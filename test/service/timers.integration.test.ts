@@ -1,0 +1,62 @@
+/** The simulator checks a service's time, timers and versions. */
+import { fileURLToPath } from 'node:url';
+import { expect, it } from 'vitest';
+import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { firstTimer } from '../../src/replication/service/timers.js';
+import { ironrsm } from '../../systems/ironrsm/index.js';
+import { sized } from '../campaign-size.js';
+import { firstFound, goodRuns } from '../transformers/runs.js';
+
+const short = { steps: 200, nodes: 3 };
+const jobs = fileURLToPath(new URL('../../examples/jobs/jobs-v2.ts', import.meta.url));
+const system = await ironrsm.simulated(jobs);
+
+/** Host, protocol and spec share the faulty application, so only the reference service can notice it. */
+const withApplication = (change) => ({
+  ...system,
+  draw: (random, options) => {
+    const cluster = system.draw(random, options);
+    Object.assign(cluster.constants, { app: { ...cluster.constants.app, ...change(cluster.constants.app) } });
+    return cluster;
+  },
+});
+
+const withSweep = (sweep) =>
+  withApplication(({ expiry }) => ({ expiry: { ...expiry, sweep: (app, nowMs) => sweep(expiry.sweep, app, nowMs) } }));
+
+it('the job queue fires timers and switches its version', async () => {
+  expect(Object.keys(await goodRuns(system, sized(1, 60), sized([], faultNames), { steps: sized(200, 1000) }))).toEqual(
+    expect.arrayContaining(['timer fired', 'switch to version 2 of the service']),
+  );
+});
+
+it.each([
+  ['fires early', withSweep((sweep, app, nowMs) => sweep(app, nowMs + 1e7))],
+  [
+    'stays pending',
+    withSweep((sweep, app, nowMs) =>
+      app.timers && firstTimer(app.timers) ? { ...sweep(app, nowMs), timers: app.timers } : app,
+    ),
+  ],
+  [
+    'starts at a wrong time',
+    withApplication(({ apply }) => ({ apply: (app, line, nowMs) => apply(app, line, nowMs + 1) })),
+  ],
+])('a timer that %s is reported', async (_, faulty) => {
+  expect((await firstFound(faulty, [], short))?.rule).toContain('fires each timer once');
+});
+
+it('a leader that never ticks is reported', async () => {
+  const faulty = withApplication(({ expiry }) => ({ expiry: { ...expiry, isPending: () => false } }));
+  expect(JSON.stringify(await firstFound(faulty, [], short))).toContain('to fire');
+});
+
+it('a log whose time outruns real time is reported', async () => {
+  const draw = (random, options) => {
+    const cluster = system.draw(random, options);
+    return { ...cluster, judgeTiming: (_, runMs) => cluster.judgeTiming(0, runMs) };
+  };
+  expect((await firstFound({ ...system, draw }, ['jump'], { ...short, steps: 600 }))?.rule).toBe(
+    'no timer fires early',
+  );
+});

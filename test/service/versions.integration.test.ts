@@ -1,0 +1,141 @@
+/** Versions, timers and failing requests of a service on real nodes. */
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { connect } from '../../src/index.js';
+import { Bench } from '../cli/command-line.js';
+import { eventually, serviceCluster } from './releases.js';
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const first = `import { S, service } from 'ironkeel';
+const v1 = service({ name: 'sum', init: 0, requests: {
+  add: { args: { n: S.int(0, 1e6) }, returns: S.nat, apply: (sum, { n }) => [sum + n, sum + n] } } });`;
+
+const second = (migrate: string) => `${first}
+export default service({ name: 'sum', init: { cents: 0 }, upgrade: { from: v1, migrate: ${migrate} }, requests: {
+  add: { args: { n: S.int(0, 1e6) }, returns: S.nat, apply: ({ cents }, { n }) => [{ cents: cents + 100 * n }, cents / 100 + n] },
+  later: { args: { ms: S.int(0, 1e6) }, timed: true, apply: (s, { ms }, { schedule }) => (schedule('t', ms, { tag: 'add', n: 1 }), [s, 'ok']) },
+  spin: { timed: true, apply: (s, _, { schedule }) => (schedule('spin', 0, { tag: 'spin' }), [s, 'ok']) },
+  cents: { returns: S.nat, read: ({ cents }) => cents } } });`;
+
+const inCents = '(sum) => ({ cents: 100 * sum })';
+
+const clientOf = async (config: string) => {
+  const client = await connect(config, { timeoutMs: 60_000 });
+  onTestFinished(() => client.close());
+  return client;
+};
+
+const filesIn = (directory: string) =>
+  readdirSync(directory, { withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ name }) => [name, readFileSync(`${directory}/${name}`, 'base64')]);
+
+it('a rollout survives a migration that throws and a rollback, and then locks out the old code', async () => {
+  const v1 = bench.file('v1.mjs', `${first}\nexport default v1;`);
+  const broken = bench.file(
+    'broken.mjs',
+    second(`(sum) => { if (sum > 9e5) throw new Error('too rich'); return { cents: 100 * sum }; }`),
+  );
+  const v2 = bench.file('v2.mjs', second(inCents));
+  const cluster = await serviceCluster(bench, 'ironrsm');
+  await cluster.serve('abc', v1);
+  const old = await clientOf(cluster.config(v1));
+  expect(await old.add({ n: 987_000 })).toBe(987_000);
+
+  await cluster.restart('ab', broken);
+  await eventually(async () => expect(await cluster.status()).toMatch(/version 1.*Version 2 waits for c\b/s));
+  await cluster.restart('c', broken);
+  await eventually(async () => expect(await cluster.status()).toContain('cannot migrate'));
+  await cluster.nodes.c.printed('too rich');
+  await cluster.nodes.c.printed('broken.mjs:');
+  await cluster.restart('a', v1);
+  expect(await old.add({ n: 1 })).toBe(987_001);
+
+  await cluster.restart('abc', v2);
+  await cluster.reaches(2);
+  expect(await old.add({ n: 1 })).toBe(987_002);
+  expect(await (await clientOf(cluster.config(v2))).cents()).toBe(98_700_200);
+
+  // After a kill the switch is in the WAL, and after a clean stop it is in the checkpoint.
+  for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
+    await cluster.stop('c', signal);
+    const files = filesIn(cluster.data('c'));
+    expect(await cluster.start('c', v1).ended).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('version 2 of sum'),
+    });
+    expect(filesIn(cluster.data('c'))).toEqual(files);
+    await cluster.serve('c', v2);
+  }
+  await cluster.stop('c');
+  rmSync(cluster.data('c'), { recursive: true });
+  expect((await cluster.start('c', v1, '--join').ended).stderr).toContain('version 2 of sum');
+  expect(await old.add({ n: 1 })).toBe(987_003);
+});
+
+it.each([
+  ['ironrsm', ['--check', 'off']],
+  ['raft', []],
+])(
+  'a new cluster of %s starts at the latest version, and fires a timer once across a failover',
+  async (engine, flags) => {
+    const v2 = bench.file('v2.mjs', second(inCents));
+    const cluster = await serviceCluster(bench, engine);
+    await cluster.serve('abc', v2, ...flags);
+    const client = await clientOf(cluster.config(v2));
+    expect(await client.cents()).toBe(0);
+    const leader = await cluster.leader();
+    const sentMs = performance.now();
+    await client.later({ ms: 2000 });
+    await cluster.stop(leader);
+    await eventually(async () => expect(await client.cents()).toBe(100));
+    expect(performance.now() - sentMs).toBeGreaterThanOrEqual(2000);
+
+    await client.spin();
+    await client.later({ ms: 50 });
+    await eventually(async () => expect(await client.add({ n: 0 })).toBe(2));
+  },
+);
+
+it('requests on both sides of the stack limit leave the replicas equal, also in a replay', async () => {
+  const module = bench.file(
+    'deep.mjs',
+    `import { S, service } from 'ironkeel';
+const depth = (n) => (n === 0 ? 0 : 1 + depth(n - 1));
+const args = { n: S.int(0, 2e6) };
+export default service({ name: 'deep', init: 0, requests: {
+  spread: { args, apply: (count, { n }) => [count + Math.max(1, ...new Array(n).fill(1)), 'ok'] },
+  recurse: { args, apply: (count, { n }) => [count + 1 + depth(n) - n, 'ok'] },
+  reject: { apply: async () => { throw new Error('late'); } },
+  count: { returns: S.nat, read: (count) => count } } });`,
+  );
+  const cluster = await serviceCluster(bench, 'raft');
+  await cluster.serve('abc', module);
+  await Promise.all(Object.values(cluster.nodes).map((node) => node.printed('"event":"quota"')));
+  const client = await clientOf(cluster.config(module));
+  await expect(client.reject()).rejects.toThrow('must not be asynchronous');
+  let succeeded = 0;
+  for (const request of ['spread', 'recurse']) {
+    let [low, high] = [0, 2 ** 18];
+    while (high - low > 1) {
+      const n = (low + high) / 2;
+      const outcome = await client[request]({ n }).catch(({ message }) => message);
+      expect(outcome).toMatch(/^ok$|overflowed the call stack/);
+      [low, high, succeeded] = outcome === 'ok' ? [n, high, succeeded + 1] : [low, n, succeeded];
+    }
+    expect(low).toBeGreaterThan(8000);
+  }
+  expect(
+    Object.values(cluster.nodes)
+      .map(({ stderr }) => stderr)
+      .join(),
+  ).toMatch(/requestFailed.*at depth/);
+  await cluster.stop('abc');
+  await cluster.serve('abc', module);
+  expect(await client.count()).toBe(succeeded);
+});
