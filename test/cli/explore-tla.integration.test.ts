@@ -75,6 +75,17 @@ Live == x = 2 ~> x = 3`;
     expect(states[1].done['#map'][0]).toEqual(['a', { '#set': [{ job: { '#bigint': '1' }, note: ['ok'] }] }]);
   });
 
+  it('exits with 4 if the spec ends the search before liveness is checked', async () => {
+    const body = String.raw`EXTENDS Naturals, TLC VARIABLE x
+Spec == x = 0 /\ [][x' = x + 1 /\ TLCSet("exit", x > 3)]_x
+Live == <>(x = 1)
+Far == TLCGet("distinct") > 3`;
+    writeFileSync(path('Exit.tla'), `---- MODULE Exit ----\n${body}\n====`);
+    writeFileSync(path('Exit.cfg'), 'SPECIFICATION Spec PROPERTY Live POSTCONDITION Far');
+    const { code, stdout } = await bench.run('explore', path('Exit.tla'));
+    expect([code, stdout]).toEqual([4, expect.stringContaining('not checked: Live')]);
+  });
+
   it('finds a violation on a random walk, and shrinks it', async () => {
     const { code, stdout } = await run('SPECIFICATION Spec INVARIANT Few PROPERTY Ends', '--random', '5');
     expect(stdout).toContain('not checked on random behaviors: the liveness of Ends');

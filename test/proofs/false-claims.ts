@@ -275,7 +275,7 @@ export const falseClaims: Readonly<Record<string, Claim>> = {
 /** One true claim of each form, which shows that the forms themselves can be proved. */
 export const trueClaims: Readonly<Record<string, Claim>> = {
   'two quorums intersect': all('Nat', tla`\A p, q \in Q : \E s \in p : s \in q`, quorums),
-  'a false guard disables its action': never('x > 0'),
+  'a false guard disables its action': step('x = 0', tla`x' = -1 \/ (x > 0 /\ x' = 1)`, tla`x \in {-1, 0}`),
   'a variable stays unchanged': twoVariables(tla`[][x' = x + 1 /\ y' = y]_<<x, y>>`),
   'a counter grows': counter(tla`x = 0 /\ [][x' > x]_x`),
 };

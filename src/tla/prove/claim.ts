@@ -13,6 +13,7 @@ import { Source, TlaError } from '../syntax/source.js';
 import { Atoms } from '../values/atoms.js';
 import type { TlaProofOptions } from './api.js';
 import { hintOf } from './hints.js';
+import { instanceAssumptions } from './instances.js';
 
 /** A closed term, with a name for reports. */
 export interface Conjunct {
@@ -79,7 +80,7 @@ export class LoadedClaim {
     this.invariant = this.#parse('invariant', options.invariant ?? '', levels.state);
     this.safety = this.#parse('safety', options.safety, levels.state);
     this.spec = this.#specParts(this.#parse('spec', options.spec ?? 'Spec', levels.temporal));
-    this.abstract = this.#specParts(this.#parse('refines', options.refines, levels.temporal));
+    this.abstract = this.#abstractOf(options.refines);
     this.liveness = options.liveness === undefined ? undefined : this.#resolve('liveness', options.liveness);
     for (const { error } of modules.hidings) throw error;
     const { spec, abstract } = this;
@@ -172,6 +173,14 @@ export class LoadedClaim {
   #isFairness(term: Term): boolean {
     if (term.kind !== 'binder' || term.form !== 'forall') return term.kind === 'weakFair' || term.kind === 'strongFair';
     return this.#split(argOf(term, -1), '').every((part) => this.#isFairness(part.term));
+  }
+
+  /** The assumptions of the abstract spec must be proved too, so they join its initial predicate. */
+  #abstractOf(text: string | undefined): SpecParts {
+    const parts = this.#specParts(this.#parse('refines', text, levels.temporal));
+    if (text === undefined) return parts;
+    const assumptions = instanceAssumptions(this.#resolve('refines', text), this.#analysis, this.variablesIn);
+    return { ...parts, init: [...assumptions, ...parts.init] };
   }
 
   #specParts(conjuncts: readonly Conjunct[]): SpecParts {

@@ -154,8 +154,8 @@ const encode = (claim: Claim, shapes: Map<Operator, Shape>): Problem => {
 };
 
 /** Encodes a claim, which invalidates all earlier expressions. Throws a `Refusal`. */
-export const problemOf = (claim: Claim): Problem => {
-  for (const shapes = new Map<Operator, Shape>(); ; ) {
+export const problemOf = (claim: Claim, shapes = new Map<Operator, Shape>()): Problem => {
+  for (;;) {
     try {
       return encode(claim, shapes);
     } catch (error) {

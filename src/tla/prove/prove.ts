@@ -6,16 +6,17 @@ import type { TlaObligation, TlaProofCounterexample, TlaProofOptions, TlaProofRe
 import { type Claim, LoadedClaim } from './claim.js';
 import type { Context } from './counterexample/search.js';
 import { type Decision, decide } from './decide.js';
+import { generalProblemOf, missingAssumptions } from './kinds/open.js';
 import { checkCitations, citationsOf } from './liveness/assumptions.js';
 import { Plan } from './liveness/plan.js';
 import { decideTask, type TaskDecision } from './liveness/tasks.js';
 import { type Expr, resetExpressions } from './logic/expr.js';
-import { type Obligation, problemOf, type Situation } from './obligations.js';
+import type { Obligation, Situation } from './obligations.js';
 import { Refusal, TooLarge } from './refusal.js';
 import { assumptionsOf, counterexampleOf, doubtOf, failureOf, omissionsOf, type Subject, textOf } from './report.js';
 import { SolverFailure, SolverMissing } from './solver/process.js';
 import { Solver } from './solver/solver.js';
-import { checkInitialState, deadActions } from './vacuity.js';
+import { checkCoverage, checkInitialState } from './vacuity.js';
 
 /** What is known so far. It survives a failure of the solver. */
 interface Findings {
@@ -104,6 +105,13 @@ const discharge = async (
   return findings.reason === undefined;
 };
 
+/** More effort cannot settle arithmetic on a value that may be no integer, so that `unknown` becomes a refusal. */
+const adviseOnKinds = (advice: readonly string[], findings: Findings): void => {
+  if (advice.length === 0 || findings.reason === undefined) return;
+  findings.reason = [findings.reason, ...advice].join('\n');
+  if (findings.result === 'unknown') findings.result = 'refused';
+};
+
 const attempt = async (path: string, options: TlaProofOptions, findings: Findings): Promise<void> => {
   const { effort = 1, text } = options;
   if (!(effort > 0 && effort <= 1000)) throw new Refusal(`the effort is ${effort}; expected above 0, and at most 1000`);
@@ -111,22 +119,25 @@ const attempt = async (path: string, options: TlaProofOptions, findings: Finding
   const reload = (): Claim => withinStack(() => new LoadedClaim(source, options));
   const claim = reload();
   const plan = claim.liveness && new Plan(claim, claim.liveness);
-  const problem = problemOf(claim);
+  const problem = generalProblemOf(claim);
   const [safety, liveness] = [pendingSafety(problem.obligations), plan ? pendingLiveness(plan) : []];
   findings.assumptions = [...assumptionsOf(problem), ...(plan ? citationsOf(plan) : [])];
   findings.warnings = omissionsOf(problem.claim);
   findings.obligations = [...safety, ...liveness].map(({ subject }) => ({ ...subject, result: 'skipped' }));
   const context = { problem, solver: new Solver(options), reload };
   try {
-    findings.warnings.push(...(await checkInitialState(context)));
+    const doubt = await checkInitialState(context);
     if (!(await discharge(context, safety, options, findings))) return;
-    findings.warnings.push(...(await deadActions(context)));
+    if (doubt !== undefined) findings.reason ??= doubt;
+    else if (findings.reason === undefined) findings.warnings.push(...(await checkCoverage(context)));
     // This comes last, because each task's encoding invalidates the expressions of `problem`.
     if (plan) findings.warnings.push(...(await checkCitations(context, plan)));
     await discharge(context, liveness, options, findings);
-    if (findings.obligations.every(({ result }) => result === 'proved')) findings.result = 'proved';
+    if (doubt === undefined && findings.obligations.every(({ result }) => result === 'proved'))
+      findings.result = 'proved';
   } finally {
     context.solver.close();
+    adviseOnKinds(missingAssumptions(problem.shapes), findings);
   }
 };
 

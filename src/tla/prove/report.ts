@@ -16,9 +16,9 @@ import type { Problem } from './obligations.js';
 /** What a result is about. */
 export type Subject = Omit<TlaObligation, 'result'> & Pick<TlaProofCounterexample, 'facts'>;
 
-const shapeText = ({ depth, sort }: Shape): string => {
+const shapeText = ({ depth, sort, isOpen }: Shape): string => {
   if (depth === 0) return sort === 'Int' ? 'an integer' : 'a Boolean';
-  return `a set${' of sets'.repeat(depth - 1)}${{ Any: '', Int: ' of integers', Bool: ' of Booleans' }[sort]}`;
+  return `a set${' of sets'.repeat(depth - 1)}${{ Any: '', Int: ' of integers', Bool: ' of Booleans' }[isOpen ? 'Any' : sort]}`;
 };
 
 /** Everything that a proof of the problem assumes. */
@@ -27,7 +27,8 @@ export const assumptionsOf = ({ claim, shapes }: Problem): string[] => [
     const written = span.source.text.slice(span.start, span.end).replace(/\s+/g, ' ');
     return `${written} (${placeOf(span)})`;
   }),
-  ...Array.from(shapes, ([{ name, parameters }, shape]) => {
+  ...[...shapes].flatMap(([{ name, parameters }, shape]) => {
+    if (shape.isOpen && shape.depth === 0) return [];
     const subject = parameters.length === 0 ? name : `every result of ${name}`;
     return `${subject} is ${shapeText(shape)} (inferred from its use)`;
   }),
@@ -38,6 +39,7 @@ const uses = ({ terms }: Claim, operator: string): boolean => terms.some((term) 
 
 /** The parts of the module that a proof leaves out. */
 export const omissionsOf = (claim: Claim): string[] => [
+  ...new Set(claim.modules.warnings),
   ...claim.abstract.fairness.map(({ term }) => `${placeOf(term.span)}: this fairness condition is not proved`),
   ...(claim.liveness === undefined ? claim.spec.others : []).map(
     ({ term }) => `${placeOf(term.span)}: this conjunct of the spec is not used`,

@@ -6,6 +6,8 @@ import type { State } from '../../../src/tla/compiler/emitter.js';
 import { proveTla } from '../../../src/tla/index.js';
 import { loadSpec } from '../../../src/tla/model/spec.js';
 import { Source } from '../../../src/tla/syntax/source.js';
+import { isSame } from '../../../src/tla/values/compare.js';
+import type { Value } from '../../../src/tla/values/value.js';
 import { sized } from '../../campaign-size.js';
 import { termOf } from '../specs.js';
 import { data, type Family, questions, quorums, randomModule } from './random-modules.js';
@@ -22,7 +24,9 @@ const truthOf = (text: string, { configurations }: Family): string | undefined =
       const states: State[] = [];
       spec.compiler.generator(termOf(spec, 'Inv'), true, 'Init')([], (state) => states.push(state) < 0);
       if (states.some((s) => !safety(s) || next(s, (t) => !invariant(t) || !step(s, t)))) return 'counterexample';
-      if (states.length > 0) truth = 'proved';
+      // The prover refuses a spec that cannot move, unless it is written that way.
+      if (states.length > 0 && text.includes('Next == UNCHANGED vars')) truth = 'proved';
+      if (states.some((s) => next(s, (t) => t.some((value, i) => !isSame(value, s[i] as Value))))) truth = 'proved';
     }
   } catch (error) {
     if (error instanceof EvaluationError) return undefined;

@@ -5,10 +5,11 @@ import { print } from '../logic/smt.js';
 import { Refusal, unsupported } from '../refusal.js';
 import { boxed, combinations, flatCases, isFlat } from '../symbolic/flat.js';
 import { generated, has } from '../symbolic/operations.js';
-import { pick, powerSet } from '../symbolic/sets.js';
+import { filter, pick, powerSet, union } from '../symbolic/sets.js';
 import { type Supply, symbols } from '../symbolic/supply.js';
 import {
   cases,
+  choice,
   type Guarded,
   mapSet,
   type Scalar,
@@ -24,6 +25,8 @@ import { builtinOf, type Closure, closed, headOf, partOf } from './closure.js';
 export interface Shape {
   readonly depth: number;
   readonly sort: 'Any' | 'Int' | 'Bool';
+  /** Whether the scalars may also be values of any other kind. */
+  readonly isOpen?: boolean;
 }
 
 /** A constant's shape has been refined, so the encoding must start again. */
@@ -49,6 +52,28 @@ const excluded = (value: Scalar, sets: readonly (() => Symbolic)[]): Scalar => (
   ...value,
   exclusions: sets.map((set) => ({ constant: value.expr, set })),
 });
+
+/** An arbitrary value, on which the operators of `sort` are specified if it has that sort. */
+const openValue = (sort: Shape['sort'], supply: Supply): Symbolic => {
+  const constant = supply.get('Any');
+  const other = { ...scalar(constant), exclusions: [{ constant, set: () => everything(sort), sort }] };
+  return choice(supply.sub('fits').get('Bool'), scalar(supply.get(sort)), other);
+};
+
+/** The class of all values, with a separate form for those of `sort`. */
+const openClass = (sort: Shape['sort']): Symbolic => {
+  const others = filter(everything('Any'), (x) => not(has(everything(sort), x)));
+  return union(everything(sort), others);
+};
+
+/** `SUBSET all`, whose elements are sets only according to their use. */
+const inferredSubsets = (all: Symbolic): Symbolic => {
+  const subsets = powerSet(all);
+  return {
+    ...subsets,
+    forms: (supply) => subsets.forms(supply).map(([guard, v]) => [guard, { ...v, isInferred: true }]),
+  };
+};
 
 const depthMax = 3;
 
@@ -138,7 +163,7 @@ export class Constants {
   }
 
   #inferred(constant: Operator, supply: Supply): Guarded {
-    const { depth, sort } = this.#shapes.get(constant) ?? { depth: 0, sort: 'Any' };
+    const { depth, sort, isOpen }: Shape = this.#shapes.get(constant) ?? { depth: 0, sort: 'Any' };
     const onUse = (use: Use): never => {
       const { name } = constant;
       if (use === 'function' || depth === depthMax)
@@ -148,9 +173,9 @@ export class Constants {
       this.#shapes.set(constant, use === 'set' ? { depth: depth + 1, sort } : { depth, sort: use });
       throw new Restart();
     };
-    let all = everything(sort, sort === 'Any' ? { onUse } : { isInferred: true });
-    for (let level = 0; level < depth; level++) all = powerSet(all);
-    const [fact, value] = pick(all, supply);
-    return [fact, value.kind === 'set' ? { ...value, isInferred: true } : value];
+    if (isOpen && depth === 0) return [TRUE, openValue(sort, supply)];
+    let all = isOpen ? openClass(sort) : everything(sort, sort === 'Any' ? { onUse } : { isInferred: true });
+    for (let level = 0; level < depth; level++) all = inferredSubsets(all);
+    return pick(all, supply);
   }
 }

@@ -176,7 +176,9 @@ export const acrossKinds = (x: Definite, isOtherFunction: boolean): Expr => {
 const equalToAny = ({ expr, exclusions = [] }: Scalar, v: Definite): Expr => {
   const differences = isFlat(v) ? [] : exclusions.map(({ constant, set }) => and(same(expr, constant), has(set(), v)));
   const otherwise = and(not(or(...differences)), UNKNOWN);
-  return flatCases(v).reduceRight((rest, [guard, x]) => ite(guard, same(expr, boxed(x)), rest), otherwise);
+  const outsiders = exclusions.filter(({ sort }) => sort !== undefined && isOfSort(v, sort));
+  const isEqual = flatCases(v).reduceRight((rest, [guard, x]) => ite(guard, same(expr, boxed(x)), rest), otherwise);
+  return outsiders.reduce((f, { constant }) => and(not(same(expr, constant)), f), isEqual);
 };
 
 const lengthOf = (v: Definite): Expr | undefined => {

@@ -14,8 +14,8 @@ export interface Scalar {
   readonly expr: Expr;
   /** Called if the structure of an `Any` is needed. It throws, to restart the encoding or to refuse the module. */
   readonly onUse?: ((use: Use) => void) | undefined;
-  /** Constants that it may equal, each with a set that is known not to contain that constant. */
-  readonly exclusions?: readonly { readonly constant: Expr; readonly set: () => Symbolic }[];
+  /** Constants that it may equal, each with a set that is known not to contain that constant, and maybe a sort. */
+  readonly exclusions?: readonly { readonly constant: Expr; readonly set: () => Symbolic; readonly sort?: string }[];
   /** Whether its sort was inferred from the use of a constant. */
   readonly isInferred?: boolean | undefined;
 }
