@@ -30,6 +30,8 @@ const slotsMin = 64;
 
 /** A bounded first-in first-out queue of packets, with constant cost per packet. */
 export class Inbox<M> {
+  /** May replace a packet as it arrives. */
+  screen?: (datum: Datum<M>) => Datum<M>;
   readonly #capacity: number;
   readonly #bytesMax: number;
   /** A ring; its length is a power of two that grows with need. */
@@ -63,7 +65,8 @@ export class Inbox<M> {
   }
 
   /** Adds a packet at the end; `false` (and counted) where the inbox is full. */
-  push(datum: Datum<M>): boolean {
+  push(arrived: Datum<M>): boolean {
+    const datum = this.screen?.(arrived) ?? arrived;
     const bytes = this.#bytes + countedBytes(datum);
     if (this.#size >= this.#capacity || (this.#size > 0 && bytes > this.#bytesMax)) {
       this.#dropped++;

@@ -17,6 +17,7 @@ import type { StepRecord } from '../host/step/step-io.js';
 import type { Standing } from '../network/membership.js';
 import { type ClusterDescription, letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
 import type { NodeHealth } from '../refinement/health.js';
+import type { RunningService } from '../refinement/running-service.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { bootSource } from '../spec/boot.js';
 import { type Check, holds, type Violation } from '../spec/check.js';
@@ -39,6 +40,7 @@ import { NodeVersions, type VersionStatus } from './node-versions.js';
 import { participationOf } from './participations.js';
 import { Recovery } from './recovery.js';
 import { isNewAmong } from './rejoin-rules.js';
+import { StateComparison } from './state-comparison.js';
 
 /** What a node runs, and in which cluster. */
 export interface NodeSetup<T extends HostTypes> {
@@ -93,6 +95,8 @@ export class Node<T extends HostTypes> {
   #versions: NodeVersions<T> | undefined;
   #quota: MemoryQuota | undefined;
   #stopQuota: (() => void) | undefined;
+  #comparison: StateComparison | undefined;
+  #stopComparing: (() => void) | undefined;
   #peers: PeerWatch | undefined;
   #memberWatch: MemberWatch<T> | undefined;
   #participation: Participation | Newcomer | undefined;
@@ -143,7 +147,7 @@ export class Node<T extends HostTypes> {
 
   /** Dispatches a message that travels beside those of the system. */
   receiveAside(source: EndPoint, bytes: Uint8Array): void {
-    for (const receiver of [this.#witness, this.#versions, this.#quota, this.#peers])
+    for (const receiver of [this.#witness, this.#versions, this.#quota, this.#comparison, this.#peers])
       if (receiver?.receive(source, bytes)) return;
     this.#writing(() => this.#toParticipation?.(source, bytes));
   }
@@ -277,6 +281,7 @@ export class Node<T extends HostTypes> {
     this.#stopAsking?.();
     this.#versions?.stop();
     this.#stopQuota?.();
+    this.#stopComparing?.();
     this.#witness.stop();
     this.#kept?.gate.close();
     this.#recovery?.guard?.close();
@@ -473,6 +478,31 @@ export class Node<T extends HostTypes> {
     this.#stopQuota = every(timers, askPeriodMs, () => this.#quota?.tick());
   }
 
+  #guardService({ id: birth }: Birth): void {
+    const { definition, judge } = this.#setup;
+    const { transport, timers, askPeriodMs, shortStart, probes } = this.#environment;
+    const inState = definition.versions?.switchover?.runningService;
+    if (inState === undefined || shortStart !== undefined || this.#comparison !== undefined) return;
+    const service = (): RunningService<T['message']> | undefined =>
+      judge.state === undefined ? definition.runningService?.(judge.host) : inState(judge.state);
+    transport.inbox.screen = (datum) => {
+      const packet = service()?.screen(datum.packet);
+      if (packet === undefined) return datum;
+      probes.onInput?.(packet);
+      return { packet, bytes: definition.refinement.codec.encode(packet.message) };
+    };
+    const peers = this.#contacts.filter((contact) => contact !== this.#me);
+    if (peers.length === 0) return;
+    const send = (target: EndPoint, message: Uint8Array): void => transport.sendAside(target, message);
+    const comparison = new StateComparison({ birth, peers, send, replica: () => service()?.replica });
+    this.#comparison = comparison;
+    this.#stepListeners.push(() => comparison.stepped());
+    this.#stopComparing = every(timers, askPeriodMs, () => {
+      const violation = comparison.tick();
+      if (violation !== undefined && !this.isStopped) this.#refused(violation);
+    });
+  }
+
   #enter({ mayRejoin, hasLostState }: NodeStart<T>, time: LoopTime, origin: T['state'] | undefined): void {
     const { definition, cluster, terms } = this.#setup;
     const { transport, draw } = this.#environment;
@@ -542,6 +572,7 @@ export class Node<T extends HostTypes> {
       this.#memberWatch?.start(birth.id, this.#participation);
     this.#boot();
     if (birth !== undefined) this.#keepQuota(birth);
+    if (birth !== undefined) this.#guardService(birth);
     transport.onMessages(this.#loop.wake);
     this.#loop.wake();
     probes.onRunning?.(birth);

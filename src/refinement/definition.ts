@@ -10,6 +10,7 @@ import type { Component, HostRefinement, ServiceCheck, StepInvariant } from './h
 import { versionInvariant } from './host/version-invariant.js';
 import { witnessOf } from './host/witness.js';
 import { type AnswersFirst, ProtocolRunner } from './run/protocol-runner.js';
+import type { RunningService } from './running-service.js';
 import type { ServiceAccess } from './service-control.js';
 import type { HostOf, HostTypes } from './system-types.js';
 import type { UserCode } from './user-code.js';
@@ -152,6 +153,8 @@ export interface Switchover<S, M> {
   readonly quota?: { readonly since: number; readonly message: (limitBytes: number) => M };
   /** For a replication engine: how its node rolls out the versions of a user's service. */
   readonly service?: ServiceAccess<S, M> | undefined;
+  /** For a service without an engine; `undefined` until the protocol version has its limits. */
+  readonly runningService?: (state: S) => RunningService<M> | undefined;
 }
 
 /** The versions of a protocol (docs/guides/evolve-a-system.md). */
@@ -251,6 +254,8 @@ export interface Hosted<T extends HostTypes> {
   readonly members?: KnownMembers<T['host']>;
   /** `Switchover.active` for the host. A node with `--check off` keeps no protocol state, and asks this instead. */
   readonly activeVersion?: (host: T['host']) => number;
+  /** Likewise, `Switchover.runningService` for the host. */
+  readonly runningService?: (host: T['host']) => RunningService<T['message']> | undefined;
   /** What a node counts, by name. */
   readonly counters?: (host: T['host']) => Readonly<Record<string, number>>;
   /** As `NodeDefinition` says it of the protocol's state, for as long as the host acts. */
@@ -281,6 +286,7 @@ export interface SystemDefinition<T extends HostTypes> {
   readonly counters?: Hosted<T>['counters'];
   readonly versions?: NodeDefinition<T>['versions'];
   readonly activeVersion?: Hosted<T>['activeVersion'];
+  readonly runningService?: Hosted<T>['runningService'];
   readonly stateVersion?: NodeDefinition<T>['stateVersion'];
   readonly varying?: NodeDefinition<T>['varying'];
   readonly toleratesClockLeap?: NodeDefinition<T>['toleratesClockLeap'];
@@ -324,8 +330,9 @@ export const hostedBy = <T extends ActionTypes>(
     health,
     answersFirst,
   }: NodeDefinition<T>,
-  { createHost, components, counters, restore, members, health: hostHealth, handOver, activeVersion }: Hosted<T>,
+  hosted: Hosted<T>,
 ): SystemDefinition<T> => {
+  const { createHost, components, counters, restore, members, health: hostHealth, handOver } = hosted;
   const trace = stored ?? storedWithout<T>(fixed);
   const ofVersions = versions?.switchover ? [versionInvariant(versions.switchover.active, versions.current)] : [];
   return {
@@ -343,7 +350,8 @@ export const hostedBy = <T extends ActionTypes>(
     ...(members && { members }),
     ...(counters && { counters }),
     ...(versions && { versions }),
-    ...(activeVersion && { activeVersion }),
+    ...(hosted.activeVersion && { activeVersion: hosted.activeVersion }),
+    ...(hosted.runningService && { runningService: hosted.runningService }),
     ...(stateVersion !== undefined && { stateVersion }),
     ...(varying && { varying }),
     ...(toleratesClockLeap && { toleratesClockLeap }),

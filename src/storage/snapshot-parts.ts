@@ -71,6 +71,8 @@ export interface SnapshotParts<S> {
 export interface PortableSnapshots<S> {
   /** Systems with the same name here accept each other's exported values. */
   readonly service: string;
+  /** Cluster-wide settings that the new cluster must have, and that this system records under other names. */
+  readonly agreed?: Readonly<Record<string, string>>;
   /** As `restored`, but returns what the new cluster takes over, in a form that all these systems share. */
   readonly exported: (...parts: Parameters<SnapshotParts<S>['restored']>) => E.Either<string, Beginning<unknown>>;
   readonly imported: (initial: S, exported: unknown) => S;

@@ -22,12 +22,14 @@ import type { Carrier } from '../system/service/clients.js';
 import { definitionOf, languageOf } from '../system/service/definition.js';
 import type { ShortSimulation } from '../system/short-simulation.js';
 import { handlerInstance } from './handlers/instance.js';
+import { inputGuard, limitParts, type TryInput } from './handlers/limits.js';
 import {
   type ClientMessage,
   type HandledMessage,
   type HandlerNode,
   type Handlers,
   handlerProtocol,
+  inputStep,
 } from './handlers/protocol.js';
 import { adapted, handlerCarrier, outputSchema } from './handlers/service.js';
 
@@ -202,7 +204,9 @@ export const handlers = <
   // A system that describes its own simulation and clients also says whether it has a model.
   const isShort = api !== undefined || parts.simulation?.liveUnder === undefined;
   if (isShort) assertFields(name, parts, [...ownParts, ...handlerNames, ...passedOn]);
-  const protocol = handlerProtocol(name, peerTags, isShort ? adapted(parts, api !== undefined) : parts);
+  const own = isShort ? adapted(parts, api !== undefined) : parts;
+  const guard = api && inputGuard(definitionOf(api), parts.sendTo);
+  const protocol = handlerProtocol(name, peerTags, own, guard);
   const inputOf = (line: string): unknown => (api ? languageOf(api).parse(line) : clients?.parse(wordsOf(line)));
   const userCode: UserCode<Members<P>, Types['state'], unknown> = {
     stateOf: ({ state }) => state,
@@ -214,9 +218,12 @@ export const handlers = <
     requestSchema: api?.request,
     peerSchema: messages,
   };
+  const limits: object | undefined =
+    guard && limitParts(inputStep(own.onInput, guard) as TryInput, parts.health as never);
   const declaration = {
     ...(!isShort && { explorations: () => ({}) }),
     ...Object.fromEntries(passedOn.flatMap((part) => (parts[part] === undefined ? [] : [[part, parts[part]]]))),
+    ...limits,
     nodes,
     protocol,
     userCode,

@@ -41,6 +41,7 @@ export const primaryBackup = <A>(given: StateMachine<A> | ServiceOver<A>): Typed
     given,
     (m) => (m.tag === 'reply' ? { ...m, position: m.index } : undefined),
   );
+  const limits = machine.serviceLimits;
   return systemOf<PrimaryBackupTypes<A>>({
     ...membersOf(parameterTable, [2, 2]),
     protocol: pairProtocol(machine),
@@ -48,16 +49,24 @@ export const primaryBackup = <A>(given: StateMachine<A> | ServiceOver<A>): Typed
     fixed: ['me', 'constants'],
     agreed,
     ...(machine.unchecked !== true && { userCode: { machineOf: () => machine, stateOf: (s) => s.machine } }),
+    ...(limits && {
+      versions: limits.versions<PairNode<A>, PairMessage>(
+        ({ usage }) => usage,
+        (s) => ({ screen: (packet) => limits.screen(s.machine, packet) }),
+      ),
+    }),
     cluster: (constants) => checked(pairCluster(machine, constants)),
     ...(api && { api }),
-    health: ({ me, constants: { nodes }, queue, count }) => ({
+    health: ({ me, constants: { nodes }, queue, count, inputs = 0, usage }) => ({
+      // The primary sets the quota, from the limits of both nodes.
+      ...(usage && { memory: usage, leader: { view: '1', address: nodes[0] } }),
       members: nodes,
       quorum: 2,
       role: me === nodes[0] ? 'primary' : 'backup',
-      applied: { value: count, unit: 'requests' },
-      requests: count,
+      applied: { value: count - inputs, unit: 'requests' },
+      requests: count - inputs,
       owed: queue.length,
-      figures: { applied_requests_total: [count, 'requests that this node has applied'] },
+      figures: { applied_requests_total: [count - inputs, 'requests that this node has applied'] },
     }),
     asks,
     askArguments,

@@ -9,13 +9,15 @@ import {
   O,
   PersistentMap,
   type Service,
+  versionSource,
   violated,
 } from '../../src/protocol/index.js';
-import type { Command, Executable, MachineMessage } from './shared/machine.js';
+import type { Command, Executable, MachineMessage, Usage } from './shared/machine.js';
 
 /** The single copy of the machine. */
 export interface MachineSpec<A> {
   readonly app: A;
+  readonly usage?: Usage;
   readonly time: number;
   /** The position of the last execution in the log. */
   readonly index: number;
@@ -40,10 +42,23 @@ export const machineService = <A>(
   init: { app: machine.initial, time: 0, index: 0, highest: PersistentMap.empty(), replies: PersistentMap.empty() },
   next: (s, { client, seqno, body, index, timeMs }) => {
     if (seqno <= (s.highest.get(client) ?? -1) || index <= s.index) return O.none;
+    const limits = machine.serviceLimits;
+    if (limits !== undefined && client === versionSource) {
+      const usage = limits.configured(s.usage, s.app, seqno);
+      return O.some({ ...s, index, ...(usage && { usage }) });
+    }
     const time = Math.max(s.time, timeMs);
-    const { state: app, reply } = machine.apply(s.app, body, time);
+    const limited = s.usage && limits?.apply(s.usage, s.app, body, time);
+    const { state: app, reply } = limited ?? machine.apply(s.app, body, time);
     const replies = s.replies.set(s.replies.size + 1, { client, seqno, body: reply });
-    return O.some({ app, time, index, highest: s.highest.set(client, seqno), replies });
+    return O.some({
+      app,
+      time,
+      index,
+      highest: s.highest.set(client, seqno),
+      replies,
+      ...(limited && { usage: limited.usage }),
+    });
   },
   justifies: ({ replies }, { source, target, message }) => {
     if (message.tag !== 'reply' || !nodes.includes(source)) return holds;

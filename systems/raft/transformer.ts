@@ -14,12 +14,14 @@ import {
 } from '../../src/index.js';
 import { type StateMachine, stateMachineParts } from '../../src/transformers/index.js';
 import { machineExplorations } from './checks/models.js';
-import { machineProtocol } from './protocol/machine.js';
+import { type MachineServer, machineProtocol } from './protocol/machine.js';
 import { configOf, hasVoter } from './protocol/quorum.js';
 import { appliedCodec } from './refinement/applied-codec.js';
 import { coreHealth } from './refinement/health.js';
 import { raftStepInvariants } from './refinement/invariants.js';
 import { machineCluster } from './refinement/machine-cluster.js';
+import { runningService } from './refinement/machine-service.js';
+import { machineSnapshots } from './refinement/machine-snapshots.js';
 import type { MachineTypes } from './refinement/machine-types.js';
 import { coreMistakes } from './shared/core.js';
 import { type MachineConstants, type MachineMessage, machineParameterTable, machineSchema } from './shared/machine.js';
@@ -103,7 +105,14 @@ export const raft = <A>(
     protocol,
     schema: machineSchema,
     fixed: ['me', 'constants'],
-    varying: ['app'],
+    varying: ['app', 'usage'],
+    ...(machine.serviceLimits && {
+      snapshots: machineSnapshots(machine, `${machine.name} ${machine.version}`),
+      versions: machine.serviceLimits.versions<MachineServer<A>, MachineMessage>(
+        (s) => s.machine.usage,
+        (s) => runningService(machine, s.machine, s.raft),
+      ),
+    }),
     agreed,
     ...(machine.unchecked !== true && {
       userCode: {
@@ -121,7 +130,11 @@ export const raft = <A>(
     stepInvariants: raftStepInvariants,
     host: async () => (await import('./refinement/machine-host.js')).hostedMachine(machine, appliedCodec) as never,
     cluster,
-    health: (s) => ({ ...coreHealth(s.raft, configOf(s.raft)), requests: s.machine.count }),
+    health: (s) => ({
+      ...coreHealth(s.raft, configOf(s.raft)),
+      requests: s.machine.count,
+      ...(s.machine.usage && { memory: s.machine.usage }),
+    }),
     asks,
     askArguments,
     clients,
@@ -129,7 +142,12 @@ export const raft = <A>(
     audit: async () => ({ clientMessages: ['request'], requestsIn: () => 1 }),
     claims: { safeUnder: networks, liveUnder: networks },
     simulation: async () =>
-      (await import('./checks/machine-simulation.js')).machineSimulation(asks, clients, askArguments),
+      (await import('./checks/machine-simulation.js')).machineSimulation(
+        asks,
+        clients,
+        askArguments,
+        api !== undefined,
+      ),
     simulationOptions: { handOvers: handOversOption },
     explorations: (models) =>
       machineExplorations(

@@ -142,7 +142,8 @@ const otherSource = async (
 ): Promise<Snapshots['source']> => {
   if (first === undefined || first.facts.system === target.name) return undefined;
   const { system: name } = first.facts;
-  const isKnown = flags.system !== undefined || systemNames().includes(name);
+  // An engine can restore the snapshots of a user's raft(api), so `systemOf` should ask for its module.
+  const isKnown = flags.system !== undefined || systemNames().includes(name) || target.applicationFiles;
   const system = isKnown ? await systemOf(name, flags.system, `${first.path} is a snapshot`) : undefined;
   return (await system?.snapshots?.())?.source;
 };

@@ -52,6 +52,8 @@ export interface NewNode {
 /** Reads a system's snapshots for another system of the same service. */
 export interface SnapshotSource {
   readonly service: string;
+  /** See `PortableSnapshots.agreed`. */
+  readonly agreed?: Agreed | undefined;
   /** What a cluster with the application of `config` takes over. `Left`: one sentence. */
   exported(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Beginning<unknown>>>;
 }
@@ -109,20 +111,22 @@ const mismatch = (snapshots: readonly SnapshotFile[]): string | undefined => {
 const misfit = (
   { cluster, system }: ClusterConfig,
   agreed: Agreed,
-  snapshots: readonly SnapshotFile[],
+  { snapshots, source }: NewNode,
 ): string | undefined => {
   const [first] = snapshots as readonly [SnapshotFile];
   const { facts: was } = first;
   // Else clients of the old cluster could ask the new one again for what is in the snapshot, and it would not know.
   if (was.cluster === cluster)
     return `the new cluster has the same name as the old one, "${cluster}", so old clients and nodes could mistake it for theirs. Give it another name`;
+  const savedWith = (name: string): string | undefined =>
+    source?.agreed?.[name] ?? was.terms.find((term) => term.name === name)?.value;
   const differs = Object.keys(agreed).find((name) => {
-    const before = was.terms.find((term) => term.name === name)?.value;
+    const before = savedWith(name);
     // Another system of the same service need not have every setting of this one.
     return before !== agreed[name] && (before !== undefined || was.system === system);
   });
   if (differs === undefined) return undefined;
-  const then = was.terms.find((term) => term.name === differs)?.value ?? 'none';
+  const then = savedWith(differs) ?? 'none';
   return `${first.path} was saved with the ${differs} ${then}, but "${cluster}" runs ${agreed[differs]}`;
 };
 
@@ -207,14 +211,19 @@ export const tryRestore = async <T extends HostTypes>(
 /** How other systems of the same service read the snapshots of this one. */
 export const sourceOf = <T extends HostTypes>(
   definition: SystemDefinition<T>,
-  { service, exported }: PortableSnapshots<T['state']>,
+  { service, agreed, exported }: PortableSnapshots<T['state']>,
 ): SnapshotSource => ({
   service,
+  agreed,
   exported: async ({ application }, node) => {
     // The new cluster's parameters are those of another system. Its application is the same, perhaps at another path.
     const was = { ...clusterIn(clusterOf(node.snapshots)), application };
     const constants = await definition.constantsFor(was, 'judge');
     if (E.isLeft(constants)) return E.left(`the snapshots' configuration is not valid: ${constants.left.join('; ')}`);
+    const now = agreed === undefined ? {} : definition.agreed(constants.right);
+    const changed = clusterOf(node.snapshots).terms.find(({ name, value }) => name in now && now[name] !== value);
+    if (changed !== undefined)
+      return E.left(`the snapshots were saved with the ${changed.name} ${changed.value}: pass that module as --system`);
     const initial = definition.refinement.protocol.init(constants.right, was.nodes[0]?.address as EndPoint);
     return readWith(definition, constants.right, initial, node, exported);
   },
@@ -241,7 +250,7 @@ export const makeNode = async <T extends HostTypes>(
   const constants = await definition.constantsFor(config, 'judge');
   if (E.isLeft(constants)) return E.left(constants.left.join('; '));
   const agreed = definition.agreed(constants.right);
-  const wrong = mismatch(snapshots) ?? misfit(config, agreed, snapshots) ?? notLost(lost, snapshots);
+  const wrong = mismatch(snapshots) ?? misfit(config, agreed, node) ?? notLost(lost, snapshots);
   if (wrong !== undefined) return E.left(wrong);
   const { protocol, trace } = definition.refinement;
   const initial = protocol.init(constants.right, address);

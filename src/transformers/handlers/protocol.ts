@@ -10,12 +10,14 @@ import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
 import { pureInit } from '../../protocol/purity/initial-state.js';
 import type { StepWords } from '../../protocol/purity/pure.js';
+import { growthOf } from '../../protocol/values/footprint.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import { type Boot, drawInt } from '../../spec/boot.js';
 import type { Members, ParameterTable } from '../../spec/constants.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { add } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
+import type { Usage } from '../service-limits.js';
 
 /** Identifies a client's request. Keep it in the state to reply later. */
 export interface RequestId {
@@ -73,12 +75,28 @@ export interface HandlerNode<S, Out, P extends ParameterTable> {
   readonly state: S;
   readonly timeoutAtMs: number | null;
   readonly seed: number;
+  /** Only with `api`, from protocol version 2 on. */
+  readonly usage?: Usage;
   /** Each client's last accepted request, with its reply once there is one. */
   readonly requests: PersistentMap<
     EndPoint,
     { readonly seqno: number; readonly reply: { readonly output: Out } | null }
   >;
 }
+
+type AnyNode = HandlerNode<unknown, unknown, ParameterTable>;
+type AnyNext = Successor<AnyNode, Tagged> | undefined;
+
+/** What a system with `api` adds to the protocol. */
+export interface InputGuard {
+  /** The step for a new request, which is normally that of `onInput`. */
+  request(s: AnyNode, id: RequestId, input: unknown, onInput: () => AnyNext): AnyNext;
+  /** The step for an input of the node's runtime. */
+  runtime(s: AnyNode, packet: Packet<Extract<ClientMessage<never, never>, { tag: 'redirect' }>>): AnyNext;
+}
+
+const usageAfter = (usage: Usage, before: unknown, after: unknown): Usage =>
+  usage.usedBytes === undefined ? usage : { ...usage, usedBytes: usage.usedBytes + growthOf(before, after).bytes };
 
 /** Runs one handler on `before`. */
 const handle = <S, M, In, Out, P extends ParameterTable>(
@@ -122,8 +140,25 @@ const handle = <S, M, In, Out, P extends ParameterTable>(
       return drawn.value;
     },
   });
-  return state === undefined ? undefined : { state: { place, state, timeoutAtMs, seed, requests }, sends };
+  if (state === undefined) return undefined;
+  const usage = before.usage && usageAfter(before.usage, before.state, state);
+  return { state: { place, state, timeoutAtMs, seed, requests, ...(usage && { usage }) }, sends };
 };
+
+/** The step for a client's `input`; `undefined` for a retry. */
+export const inputStep =
+  <S, M extends Tagged, In, Out, P extends ParameterTable>(
+    onInput: Handlers<S, M, In, Out, P>['onInput'],
+    guard?: InputGuard,
+  ) =>
+  (s: HandlerNode<S, Out, P>, packet: Packet<Tagged>, nowMs = 0): Successor<typeof s, Tagged> | undefined => {
+    const { seqno, input } = packet.message as Extract<ClientMessage<In, Out>, { tag: 'input' }>;
+    const id = { client: packet.source, seqno };
+    if (seqno <= (s.requests.get(id.client)?.seqno ?? -1)) return undefined;
+    const accepted = { ...s, requests: s.requests.set(id.client, { seqno, reply: null }) };
+    const step = () => handle<S, M, In, Out, P>(accepted, nowMs, (context) => onInput?.(s.state, input, id, context));
+    return guard === undefined ? step() : (guard.request(s, id, input, step) as ReturnType<typeof step>);
+  };
 
 /** Request `seqno` may be accepted again. Earlier ones stay refused: a late copy of one must not execute twice. */
 const forgetting = <Out>(
@@ -143,6 +178,7 @@ export const handlerProtocol = <S, M extends Tagged, In, Out, P extends Paramete
   name: string,
   peerTags: readonly string[],
   { init, reboot, onStart, onInput, onMessage, onTimeout }: Handlers<S, M, In, Out, P>,
+  guard?: InputGuard,
 ): ActionProtocol<
   Members<P>,
   HandlerNode<S, Out, P>,
@@ -166,13 +202,11 @@ export const handlerProtocol = <S, M extends Tagged, In, Out, P extends Paramete
     const next = run({ ...s, seed }, nowMs, (context) => (onStart === undefined ? state : onStart(state, context)));
     return returning('reboot or onStart', next);
   });
-  const input = onAt(['input'], (s, packet: Packet<Tagged>, nowMs) => {
-    const [client, { seqno, input: asked }] = [packet.source, packet.message as Input];
-    if (seqno <= (s.requests.get(client)?.seqno ?? -1)) return undefined;
-    const accepted = { ...s, requests: s.requests.set(client, { seqno, reply: null }) };
-    return run(accepted, nowMs, (context) => onInput?.(s.state, asked, { client, seqno }, context));
-  });
-  const replyAgain = on(['input'], (s, { source, message }: Packet<Tagged>) => {
+  const input = onAt(['input'], inputStep(onInput, guard));
+  // An action of its own for the runtime's inputs would be a coverage goal that a wrapped system never reaches.
+  const replyAgain = on(guard ? ['input', 'redirect'] : ['input'], (s, packet: Packet<Tagged>) => {
+    const { source, message } = packet;
+    if (message.tag === 'redirect') return guard?.runtime(s, packet as never) as Successor<Node, Tagged> | undefined;
     const { seqno, reply } = s.requests.get(source) ?? {};
     if (seqno !== (message as Input).seqno || !reply) return undefined;
     const again = { tag: 'output', seqno, output: reply.output };

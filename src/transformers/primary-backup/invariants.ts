@@ -4,13 +4,18 @@ import { equalValues } from '../../refinement/values/index.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { O } from '../../spec/prelude.js';
 import type { StateMachine } from '../state-machine.js';
+import { type Copy, copyAfter } from './copy.js';
 import type { Entry, PairConstants, PairMessage } from './messages.js';
 import type { PairNode } from './protocol.js';
 import { type PairSpec, pairService } from './spec.js';
 
+interface LoggedEntry<A> extends Copy<A> {
+  readonly entry: Entry;
+}
+
 /** Ghost: the entries that the primary sent to the backup, in order, each with the machine's state after it. */
 export interface PairHistory<A> {
-  readonly log: { readonly entry: Entry; readonly machine: A }[];
+  readonly log: LoggedEntry<A>[];
 }
 
 const source = 'Verdi, PLDI 2015: primary-backup';
@@ -32,8 +37,8 @@ export const pairCluster = <A>(
       for (const { message } of sends) {
         if (host !== primary || message.tag !== 'replicate' || message.index !== history.log.length + 1) continue;
         const { entry } = message;
-        const { state } = machine.apply(stateAfter(history, history.log.length) as A, entry.body, entry.timeMs);
-        history.log.push({ entry, machine: state });
+        const [copy] = copyAfter(machine, history.log.at(-1) ?? service.init, entry);
+        history.log.push({ entry, ...copy });
       }
     },
     invariants: [

@@ -6,14 +6,16 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { add, successor } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
 import type { StateMachine } from '../state-machine.js';
+import { type Copy, copyAfter } from './copy.js';
 import type { Entry, PairConstants, PairMessage, Reply } from './messages.js';
 
 /** One node. `A` is the machine's state. */
-export interface PairNode<A> {
+export interface PairNode<A> extends Copy<A> {
   readonly me: EndPoint;
   readonly constants: PairConstants;
-  readonly machine: A;
   readonly count: number;
+  /** How many of the `count` entries were inputs of the runtime. Replies do not number those. */
+  readonly inputs?: number;
   readonly timeMs: number;
   readonly last: PersistentMap<EndPoint, Reply>;
   /** The head is at the backup, or on its way there. */
@@ -40,11 +42,14 @@ const replicating = <A>(s: PairNode<A>, nowMs: number): Successor<PairNode<A>, P
   };
 };
 
-const applied = <A>(machine: StateMachine<A>, s: PairNode<A>, { client, seqno, body, timeMs }: Entry): PairNode<A> => {
-  const { state, reply } = machine.apply(s.machine, body, timeMs);
+const applied = <A>(machine: StateMachine<A>, s: PairNode<A>, entry: Entry): PairNode<A> => {
+  const { client, seqno, timeMs } = entry;
+  const [copy, reply] = copyAfter(machine, s, entry);
   const count = successor(s.count);
-  const last = s.last.set(client, { tag: 'reply', seqno, index: count, body: reply });
-  return { ...s, machine: state, count, timeMs, last };
+  const { inputs = 0 } = s;
+  if (reply === undefined) return { ...s, ...copy, count, timeMs, inputs: successor(inputs) };
+  const last = s.last.set(client, { tag: 'reply', seqno, index: count - inputs, body: reply });
+  return { ...s, ...copy, count, timeMs, last };
 };
 
 export const pairProtocol = <A>(
@@ -85,7 +90,8 @@ export const pairProtocol = <A>(
       const [entry, ...queue] = s.queue;
       if (entry === undefined || source !== backupOf(s) || message.index !== s.count + 1) return undefined;
       const { state, sends } = replicating({ ...applied(machine, s, entry), queue }, nowMs);
-      return { state, sends: [to(s, entry.client, state.last.get(entry.client) as Reply), ...sends] };
+      const reply = state.last.get(entry.client);
+      return { state, sends: reply === undefined ? sends : [to(s, entry.client, reply), ...sends] };
     }),
     store: on('replicate', (s, { source, message: { index, entry } }) =>
       s.me === backupOf(s) && source === primaryOf(s) && index === s.count + 1

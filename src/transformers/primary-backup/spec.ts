@@ -6,11 +6,11 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { O } from '../../spec/prelude.js';
 import type { Service } from '../../spec/service.js';
 import type { StateMachine } from '../state-machine.js';
+import { type Copy, copyAfter } from './copy.js';
 import type { Entry, PairMessage } from './messages.js';
 
 /** The single copy of the machine. */
-export interface PairSpec<A> {
-  readonly machine: A;
+export interface PairSpec<A> extends Copy<A> {
   /** Each client's highest executed seqno. */
   readonly highest: PersistentMap<EndPoint, number>;
   /** By position, from 1. */
@@ -24,11 +24,13 @@ export const pairService = <A>(
 ): Service<PairSpec<A>, Entry, PairMessage> => ({
   name: machine.name,
   init: { machine: machine.initial, highest: PersistentMap.empty(), replies: PersistentMap.empty() },
-  next: ({ machine: before, highest, replies }, { client, seqno, body, timeMs }) => {
+  next: ({ highest, replies, ...before }, entry) => {
+    const { client, seqno } = entry;
     if (seqno <= (highest.get(client) ?? -1)) return O.none;
-    const { state, reply } = machine.apply(before, body, timeMs);
+    const [copy, reply] = copyAfter(machine, before, entry);
+    if (reply === undefined) return O.some({ ...copy, highest, replies });
     return O.some({
-      machine: state,
+      ...copy,
       highest: highest.set(client, seqno),
       replies: replies.set(replies.size + 1, { client, seqno, body: reply }),
     });

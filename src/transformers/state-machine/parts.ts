@@ -6,23 +6,19 @@ import { pureApply } from '../../protocol/purity/machine.js';
 import { unlessInMemory } from '../../protocol/purity/pure.js';
 import type { ClusterModel, Tagged } from '../../refinement/cluster/cluster.js';
 import { E } from '../../spec/prelude.js';
+import { versionSource } from '../../spec/version-source.js';
 import { type AskArguments, askedOf, wordsOf } from '../../system/ask-words.js';
 import type { ClientParts } from '../../system/asked-system.js';
 import { ModuleFault } from '../../system/modules.js';
 import { type AnyService, isService, type ServiceOver } from '../../system/service/api.js';
 import { serviceInvariants, tagOf, workloadOf } from '../../system/service/clients.js';
-import { definitionOf } from '../../system/service/definition.js';
+import { assertNeedsNoEngine, definitionOf } from '../../system/service/definition.js';
 import { fromJson } from '../../system/service/language.js';
 import { bytesOf, machineOf, requestIn, textOf } from '../../system/service/machine.js';
 import { positionModelOf } from '../../system/service/model.js';
 import { exampleLines } from '../../system/service/workload.js';
 import type { StateMachine } from '../state-machine.js';
-
-interface MachineRequest {
-  readonly tag: 'request';
-  readonly seqno: number;
-  readonly body: Uint8Array;
-}
+import { type LimitedMachine, type MachineRequest, machineLimits } from './limits.js';
 
 /** `position` counts the executed requests, from 1. */
 interface MachineReply {
@@ -33,7 +29,7 @@ interface MachineReply {
 
 interface MachineParts<A, M extends Tagged> {
   /** The given state machine, or the one that executes the given service. */
-  readonly machine: StateMachine<A>;
+  readonly machine: LimitedMachine<A>;
   readonly api?: AnyService;
   /** Adds the checks of a service to the system's `cluster` part. */
   readonly checked: <S, G, Spec, Step>(model: ClusterModel<S, M, G, Spec, Step>) => ClusterModel<S, M, G, Spec, Step>;
@@ -91,6 +87,7 @@ const withService = <A, M extends Tagged>(
   };
   return {
     ...raw,
+    machine: { ...raw.machine, serviceLimits: machineLimits(service, raw.machine) },
     api,
     checked: (model) => ({ ...model, invariants: [...serviceInvariants(service, valueIn), ...model.invariants] }),
     asks: exampleLines(service),
@@ -100,8 +97,8 @@ const withService = <A, M extends Tagged>(
       request: (line, seqno) => ({ tag: 'request', seqno, body: bytesOf(language.lineOf(language.parse(line))) }),
       answer: (line, seqno, message) =>
         replyIn(message)?.seqno === seqno ? language.resultOf(tagOf(line), valueIn(message)) : undefined,
-      call: ({ message }) => {
-        if (message.tag !== 'request') return undefined;
+      call: ({ source, message }) => {
+        if (message.tag !== 'request' || source === versionSource) return undefined;
         const request = requestIn(language, (message as MachineRequest).body);
         // An invalid request is refused, but it still takes a position.
         return E.isLeft(request) ? { op: '', args: [] } : language.callOf(request.right);
@@ -122,8 +119,10 @@ export const stateMachineParts = <A, M extends { readonly tag: string }>(
   given: StateMachine<A> | ServiceOver<A>,
   replyIn: (message: M | MachineRequest) => MachineReply | undefined,
 ): MachineParts<A, M | MachineRequest> => {
-  if (isService(given))
+  if (isService(given)) {
+    assertNeedsNoEngine(definitionOf(given), `${transformer}(api)`);
     return withService(stateMachineParts<A, M>(transformer, machineOf<A>(given), replyIn), given, replyIn);
+  }
   const machine = given;
   assertMachine(transformer, machine as StateMachine<unknown>);
   const reading =

@@ -12,6 +12,7 @@ export const machineSimulation = <A>(
   asks: readonly string[],
   clientsOf: (constants: MachineConstants) => ClientParts<MachineMessage>,
   askArguments?: AskArguments,
+  isService = false,
 ): SimulationParts<MachineTypes<A>> => ({
   claims: { safeUnder: networks, liveUnder: networks },
   workloadVersion: 3,
@@ -29,6 +30,7 @@ export const machineSimulation = <A>(
       constants,
       hosts: nodes,
       handsOver,
+      hasQuotas: isService && options.holdVersion !== 1 && random.chance(0.25),
       progress: (healed) => thenAgreement(users.progress(healed), healed),
     };
   },

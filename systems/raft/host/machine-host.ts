@@ -7,6 +7,7 @@ import {
   type Host,
   type StepIo,
   StopNode,
+  versionSource,
 } from '../../../src/host/index.js';
 import type { Image, MemberChange } from '../shared/core.js';
 import {
@@ -16,8 +17,9 @@ import {
   type Executable,
   type MachineConstants,
   type MachineMessage,
-  noPieces,
+  piecesOf,
   type Reply,
+  type Usage,
 } from '../shared/machine.js';
 import type { Entry } from '../shared/messages.js';
 import { consuming } from './actions.js';
@@ -36,6 +38,7 @@ const appliesMax = 256;
 export class MachineHost implements Host<MachineMessage, ActionRecord> {
   life = 0;
   app: unknown;
+  usage: Usage | undefined;
   time = 0;
   count = 0;
   readonly replies = new Map<EndPoint, Reply>();
@@ -53,7 +56,7 @@ export class MachineHost implements Host<MachineMessage, ActionRecord> {
     this.consensus = new Consensus(
       { me, founders: nodes, contacts: nodes, parameters },
       {
-        pieces: noPieces,
+        pieces: piecesOf(executable),
         life: () => this.life,
         capture: () => this.#capture(),
         install: (_, image) => this.#install(image),
@@ -107,6 +110,11 @@ export class MachineHost implements Host<MachineMessage, ActionRecord> {
     const decoded = commandCodec.decode(data);
     if (E.isLeft(decoded)) return;
     const { client, seqno } = decoded.right;
+    const limits = this.#executable.serviceLimits;
+    if (limits !== undefined && client === versionSource) {
+      this.usage = limits.configured(this.usage, this.app, seqno);
+      return;
+    }
     const last = this.replies.get(client);
     if (last !== undefined && seqno <= last.seqno) return;
     if (stamp > this.time) this.time = stamp;
@@ -120,7 +128,9 @@ export class MachineHost implements Host<MachineMessage, ActionRecord> {
   /** The protocol runs the same state machine, so it cannot take over after an exception. */
   #apply({ client, seqno, body }: Command): Uint8Array {
     try {
-      const { state, reply } = this.#executable.apply(this.app, body, this.time);
+      const limited = this.usage && this.#executable.serviceLimits?.apply(this.usage, this.app, body, this.time);
+      this.usage = limited?.usage;
+      const { state, reply } = limited ?? this.#executable.apply(this.app, body, this.time);
       this.app = state;
       return reply;
     } catch (cause) {
@@ -141,13 +151,16 @@ export class MachineHost implements Host<MachineMessage, ActionRecord> {
     const replies = [...this.replies.keys()]
       .sort()
       .map((client) => [client, this.replies.get(client) as Reply] as const);
-    return { head: this.#codec.encode({ app: this.app, time: this.time, count: this.count, replies }), app: null };
+    const { app, time, count, usage } = this;
+    if (usage !== undefined) return { head: this.#codec.encode({ app: null, time, count, replies, usage }), app };
+    return { head: this.#codec.encode({ app, time, count, replies }), app: null };
   }
 
-  #install({ head }: Image): boolean {
+  #install({ head, app }: Image): boolean {
     const record = this.#codec.decode(head);
     if (record === undefined) return false;
-    this.app = record.app;
+    this.app = record.usage === undefined ? record.app : app;
+    this.usage = record.usage;
     this.time = record.time;
     this.count = record.count;
     this.replies.clear();

@@ -11,8 +11,9 @@ import {
   type Packet,
   PersistentMap,
   uncheckedProtocolOf,
+  versionSource,
 } from '../../../src/protocol/index.js';
-import type { MemberChange } from '../shared/core.js';
+import type { MemberChange, Pieces } from '../shared/core.js';
 import {
   type AppliedCodec,
   type ClientMessage,
@@ -20,9 +21,11 @@ import {
   type Executable,
   type MachineConstants,
   type MachineMessage,
-  noPieces,
+  piecesOf,
   type Reply,
+  type Usage,
 } from '../shared/machine.js';
+import type { Entry } from '../shared/messages.js';
 import { coreActions, type Front } from './core.js';
 import { appliedOne, nextCommitted } from './follower.js';
 import { appendedByLeader, mayPropose } from './leader.js';
@@ -33,6 +36,7 @@ import { type Context, initRaft, isLeader, type Raft } from './state.js';
 /** What the applied entries have led to. */
 export interface Applied<A> {
   readonly app: A;
+  readonly usage?: Usage;
   readonly time: number;
   /** The number of executed requests. */
   readonly count: number;
@@ -62,17 +66,19 @@ const contextOf = ({ me, life, constants }: Server): Context => ({
 
 const withRaft = (s: Server, raft: Raft): Server => ({ ...s, raft });
 
-const frontOf = (codec: AppliedCodec): Front<Server> => ({
+const frontOf = (codec: AppliedCodec, pieces: Pieces): Front<Server> => ({
   contextOf,
   withRaft,
-  piecesOf: () => noPieces,
-  capture: ({ machine }) => ({
-    head: codec.encode({ ...machine, replies: [...machine.replies].sort(([a], [b]) => (a < b ? -1 : 1)) }),
-    app: null,
-  }),
-  install: (s, _, { head }) => {
+  piecesOf: () => pieces,
+  capture: ({ machine }) => {
+    const record = { ...machine, replies: [...machine.replies].sort(([a], [b]) => (a < b ? -1 : 1)) };
+    if (machine.usage === undefined) return { head: codec.encode(record), app: null };
+    return { head: codec.encode({ ...record, app: null }), app: machine.app };
+  },
+  install: (s, _, { head, app }) => {
     const record = codec.decode(head);
-    return record && { ...s, machine: { ...record, replies: PersistentMap.of(record.replies) } };
+    if (record === undefined) return undefined;
+    return { ...s, machine: { ...record, ...(record.usage && { app }), replies: PersistentMap.of(record.replies) } };
   },
 });
 
@@ -97,24 +103,37 @@ const admitted = (s: Server, packet: Packet<Extract<ClientMessage, { tag: 'reque
   return { state: withRaft(s, appendedByLeader(r, data, null, nowMs)), sends: [] };
 };
 
+/** The applied state after `entry`. If that executes a request, the result has its client and its reply. */
+export const appliedAfter = <A>(
+  executable: Executable<A>,
+  machine: Applied<A>,
+  entry: Entry,
+): { readonly machine: Applied<A>; readonly answer?: readonly [EndPoint, Reply] } => {
+  const command = commandCodec.decode(entry.data);
+  if (E.isLeft(command)) return { machine };
+  const { client, seqno, body } = command.right;
+  const { app, count, replies } = machine;
+  const limits = executable.serviceLimits;
+  if (limits !== undefined && client === versionSource) {
+    const usage = limits.configured(machine.usage, app, seqno);
+    return { machine: { ...machine, ...(usage && { usage }) } };
+  }
+  // A client that retried at a new leader can have its request in the log twice.
+  if (seqno <= (replies.get(client)?.seqno ?? -1)) return { machine };
+  const time = Math.max(machine.time, entry.stamp);
+  const limited = machine.usage && limits?.apply(machine.usage, app, body, time);
+  const result = limited ?? executable.apply(app, body, time);
+  const reply: Reply = { tag: 'reply', seqno, count: count + 1, body: result.reply };
+  const next = { app: result.state, time, count: count + 1, replies: replies.set(client, reply) };
+  return { machine: limited ? { ...next, usage: limited.usage } : next, answer: [client, reply] };
+};
+
 const executed = (s: Server, executable: Executable<unknown>): Result => {
   const entry = nextCommitted(s.raft);
   if (entry === undefined) return undefined;
-  const next = withRaft(s, appliedOne(s.raft));
-  const command = commandCodec.decode(entry.data);
-  if (E.isLeft(command)) return { state: next, sends: [] };
-  const { client, seqno, body } = command.right;
-  const { app, count, replies } = s.machine;
-  // A client that retried at a new leader can have its request in the log twice.
-  if (seqno <= (replies.get(client)?.seqno ?? -1)) return { state: next, sends: [] };
-  const time = Math.max(s.machine.time, entry.stamp);
-  const result = executable.apply(app, body, time);
-  const reply: Reply = { tag: 'reply', seqno, count: count + 1, body: result.reply };
-  const state = {
-    ...next,
-    machine: { app: result.state, time, count: count + 1, replies: replies.set(client, reply) },
-  };
-  return isLeader(s.raft) ? answering(state, client, reply) : { state, sends: [] };
+  const { machine, answer } = appliedAfter(executable, s.machine, entry);
+  const state = { ...withRaft(s, appliedOne(s.raft)), machine };
+  return answer !== undefined && isLeader(s.raft) ? answering(state, ...answer) : { state, sends: [] };
 };
 
 /** A node that lost its state votes again once it has caught up. The state machine does not see that. */
@@ -134,7 +153,7 @@ export const machineProtocol = <A>(
   codec: AppliedCodec,
 ): ActionProtocol<MachineConstants, MachineServer<A>, MachineMessage, ActionStep<MachineMessage>> => {
   const { onAt, when, choosing } = actionsOf<Server, MachineMessage>();
-  const { deciding, sending: all } = coreActions<Server, MachineMessage>(frontOf(codec));
+  const { deciding, sending: all } = coreActions<Server, MachineMessage>(frontOf(codec, piecesOf(executable)));
   // No leader is ever removed from a cluster whose nodes are fixed.
   const { abdicate: _, ...sending } = all;
   const init = (constants: MachineConstants, me: EndPoint): Server => ({

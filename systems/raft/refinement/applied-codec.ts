@@ -12,13 +12,13 @@ const parsed = (bytes: Uint8Array): unknown => {
 };
 
 export const appliedCodec: AppliedCodec = {
-  encode: ({ app, time, count, replies }) =>
-    new TextEncoder().encode(JSON.stringify(toPlain([app, time, count, replies]))),
+  encode: ({ app, time, count, replies, usage }) =>
+    new TextEncoder().encode(JSON.stringify(toPlain([app, time, count, replies, ...(usage ? [usage] : [])]))),
   decode: (bytes) => {
     const fields = parsed(bytes);
     if (!Array.isArray(fields)) return undefined;
-    const [app, time, count, replies] = fields as unknown[];
+    const [app, time, count, replies, usage] = fields as unknown[];
     if (typeof time !== 'number' || typeof count !== 'number' || !Array.isArray(replies)) return undefined;
-    return { app, time, count, replies: replies as AppliedRecord['replies'] };
+    return { app, time, count, replies: replies as AppliedRecord['replies'], ...(usage ? { usage } : {}) };
   },
 };

@@ -48,7 +48,10 @@ export const machineCluster = <A>(
     'verdi-raft',
     ({ raft, machine: own }, host, { history }) => {
       const { spec } = run(service.init, history.raft.committed, raft.applied);
-      const isCorrect = equalValues(spec.app, own.app) && spec.replies.size === own.count && spec.time === own.time;
+      const isCorrect =
+        equalValues([spec.app, spec.usage], [own.app, own.usage]) &&
+        spec.replies.size === own.count &&
+        spec.time === own.time;
       return isCorrect ? undefined : { host, applied: raft.applied };
     },
   );

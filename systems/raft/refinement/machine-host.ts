@@ -1,23 +1,31 @@
 /** Ties the host code of `raft(stateMachine)` to its protocol. */
 import type { EndPoint } from '../../../src/protocol/index.js';
-import { type Component, table } from '../../../src/refinement/index.js';
+import { type Component, type PersistentComponent, table } from '../../../src/refinement/index.js';
 import { MachineHost } from '../host/machine-host.js';
 import type { MachineServer } from '../protocol/machine.js';
 import type { AppliedCodec, Executable, MachineConstants } from '../shared/machine.js';
 import { coreComponents, restoreCore } from './components.js';
 import { coreHealth } from './health.js';
+import { runningService } from './machine-service.js';
 
 type Server = MachineServer<unknown>;
 
+const app: PersistentComponent<MachineHost, Server> = {
+  kind: 'persistent',
+  name: 'app',
+  host: (h) => h.app,
+  protocol: (s) => s.machine.app,
+};
+
 const components: readonly Component<MachineHost, Server>[] = [
-  ...coreComponents<MachineHost, Server>(),
+  ...coreComponents<MachineHost, Server>(app),
   {
     kind: 'whole',
     name: 'machine',
-    host: (h) => [h.life, h.time, h.count],
-    protocol: (s) => [s.life, s.machine.time, s.machine.count],
+    host: (h) => [h.life, h.time, h.count, h.usage ?? null],
+    protocol: (s) => [s.life, s.machine.time, s.machine.count, s.machine.usage ?? null],
   },
-  { kind: 'persistent', name: 'app', host: (h) => h.app, protocol: (s) => s.machine.app },
+  app,
   table(
     'replies',
     (h: MachineHost) => h.replies,
@@ -29,6 +37,7 @@ const restore = (host: MachineHost, { life, raft, machine }: Server): void => {
   restoreCore(host, raft);
   host.life = life;
   host.app = machine.app;
+  host.usage = machine.usage;
   host.time = machine.time;
   host.count = machine.count;
   for (const [client, reply] of machine.replies) host.replies.set(client, reply);
@@ -47,9 +56,12 @@ export const hostedMachine = (executable: Executable<unknown>, codec: AppliedCod
     hasLeft: () => false,
     newcomers: () => noNewcomers,
   },
-  health: ({ consensus: { server }, count }: MachineHost) => ({
+  health: ({ consensus: { server }, count, usage }: MachineHost) => ({
     ...coreHealth(server, server.log.config),
     requests: count,
+    ...(usage && { memory: usage }),
   }),
+  activeVersion: ({ usage }: MachineHost) => (usage === undefined ? 1 : 2),
+  runningService: (host: MachineHost) => host.usage && runningService(executable, host, host.consensus.server),
   handOver: (host: MachineHost) => host.consensus.handOver(),
 });

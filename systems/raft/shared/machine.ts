@@ -7,6 +7,7 @@ import {
   type EndPoint,
   joinSchemas,
   type Members,
+  type Packet,
   type ParameterTable,
   type Schema,
   schema,
@@ -58,15 +59,36 @@ export const machineParameterTable = {
 /** The nodes and the parameters of a cluster. */
 export type MachineConstants = Members<typeof machineParameterTable>;
 
+/** A service's memory quota. It exists from protocol version 2 on, and is empty until the first quota. */
+export interface Usage {
+  readonly limitBytes?: number;
+  readonly usedBytes?: number;
+}
+
+/** What `stateMachineParts` adds to the machine of a service. */
+export interface ServiceLimits<A> extends Omit<Pieces, 'initial'> {
+  configured(usage: Usage | undefined, state: A, input: number): Usage | undefined;
+  apply(
+    usage: Usage,
+    state: A,
+    request: Uint8Array,
+    timeMs: number,
+  ): { readonly state: A; readonly reply: Uint8Array; readonly usage: Usage };
+  screen(state: A, packet: Packet<MachineMessage>): Packet<MachineMessage> | undefined;
+}
+
 /** The part of a state machine that a server runs. */
 export interface Executable<A> {
   readonly initial: A;
+  readonly serviceLimits?: ServiceLimits<A>;
   apply(state: A, request: Uint8Array, timeMs: number): { readonly state: A; readonly reply: Uint8Array };
 }
 
 /** The applied state, as a snapshot carries it. */
 export interface AppliedRecord {
+  /** Null if there is a `usage`: the state then follows in pieces. */
   readonly app: unknown;
+  readonly usage?: Usage;
   readonly time: number;
   readonly count: number;
   /** Each client's last reply, sorted by client. */
@@ -85,3 +107,13 @@ export const noPieces: Pieces = {
   piece: () => ({ bytes: new Uint8Array(), next: null }),
   join: () => E.right(null),
 };
+
+/** A service's state follows the head in pieces, but only from protocol version 2 on. */
+export const piecesOf = ({ serviceLimits: limits }: Executable<unknown>): Pieces =>
+  limits === undefined
+    ? noPieces
+    : {
+        initial: null,
+        piece: (app, after, bytesMax) => (app === null ? noPieces : limits).piece(app, after, bytesMax),
+        join: (app, bytes) => (bytes.length === 0 ? noPieces : limits).join(app, bytes),
+      };

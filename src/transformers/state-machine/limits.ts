@@ -1,0 +1,87 @@
+/** How the transformers of a state machine keep a service within its limits. */
+
+import { isStackOverflow } from '../../protocol/purity/call-stack.js';
+import { growthOf } from '../../protocol/values/footprint.js';
+import { joinPiece, pieceOf } from '../../protocol/values/pieces.js';
+import type { Tagged } from '../../refinement/cluster/cluster.js';
+import type { Versions } from '../../refinement/definition.js';
+import type { RunningService } from '../../refinement/running-service.js';
+import type { Packet } from '../../spec/packet.js';
+import { E } from '../../spec/prelude.js';
+import { type Definition, execute, overflowFailure } from '../../system/service/definition.js';
+import { reportFailure } from '../../system/service/failures.js';
+import { jsonOf } from '../../system/service/language.js';
+import { bytesOf, requestIn, textOf } from '../../system/service/machine.js';
+import {
+  configured,
+  drainingFactor,
+  limitVersions,
+  outOfMemory,
+  type Usage,
+  withStackMargin,
+} from '../service-limits.js';
+import type { StateMachine } from '../state-machine.js';
+
+export interface MachineRequest {
+  readonly tag: 'request';
+  readonly seqno: number;
+  readonly body: Uint8Array;
+}
+
+interface Limited<A> {
+  readonly state: A;
+  readonly reply: Uint8Array;
+  readonly usage: Usage;
+}
+
+/** What a service has beyond a plain state machine. */
+export interface MachineLimits<A> {
+  /** The usage after a request from `versionSource`, whose seqno is the `input`. Such a request gets no reply. */
+  configured(usage: Usage | undefined, state: A, input: number): Usage | undefined;
+  /** Replaces the machine's `apply` once there is a usage. */
+  apply(usage: Usage, state: A, request: Uint8Array, timeMs: number): Limited<A>;
+  /** `RunningService.screen`, for the node that orders requests. */
+  screen<M extends Tagged>(state: A, packet: Packet<M>): Packet<M> | undefined;
+  versions<S, M>(
+    usageOf: (state: S) => Usage | undefined,
+    runningService: (state: S) => RunningService<M | MachineRequest>,
+  ): Versions<unknown, S, M | MachineRequest>;
+  readonly piece: typeof pieceOf;
+  readonly join: typeof joinPiece;
+}
+
+/** Precedes the name of a request that failed its screening. No valid request starts with it. */
+const overflowMark = '!';
+
+/** The limits of `service`, which `machine` executes. */
+export const machineLimits = <A>(service: Definition, machine: StateMachine<A>): MachineLimits<A> => ({
+  configured,
+  apply: (usage, before, request, timeMs) => {
+    const refused = (reply: unknown): Limited<A> => ({ state: before, reply: bytesOf(jsonOf(reply)), usage });
+    const marked = request[0] === overflowMark.charCodeAt(0) ? textOf(request).slice(1) : '';
+    if (service.requests.has(marked)) return refused(overflowFailure(marked));
+    const { state, reply } = machine.apply(before, request, timeMs);
+    const { limitBytes, usedBytes = 0 } = usage;
+    if (limitBytes === undefined || state === before) return { state, reply, usage };
+    const { bytes, entries } = growthOf(before, state);
+    if (bytes > 0 && usedBytes + bytes > limitBytes * (entries > 0 ? 1 : drainingFactor)) return refused(outOfMemory);
+    return { state, reply, usage: { limitBytes, usedBytes: usedBytes + bytes } };
+  },
+  screen: (state, packet) => {
+    if (packet.message.tag !== 'request') return undefined;
+    const request = requestIn(service.language, (packet.message as Tagged as MachineRequest).body);
+    if (E.isLeft(request)) return undefined;
+    // Any other exception recurs in the step itself, which reports it.
+    const tried = E.tryCatch(() => withStackMargin(() => execute(service, state, request.right)), String);
+    if (E.isLeft(tried) || !isStackOverflow(tried.right.thrown)) return undefined;
+    reportFailure(service.name, request.right.tag, tried.right);
+    return { ...packet, message: { ...packet.message, body: bytesOf(overflowMark + request.right.tag) } };
+  },
+  versions: (usageOf, runningService) =>
+    limitVersions((seqno) => ({ tag: 'request' as const, seqno, body: new Uint8Array() }), usageOf, runningService),
+  piece: pieceOf,
+  join: joinPiece,
+});
+
+/** A state machine, which has limits if it executes a service. */
+export type LimitedMachine<A> = StateMachine<A> & { readonly serviceLimits?: MachineLimits<A> };

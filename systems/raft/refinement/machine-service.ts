@@ -1,0 +1,14 @@
+/** What the runtime of a `raft(api)` node sees of its service. The host and the protocol name these fields alike. */
+import type { Packet } from '../../../src/protocol/index.js';
+import type { Applied } from '../protocol/machine.js';
+import type { Executable, MachineMessage } from '../shared/machine.js';
+
+/** A server that follows a leader only redirects requests, so it need not screen them. */
+export const runningService = <A>(
+  { serviceLimits }: Executable<A>,
+  { app, time, count }: Pick<Applied<A>, 'app' | 'time' | 'count'>,
+  { role }: { readonly role: string },
+) => ({
+  replica: { position: count, timeMs: time, state: app },
+  screen: (packet: Packet<MachineMessage>) => (role === 'follower' ? undefined : serviceLimits?.screen(app, packet)),
+});
