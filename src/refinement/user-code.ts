@@ -39,7 +39,7 @@ export interface UserCode<C, S, H> {
 
 /** How an error about changed behavior ends. */
 export const declareVersionAdvice =
-  "To change what a request does, keep the old declaration and add a version: service({ ..., version: 2, upgrade: { from: v1, migrate } }). For code that is not an engine's service, see docs/code-changes.md";
+  "To change an application's requests, keep the old declaration and add a version: service({ ..., version: 2, upgrade: { from: v1, migrate } }). For other forms, and for repairs, see docs/code-changes.md";
 
 let executed: Set<string> | undefined;
 

@@ -25,7 +25,7 @@ import { E } from '../spec/prelude.js';
 import { type Identity, otherVersion, type StoreOwner, snapshotTerm, startThat, versionsIn } from './identity.js';
 import type { Replay } from './replay.js';
 import { damagedSnapshot, readSnapshot } from './snapshot.js';
-import { editIn } from './state-digests.js';
+import { editAdvice, editIn } from './state-digests.js';
 import { strangeField } from './state-form.js';
 import { type Damage, damaged, type StorageProblem } from './storage-problem.js';
 
@@ -72,6 +72,8 @@ export interface FollowedParts<T extends HostTypes> extends RecordsParts {
   readonly me: EndPoint;
   /** Whether their node may be writing further ones. */
   readonly mayRun?: boolean;
+  /** With it, a WAL whose state digests do not match is reported and replayed, not refused. */
+  readonly onStateChanged?: ((message: string) => void) | undefined;
 }
 
 /** What a node was after its last record. */
@@ -202,7 +204,7 @@ interface Checkpoint {
 
 /** The state after all steps that `reader` reads. */
 const runThrough = <T extends HostTypes>(
-  { definition, me, mayRun }: FollowedParts<T>,
+  { definition, me, mayRun, onStateChanged }: FollowedParts<T>,
   replay: Replay,
   reader: JournalReader<unknown>,
   initial: unknown,
@@ -210,6 +212,7 @@ const runThrough = <T extends HostTypes>(
 ): E.Either<StorageProblem, { readonly state: unknown; readonly lastMs: number }> => {
   let state = initial;
   let lastMs = sinceMs;
+  let firstEdit: string | undefined;
   for (let item = reader.next(); item.tag !== 'nothing'; item = reader.next()) {
     if (item.tag === 'fault') {
       // Damage behind the last write that is known to have come to its end: of those steps nothing left.
@@ -218,6 +221,8 @@ const runThrough = <T extends HostTypes>(
       if (mayRun === true && reader.wasOverwritten) break;
       return E.left(damaged(`${reader.path} is damaged: ${String(item.violation.evidence.why)}`));
     }
+    // The repair of a step that stopped the node may add a field to the initial state. All later changes have matched.
+    if (item.tag === 'ended' && item.why.endsWith('was refused') && onStateChanged === undefined) firstEdit = undefined;
     if (item.tag !== 'step') continue;
     const { record } = item;
     let verdict: ReturnType<typeof refineStep<HostTypes>>;
@@ -231,7 +236,11 @@ const runThrough = <T extends HostTypes>(
     }
     const after = E.isLeft(verdict) ? undefined : (verdict.right.at(-1)?.after ?? state);
     const edit = editIn(definition, replay, me, record, state, after);
-    if (edit !== undefined) return E.left(`step ${record.step} in ${reader.path} ${edit}`);
+    if (edit !== undefined) {
+      firstEdit ??= `step ${record.step} in ${reader.path} ${edit}`;
+      const mayGoOn = onStateChanged !== undefined || typeof record.stateDigest !== 'number';
+      if (after === undefined || !mayGoOn) return E.left(`${firstEdit}. ${editAdvice}`);
+    }
     if (E.isLeft(verdict))
       return E.left(
         `step ${record.step} in ${reader.path} is not allowed by this build's protocol (${verdict.left.code} under version ${replay.version} of ${definition.name}): if the protocol has changed, declare the earlier rules in versions.earlier, or start the build that wrote the WAL and stop it with SIGTERM`,
@@ -239,6 +248,8 @@ const runThrough = <T extends HostTypes>(
     state = after;
     for (const event of record.events) if (event.tag === 'clock') lastMs = event.timeMs;
   }
+  if (firstEdit !== undefined && onStateChanged === undefined) return E.left(`${firstEdit}. ${editAdvice}`);
+  if (firstEdit !== undefined) onStateChanged?.(`Acknowledged data may have changed: ${firstEdit}.`);
   return E.right({ state, lastMs });
 };
 

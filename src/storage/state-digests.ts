@@ -47,8 +47,11 @@ export const editIn = <T extends HostTypes>(
   if (stateDigest === undefined || stateOf === undefined) return undefined;
   if (after !== undefined && matchesDigest(stateDigest, stateOf(before), stateOf(after))) return undefined;
   const names = requestsDuring(() => refineStep(refinement, me, before, record)).map((name) => `"${name}"`);
-  const unnamed = typeof stateDigest === 'number' ? 'a request or a handler' : 'the initial state';
+  const unnamed = typeof stateDigest === 'number' ? 'a request, its declaration or a handler' : 'the initial state';
   const cause = names.length === 0 ? unnamed : `the request ${names.join(' or ')}`;
   const found = after === undefined ? 'gives other messages' : 'gives another state';
-  return `${found} than when it was written, because ${cause} has changed under the same version. Start the code that wrote the WAL, and stop it with SIGTERM. ${declareVersionAdvice}`;
+  return `${found} than when it was written, because ${cause} has changed under the same version`;
 };
+
+/** What to do about a result of `editIn`. */
+export const editAdvice = `Start the code that wrote the WAL, and stop it with SIGTERM. ${declareVersionAdvice}`;

@@ -199,6 +199,7 @@ const storageIn = <T extends HostTypes>(
       afterStep: queueMicrotask,
       waits: true,
       onStateNotWritten,
+      onStateChanged: options.acceptChangedCode === true ? (message) => options.onCodeChanged?.(message) : undefined,
     },
     mayRejoin: letsForgottenIn(definition) && canReturn(definition, config, { ...options, join: true }),
     overwrite: overwriteFile,
@@ -328,7 +329,8 @@ export const startRealNode = async <T extends HostTypes>(
     const objection = await objectionTo(definition, shape, withKeys, options);
     const mayRejoin = canReturn(definition, withKeys, options);
     if (objection !== undefined && !(letsForgottenIn(definition) && mayRejoin)) return E.left(objection);
-    const prepared = await prepare(given, shape, access, objection !== undefined || joins);
+    const hasLostState = objection !== undefined || joins;
+    const prepared = await prepare(given, shape, access, hasLostState);
     if (E.isLeft(prepared)) return prepared;
     const { constants, ...request } = prepared.right;
     const { config, terms } = request;
@@ -343,7 +345,8 @@ export const startRealNode = async <T extends HostTypes>(
     if (dataDir !== undefined) access.store(dataDir);
     return new Promise((resolve, reject) => {
       const started = () => E.right({ node: made, constants, transport, access, close });
-      const outcome: Outcome = { resolve: (why) => resolve(why === undefined ? started() : E.left(why)), reject };
+      const refused = (why: string) => E.left(guard?.explain(why) ?? why);
+      const outcome: Outcome = { resolve: (why) => resolve(why === undefined ? started() : refused(why)), reject };
       const setup = { definition, cluster: config, terms, judge, allowsUnderstudy: options.understudy === true };
       const made: Node<T> = new Node(setup, environmentOn(transport, request, guard), listenerFor(request, outcome));
       node = made;
@@ -355,14 +358,7 @@ export const startRealNode = async <T extends HostTypes>(
         );
         storage = storageIn(watch.disk, dataDir, request, judge, guard, outcome);
       }
-      made.start({
-        storage,
-        joins,
-        hasLostState: objection !== undefined || joins,
-        mayRejoin,
-        holdVersion,
-        versionMin,
-      });
+      made.start({ storage, joins, hasLostState, mayRejoin, holdVersion, versionMin });
     });
   };
 

@@ -47,7 +47,7 @@ export interface ServeOptions extends NodeEvents {
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
   /** The highest protocol version that this node proposes to the cluster; by default that of its build. */
   readonly holdVersion?: number | undefined;
-  /** Starts even if the user's code behaves differently from the cluster's. A WAL must still replay exactly. */
+  /** Starts even if the user's code behaves differently from the cluster's, or replays the WAL to another state. */
   readonly acceptChangedCode?: boolean | undefined;
   /** The node starts with such code, because of `acceptChangedCode` or because it is the only member. */
   readonly onCodeChanged?: (message: string) => void;

@@ -506,7 +506,7 @@ export const registerServe = (program: Command): void => {
     )
     .option(
       '--accept-changed-code',
-      'start although your service or handlers behave differently under the same version',
+      'start although your service or handlers behave differently under the same version; after a crash, this can change acknowledged data',
     )
     .addOption(maxMemoryOption())
     .option('--run <who>', runHelp)

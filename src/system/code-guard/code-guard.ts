@@ -9,6 +9,7 @@ import { equalValues } from '../../refinement/values/index.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { hasIdentity } from '../../storage/identity.js';
+import { editAdvice } from '../../storage/state-digests.js';
 import type { ServeOptions } from '../serve-options.js';
 import { type CodeRecord, readCodeFile, writeCodeFile } from './code-file.js';
 import { answerQuery, CodeQuery, packed, type Topic } from './exchange.js';
@@ -101,6 +102,14 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     if (objection !== undefined) return E.left(objection);
     this.#record = this.#code.record([record, this.#peer?.record].filter((one) => one !== undefined));
     return E.right(undefined);
+  }
+
+  /** Adds what the samples show to the refusal of a WAL, which cannot name a request that no longer parses. */
+  explain(why: string): string {
+    const change = this.#stored && why.includes(editAdvice) ? this.#code.changeFrom(this.#stored, 0) : undefined;
+    return change === undefined
+      ? why
+      : why.replace(editAdvice, () => `Compared with the earlier code, ${change.words}. ${editAdvice}`);
   }
 
   commit(): E.Either<string, void> {

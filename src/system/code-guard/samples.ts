@@ -28,7 +28,7 @@ export interface Fingerprint {
 
 const samplesMax = 600;
 const sequencesMax = 200;
-const cpuMsMax = 400;
+const cpuMsMax = 1000;
 
 /** A generated argument can make a request loop or allocate without end. Such requests are not sampled. */
 const sequenceMsMax = 100;

@@ -94,10 +94,12 @@ const outcome = (reply: unknown, effects: unknown): ReturnType<Run['send']> => {
   return { reply, digest: changeDigest(undefined, [reply, effects]) };
 };
 
-/** It digests whole states, because this code may modify its state in place. */
 const instanceRun = (instance: CodeInstance, decode = (reply: unknown): unknown => reply): Run => ({
   initial: instance.state(),
-  send: (line) => outcome(decode(instance.send(line)), instance.state()),
+  send: (line) => {
+    const before = instance.state();
+    return outcome(decode(instance.send(line)), changeDigest(before, instance.state()));
+  },
 });
 
 /** A sample with this name lists requests of the previous version, and continues from the migration of their result. */

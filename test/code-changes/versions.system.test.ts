@@ -1,0 +1,161 @@
+/** Fingerprints and requests across the versions of a service, without nodes. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { E, messagesOf, S, service } from '../../src/index.js';
+import { endPoint } from '../../src/spec/endpoint.js';
+import { type CodeRecord, readCodeFile, writeCodeFile } from '../../src/system/code-guard/code-file.js';
+import { LoadedCode } from '../../src/system/code-guard/loaded-code.js';
+import { behaviorOf } from '../../src/system/code-guard/samples.js';
+import type { AnyService } from '../../src/system/service/api.js';
+import { definitionOf } from '../../src/system/service/definition.js';
+import { explainedRefusal, loggedLine, loggedRequest, replyToWriter } from '../../src/system/service/logged-request.js';
+import { machineOf } from '../../src/system/service/machine.js';
+import { handlers } from '../../src/transformers/index.js';
+
+const n = S.int(0, 100);
+
+const v1 = service({
+  name: 'sum',
+  init: 0,
+  requests: {
+    add: { args: { plus: n, minus: n }, apply: (sum, { plus, minus }) => [sum + plus - minus, 'ok'] },
+    reset: { args: { to: n }, apply: (_, { to }) => [to, 'ok'] },
+    get: { returns: S.struct({ sum: S.float }), read: (sum) => ({ sum }) },
+  },
+});
+
+const v2 = (fee = 0, factor = 1): AnyService =>
+  service({
+    name: 'sum',
+    version: 2,
+    init: 0,
+    upgrade: { from: v1, migrate: (sum) => sum * factor },
+    requests: {
+      add: {
+        args: { minus: n, plus: n, times: S.optional(n, 1) },
+        apply: (sum, { plus, minus, times }) => [sum + times * (plus - minus) - fee, 'ok'],
+      },
+      reset: { args: { value: S.optional(n, 0) }, apply: (_, { value }) => [value, 'ok'] },
+      get: { returns: S.struct({ sum: S.float, fee: n }), read: (sum) => ({ sum, fee }) },
+    },
+  });
+
+const loaded = (api: AnyService): LoadedCode<null> => new LoadedCode({ machineOf: () => machineOf(api) }, null, null);
+
+const onHandlers = (fee: number, fields: { sum: typeof S.float; age: typeof n } = { sum: S.float, age: n }) => {
+  const { userCode = {} } = handlers({
+    name: 'sum',
+    nodes: [2, 2],
+    api: v1,
+    messages: messagesOf({ copy: fields }),
+    init: () => 0,
+    onMessage: (_, { sum }) => sum - fee,
+    onInput: (before, input, id, { reply, broadcast }) => {
+      const [sum, result] = v1.apply(before, input);
+      broadcast({ tag: 'copy', sum, age: 0 });
+      reply(id, result);
+      return sum;
+    },
+  }).parts;
+  const constants = { nodes: ['10.0.0.1:1', '10.0.0.2:1'].map(endPoint), parameters: {} };
+  return new LoadedCode(userCode, constants, constants);
+};
+
+describe('a request', () => {
+  const [old, current] = [definitionOf(v1), definitionOf(v2())];
+
+  it('of an old client is matched by name, or refused', () => {
+    expect(loggedRequest(current, 'add 5 2')).toEqual({ tag: 'add', plus: 5, minus: 2, times: 1 });
+    expect(() => loggedRequest(current, 'reset 5')).toThrow('reset has no argument "to" in version 2');
+    expect(replyToWriter(current, 'get', 'get', { sum: 1, fee: 0 })).toEqual({ sum: 1 });
+  });
+
+  it('of a new client keeps its meaning under the old version, or is refused', () => {
+    const request = { tag: 'add', plus: 5, minus: 2 };
+    expect(loggedRequest(old, loggedLine(current, request))).toEqual(request);
+    for (const newer of [{ ...request, times: 3 }, { tag: 'get' }]) {
+      const line = loggedLine(current, newer);
+      expect(loggedRequest(current, line)).toEqual(newer);
+      const refused = E.tryCatch(
+        () => loggedRequest(old, line),
+        (error) => explainedRefusal((error as Error).message),
+      );
+      expect(refused).toEqual(E.left(expect.stringContaining('needs version 2 of sum')));
+    }
+  });
+
+  it.each(['add@2 null', 'add@2 {', 'add@2 [1]', 'add@1 {}', 'add@3 {}', 'get@2 {"x":1}'])('%s is refused', (line) => {
+    expect(() => loggedRequest(current, line)).toThrow(RangeError);
+  });
+});
+
+describe('a fingerprint', () => {
+  it('binds a version and its migration once the version is active', () => {
+    const record = loaded(v2()).record([]);
+    for (const api of [v1, v2(1), v2(0, 2)]) expect(loaded(api).changeFrom(record, 1)).toBeUndefined();
+    expect(loaded(v2()).changeFrom(record, 2)).toBeUndefined();
+    expect(loaded(v2(1)).changeFrom(record, 2)?.words).toContain('in version 2, the request');
+    expect(loaded(v2(0, 2)).changeFrom(record, 2)?.words).toContain('migrate');
+    expect(new Set([v2(), v2(), v2(1), v2(0, 2)].map((api) => behaviorOf(definitionOf(api)))).size).toBe(3);
+  });
+
+  it('covers handlers and their messages, and not only their service', () => {
+    const record = onHandlers(0).record([]);
+    expect(onHandlers(1).changeFrom(record, 0)?.words).toContain('has another result or effect');
+    expect(onHandlers(0, { age: n, sum: S.float }).changeFrom(record, 0)?.words).toContain('"sum" of "copy"');
+  });
+
+  it.each<[string, () => number]>([
+    ['throws', () => JSON.parse('')],
+    ['exits', () => process.exit(1)],
+    ['is random', () => Math.floor(Math.random() * 100)],
+    [
+      'never ends',
+      () => {
+        for (;;);
+      },
+    ],
+  ])('leaves out a request that %s, so that it can be repaired', (_, faulty) => {
+    const code = (read: () => number, step: number) =>
+      loaded(
+        service({
+          name: 'a',
+          init: 0,
+          requests: { up: { apply: (sum) => [sum + step, 'ok'] }, bad: { returns: n, read } },
+        }),
+      );
+    const record = code(faulty, 1).record([]);
+    expect(code(() => 7, 1).changeFrom(record, 0)).toBeUndefined();
+    expect(code(() => 7, 2).changeFrom(record, 0)?.words).toContain('"up"');
+  });
+});
+
+describe('code.json', () => {
+  const fixture = (name: string): string => fileURLToPath(new URL(`./version-1/${name}`, import.meta.url));
+
+  it.each([
+    ['service', (fee: number) => loaded(v2(fee))],
+    ['handlers', onHandlers],
+  ])('of format version 1 still matches its %s', (name, code) => {
+    const record = E.toUnion(readCodeFile(fixture(name))) as CodeRecord;
+    expect([code(0).changeFrom(record, 2), code(1).changeFrom(record, 2)]).toEqual([undefined, expect.anything()]);
+  });
+
+  it('counts as missing if it is damaged, and is refused in a later format', () => {
+    const directory = mkdtempSync(join(tmpdir(), 'ironkeel-test-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const [path, record] = [join(directory, 'code.json'), { requests: {}, messages: {}, fingerprints: {} }];
+    writeCodeFile(directory, record);
+    const text = readFileSync(path, 'utf8');
+    const read = [text, text.slice(9), text.replace('messages', 'massages'), text.replace(':1,', ':2,')].map(
+      (content) => {
+        writeFileSync(path, content);
+        return E.toUnion(readCodeFile(directory));
+      },
+    );
+    expect(read).toEqual([record, undefined, undefined, expect.stringContaining('format version 2')]);
+  });
+});
