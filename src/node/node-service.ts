@@ -3,6 +3,7 @@ import type { ServiceAccess, ServiceControl } from '../refinement/service-contro
 import type { HostTypes } from '../refinement/system-types.js';
 import { type Environment, every } from './environment.js';
 import type { NodeJudge } from './node-judge.js';
+import type { NodeVersions } from './node-versions.js';
 import { requestScreen, requestStackSlots } from './request-screen.js';
 import { type RolloutParts, ServiceRollout } from './service-rollout.js';
 
@@ -10,8 +11,7 @@ interface NodeServiceParts<T extends HostTypes> extends Pick<RolloutParts<T['mes
   readonly access: ServiceAccess<T['state'], T['message']> | undefined;
   readonly judge: NodeJudge<T>;
   readonly environment: Environment<T>;
-  readonly holdVersion: number | undefined;
-  readonly protocolVersion: () => number;
+  readonly versions: NodeVersions<T>;
 }
 
 export interface NodeService<M> {
@@ -23,13 +23,13 @@ export interface NodeService<M> {
 export const startService = <T extends HostTypes>(
   given: NodeServiceParts<T>,
 ): NodeService<T['message']> | undefined => {
-  const { access, judge, environment, holdVersion = Infinity, protocolVersion } = given;
+  const { access, judge, environment, versions } = given;
   const { transport, timers, askPeriodMs, draw } = environment;
   if (access === undefined) return undefined;
   const current = (): ServiceControl<T['message']> | undefined =>
     judge.state === undefined ? access.inHost(judge.host) : access.inState(judge.state);
   const first = current();
-  const isHeld = Math.max(holdVersion, protocolVersion()) < access.since;
+  const isHeld = versions.reachable < access.since;
   if (first === undefined || (isHeld && first.active === first.supported)) return undefined;
   const parts: RolloutParts<T['message']> = {
     ...given,
@@ -37,7 +37,7 @@ export const startService = <T extends HostTypes>(
     run: draw(),
     stackSlots: requestStackSlots(),
     service: current as () => ServiceControl<T['message']>,
-    acceptsInputs: () => protocolVersion() >= access.since,
+    acceptsInputs: () => (versions.status.active ?? 0) >= access.since,
     send: (target, message) => transport.sendAside(target, message),
   };
   const rollout = new ServiceRollout(parts);

@@ -82,6 +82,12 @@ export class NodeVersions<T extends HostTypes> {
     return this.#agreement.versions.agreed;
   }
 
+  /** The highest version that the cluster can use while this process is a member. */
+  get reachable(): number {
+    const { holdVersion = Infinity, versionMin = baseVersion } = this.#parts;
+    return Math.max(holdVersion, versionMin, this.#agreement.versions.pinned);
+  }
+
   get status(): VersionStatus {
     const { definition, store, active } = this.#parts;
     const { versions, waitingFor } = this.#agreement;

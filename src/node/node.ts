@@ -36,10 +36,12 @@ import { MemberWatch } from './member-watch.js';
 import { MemoryQuota, type QuotaStatus } from './memory-quota.js';
 import { diskFailure, type NodeListener } from './node-events.js';
 import { isHostBug, type NodeJudge } from './node-judge.js';
+import { type NodeService, startService } from './node-service.js';
 import { NodeVersions, type VersionStatus } from './node-versions.js';
 import { participationOf } from './participations.js';
 import { Recovery } from './recovery.js';
 import { isNewAmong } from './rejoin-rules.js';
+import type { ServiceStatus } from './service-rollout.js';
 import { StateComparison } from './state-comparison.js';
 
 /** What a node runs, and in which cluster. */
@@ -97,6 +99,7 @@ export class Node<T extends HostTypes> {
   #stopQuota: (() => void) | undefined;
   #comparison: StateComparison | undefined;
   #stopComparing: (() => void) | undefined;
+  #service: NodeService<T['message']> | undefined;
   #peers: PeerWatch | undefined;
   #memberWatch: MemberWatch<T> | undefined;
   #participation: Participation | Newcomer | undefined;
@@ -147,7 +150,14 @@ export class Node<T extends HostTypes> {
 
   /** Dispatches a message that travels beside those of the system. */
   receiveAside(source: EndPoint, bytes: Uint8Array): void {
-    for (const receiver of [this.#witness, this.#versions, this.#quota, this.#comparison, this.#peers])
+    for (const receiver of [
+      this.#witness,
+      this.#versions,
+      this.#quota,
+      this.#service?.rollout,
+      this.#comparison,
+      this.#peers,
+    ])
       if (receiver?.receive(source, bytes)) return;
     this.#writing(() => this.#toParticipation?.(source, bytes));
   }
@@ -250,6 +260,11 @@ export class Node<T extends HostTypes> {
     return this.#versions?.status;
   }
 
+  /** `undefined` unless the node runs a user's service on an engine. */
+  get service(): ServiceStatus | undefined {
+    return this.#service?.rollout.status;
+  }
+
   /** Whether a request that the node accepted is still unanswered. */
   get owes(): boolean {
     return this.#kept?.gate.holds === true || (this.health?.owed ?? 0) > 0;
@@ -281,6 +296,7 @@ export class Node<T extends HostTypes> {
     this.#stopAsking?.();
     this.#versions?.stop();
     this.#stopQuota?.();
+    this.#service?.stop();
     this.#stopComparing?.();
     this.#witness.stop();
     this.#kept?.gate.close();
@@ -339,6 +355,9 @@ export class Node<T extends HostTypes> {
     const { machine, probes, shortStart } = this.#environment;
     probes.onRecovered?.(recovered);
     if (!this.#passed(recovered.kept)) return;
+    const access = this.#setup.definition.versions?.switchover?.service;
+    const missingCode = recovered.state === undefined ? undefined : access?.inState(recovered.state)?.problem();
+    if (missingCode !== undefined && !this.#passed(E.left(missingCode))) return;
     const kept = recovered.kept.right;
     const { store, gate, recoveredClock } = kept;
     const { disk, directory } = storage.parts;
@@ -503,6 +522,19 @@ export class Node<T extends HostTypes> {
     });
   }
 
+  #startService({ id }: Birth): void {
+    if (this.#versions === undefined) return;
+    this.#service ??= startService({
+      access: this.#setup.definition.versions?.switchover?.service,
+      judge: this.judge,
+      environment: this.#environment,
+      versions: this.#versions,
+      birth: id,
+      health: () => this.health,
+      offer: (message) => this.#offer(message),
+    });
+  }
+
   #enter({ mayRejoin, hasLostState }: NodeStart<T>, time: LoopTime, origin: T['state'] | undefined): void {
     const { definition, cluster, terms } = this.#setup;
     const { transport, draw } = this.#environment;
@@ -572,6 +604,7 @@ export class Node<T extends HostTypes> {
       this.#memberWatch?.start(birth.id, this.#participation);
     this.#boot();
     if (birth !== undefined) this.#keepQuota(birth);
+    if (birth !== undefined) this.#startService(birth);
     if (birth !== undefined) this.#guardService(birth);
     transport.onMessages(this.#loop.wake);
     this.#loop.wake();
