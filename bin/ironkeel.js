@@ -2,6 +2,10 @@
 // Loads the built command line; `npm ci` (its prepare script) builds it.
 import { createRequire } from 'node:module';
 
+// A node that is still loading has read no file yet, so it has nothing to reload. `main` adds the real handler.
+const isNode = process.argv[2] === 'serve';
+if (isNode) process.on('SIGHUP', () => {});
+
 // Importing node:fs as an ES module would also load its streams and promises.
 const require = createRequire(import.meta.url);
 const { existsSync, readFileSync, writeSync } = require('node:fs');
@@ -12,7 +16,6 @@ process.on('SIGINT', () => process.exit(130));
 
 // The kernel ignores a signal to PID 1 that has no handler, as in a container without an init process. Other commands
 // keep the default action where it works, because it also ends a computation that never yields to the event loop.
-const isNode = process.argv[2] === 'serve';
 const terminate = () => {
   if (isNode) process.exit(0);
   if (process.listenerCount('SIGTERM') === 1) process.exit(143);

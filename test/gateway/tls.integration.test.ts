@@ -84,21 +84,51 @@ describe('a node with --resp-cert', () => {
   });
 });
 
+describe.each([
+  ['resp', 'kv'],
+  ['etcd', 'etcd'],
+])('the --%s port', (flag, application) => {
+  it('keeps its certificate while the files do not match, and then serves the renewed one', async () => {
+    const bench = new Bench();
+    onTestFinished(() => bench.clean());
+    const write = (part: 'cert' | 'key', from: Issued): string => bench.file(`${flag}-${part}.pem`, from[part]);
+    const config = await bench.cluster(1, `system: ironrsm\napplication: ${application}\n`);
+    const files = [`--${flag}-cert`, write('cert', gateway), `--${flag}-key`, write('key', gateway)];
+    const node = await bench.serve(config, 'a', `--${flag}`, '0', ...files);
+    const port = Number(new RegExp(`"${flag}":(\\d+)`).exec(node.stderr)?.[1]);
+    const served = async (): Promise<unknown> => {
+      const socket = connectTls({ host: '127.0.0.1', port, ca: authority.cert });
+      onTestFinished(() => void socket.destroy());
+      await once(socket, 'secureConnect');
+      return socket.getPeerCertificate().subject.CN;
+    };
+    const renewed = issue('renewed', authority);
+    write('cert', renewed);
+    node.child.kill('SIGHUP');
+    await node.printed('"event":"reloaded"');
+    expect(node.stderr).toMatch(/keeps its previous TLS files: the key .* does not belong/);
+    expect(await served()).toBe('gateway');
+    write('key', renewed);
+    await node.printed('reloaded its TLS files');
+    expect(await served()).toBe('renewed');
+  });
+});
+
 describe('a port with TLS', () => {
   const open = async (connectionsMax: number) => {
     const failures: string[] = [];
     const files = {
-      certificate: { flag: '--resp-cert', path: cert },
-      key: { flag: '--resp-key', path: key },
-      clientAuthorities: { flag: '--resp-ca', path: ca },
+      certificate: { flag: '--resp-cert', path: bench.file('port.pem', gateway.cert) },
+      key: { flag: '--resp-key', path: bench.file('port.key', gateway.key) },
+      clientAuthorities: { flag: '--resp-ca', path: bench.file('port.ca', authority.cert) },
     };
     const tls = gatewayTls(files, { advice: 'pass --tls' }, (reason) => failures.push(reason));
     if (E.isLeft(tls)) throw new Error(tls.left);
-    const { handshake } = tls.right;
+    const { handshake, renewal } = tls.right;
     const taken = await RespPort.take({ host: '127.0.0.1', port: 0 }, undefined, { handshake, connectionsMax });
     if (E.isLeft(taken)) throw new Error(taken.left);
     onTestFinished(() => taken.right.close());
-    return { resp: taken.right, failures };
+    return { resp: taken.right, failures, renewal };
   };
 
   /** The reply to an ECHO, after which the client half-closes; empty if the gateway disconnects first. */
@@ -123,6 +153,38 @@ describe('a port with TLS', () => {
       .poll(() => failures.toSorted(), { timeout: 30_000 })
       .toEqual(['the client sent no certificate', expect.stringContaining("the client's certificate was rejected")]);
     expect(resp.counts.connections).toBe(1);
+  });
+
+  it('applies a new list of authorities once it has stopped changing', async () => {
+    const { resp, renewal } = await open(10);
+    const other = issue('other');
+    bench.file('port.ca', other.cert);
+    expect([await renewal.poll(), await renewal.poll(), await renewal.poll()]).toEqual([
+      undefined,
+      E.right(expect.any(String)),
+      undefined,
+    ]);
+    expect(await echo(resp.port, issue('client', other))).toBe('$1\r\nx\r\n');
+    expect([await echo(resp.port, issue('client', authority)), await echo(resp.port)]).toEqual(['', '']);
+  });
+
+  const next = issue('next', issue('untrusted'));
+  it.each([
+    ['an empty file', { ...next, cert: '' }, 'has no certificate'],
+    ['half a certificate', { ...next, cert: next.cert.slice(0, 200) }, 'is damaged'],
+    ['half a chain', { ...next, cert: next.cert + authority.cert.slice(0, 12) }, 'is cut short'],
+    ['half a key', { ...next, key: next.key.slice(0, 100) }, 'has no valid private key'],
+    ['an expired certificate', issue('next', authority, -1), 'is valid only from'],
+  ])('keeps its files after a renewal with %s, and says why once', async (_, files, why) => {
+    const { resp, renewal } = await open(10);
+    bench.file('port.pem', files.cert);
+    bench.file('port.key', files.key);
+    expect([await renewal.poll(), await renewal.poll(), await renewal.poll()]).toEqual([
+      undefined,
+      E.left(expect.stringContaining(why)),
+      undefined,
+    ]);
+    expect(await echo(resp.port, issue('client', authority))).toBe('$1\r\nx\r\n');
   });
 
   it('counts a connection against the limit from before its handshake until it closes', async () => {

@@ -137,6 +137,18 @@ describe('a node with few file descriptors', () => {
   });
 });
 
+it('SIGHUP does not end a node that is still loading the command line', async () => {
+  // The executable looks for the build before it loads it.
+  const hook = `const fs = require('node:fs');
+    const { existsSync } = fs;
+    fs.existsSync = (path) => {
+      if (String(path).endsWith('cli/main.js')) console.log('signaled', process.kill(process.pid, 'SIGHUP'));
+      return existsSync(path);
+    };`;
+  const under = ['env', `NODE_OPTIONS=--require=${bench.file('hook.cjs', hook)}`];
+  expect((await serve(await bench.cluster(1), { under })).stdout).toContain('signaled true');
+});
+
 describe('SIGTERM during startup', () => {
   const neverLoads = `console.log('loading'); await new Promise(() => setInterval(() => undefined, 1000));`;
   const asInit = ['unshare', '--map-root-user', '--pid', '--fork', '--kill-child'] as const;

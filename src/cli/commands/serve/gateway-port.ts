@@ -14,6 +14,7 @@ import type { Log } from '../../../system/monitoring/events.js';
 import { readFormerNames } from '../../../system/snapshots/former-names.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import type { LoadedCluster } from '../../cluster-config.js';
+import { followCertificate } from './certificates.js';
 import { connectionBudget, type Descriptors, lowLimitWarning } from './connection-budget.js';
 import { listenAddress } from './host-names.js';
 import { nodeEvents } from './node-process.js';
@@ -105,6 +106,7 @@ export const handshakeOf = async (
   const tls = gatewayTls(files, port, throttled(onFailure));
   if (E.isLeft(tls)) throw new UsageError(`The gateway cannot start: ${tls.left}.`);
   if (tls.right.warning !== undefined) log('warn', 'tls', { message: tls.right.warning });
+  followCertificate(port.name, tls.right.renewal, log);
   return tls.right.handshake;
 };
 

@@ -1,10 +1,11 @@
-/** SIGHUP makes a node read the keys and administrators in its cluster configuration again. */
+/** SIGHUP makes a node reload its TLS files, and the keys and administrators in its cluster configuration. */
 import { isDeepStrictEqual } from 'node:util';
 import { E } from '../../../spec/prelude.js';
 import type { ClusterConfig } from '../../../system/cluster-file/cluster-file.js';
 import type { Log } from '../../../system/monitoring/events.js';
 import type { ServedNode } from '../../../system/serve.js';
 import { loadCluster, nodeIn } from '../../cluster-config.js';
+import { reloadCertificates } from './certificates.js';
 import { onHangUp } from './node-process.js';
 
 interface ReloadFlags {
@@ -23,6 +24,7 @@ export const reloadOnHangUp = (node: ServedNode, started: ClusterConfig, flags: 
   });
   const refuse = (why: string): void => log('error', 'reloadRefused', { message: `Nothing was changed: ${why}` });
   const reload = async (): Promise<void> => {
+    await reloadCertificates();
     const { config } = await loadCluster(flags.config);
     const applied = node.reload?.(config) ?? E.left('this system cannot reload, so restart the node');
     if (E.isLeft(applied)) return refuse(`${applied.left}.`);
