@@ -33,6 +33,7 @@ class GroupTransport<M> extends Transport<M> {
       bytesOf: (bytes) => bytes.length,
     });
     super.onMessages(this.#translate);
+    this.useRelays();
   }
 
   override send(target: EndPoint, bytes: Uint8Array): void {

@@ -166,6 +166,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
     lookMs = lookMsDefault,
   ) {
     this.socket = on instanceof SharedSocket ? on : new SharedSocket(on);
+    this.socket.transport.useRelays();
     this.#codec = codec;
     this.core = coreOf({
       send: this.#send,

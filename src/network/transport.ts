@@ -21,6 +21,9 @@ import { bindErrorWords, bindName, followName } from './names/own-name.js';
 import { errorCode } from './names/resolver.js';
 import { Router } from './names/router.js';
 import { Receiver } from './receiver.js';
+import { ClientTunnel } from './relay/client-tunnel.js';
+import { NodeTunnel } from './relay/node-tunnel.js';
+import type { TunnelParts } from './relay/tunnel.js';
 import { sealedOverheadBytes } from './sealed/datagrams.js';
 import type { OpenQuietPort } from './sealed/quiet-ports.js';
 import { Sealing, type TransportKeys } from './sealed/sealing.js';
@@ -148,6 +151,8 @@ export class Transport<M> {
   #birth = outsider.birth;
   /** As whom a member speaks. */
   #speaker: Speaker | undefined;
+  #clientTunnel: ClientTunnel | undefined;
+  #nodeTunnel: NodeTunnel | undefined;
   #silent = false;
   #prober: Wire2Prober | undefined;
   #otherWire: (OtherWire & { readonly messagesBefore: number }) | undefined;
@@ -210,7 +215,7 @@ export class Transport<M> {
       heardSpeaker: this.#heardSpeaker,
       correct: (source) => sender.sendAside(source, anything),
       otherBuild: this.#heardOtherBuild,
-      aside: (source, message) => this.#onAside(source, message),
+      aside: this.#receiveAside,
       answer: (source, ack) => sender.answer(source, ack),
       acknowledge: (source, ack) => sender.acknowledge(source, ack),
     });
@@ -243,10 +248,44 @@ export class Transport<M> {
       onUnsent: () => this.counters.sendFailures++,
       onEnvelopes: () => this.#sender.reserve(envelopeBytes),
       deliver: (datagram, address, port, isUnknown) => {
-        if (this.#receiver.take(datagram, address, port, isUnknown)) this.#onMessages();
+        if (!this.#receiver.take(datagram, address, port, isUnknown)) return;
+        if (this.#nodeTunnel?.isInUse) this.#nodeTunnel.onDirect(joinAddress(address, port) as EndPoint);
+        this.#onMessages();
       },
       reject: (datagram, address, port) => this.#receiver.reject(datagram, address, port),
     });
+  }
+
+  /** For clients on a real network: reaches a node through another one while the direct path is down. */
+  useRelays(): void {
+    if (this.#membership === undefined && this.#options.dgram === undefined)
+      this.#clientTunnel ??= new ClientTunnel(this.#tunnelParts());
+  }
+
+  /** For members: relays between clients and these nodes. */
+  relayFor(nodes: () => readonly EndPoint[]): void {
+    this.#nodeTunnel = new NodeTunnel(this.#tunnelParts(), nodes);
+  }
+
+  #tunnelParts(): TunnelParts {
+    return {
+      me: this.me,
+      nowMs: this.#options.nowMs,
+      bytesMax: () => this.unchunkedBytesMax,
+      sendAside: (target, message) => this.sendAside(target, message),
+      deliver: (source, datagram) => {
+        if (this.#receiver.take(datagram, addressOf(source), portOf(source))) this.#onMessages();
+      },
+    };
+  }
+
+  readonly #receiveAside = (source: EndPoint, message: Uint8Array): void => {
+    if ((this.#clientTunnel ?? this.#nodeTunnel)?.receive(source, message) !== true) this.#onAside(source, message);
+  };
+
+  /** Whether `host`, a name or an IP address, leads to `address`; `undefined` while the name is being resolved. */
+  resolvesTo(host: string, address: string): boolean | undefined {
+    return this.#router.resolvesTo(host, address);
   }
 
   /**
@@ -342,6 +381,7 @@ export class Transport<M> {
   }
 
   readonly #heardSpeaker = (source: EndPoint, { configuration, birth }: Speaker): void => {
+    this.#clientTunnel?.onHeard(source);
     this.#serverVersion = Math.max(this.#serverVersion ?? 0, configuration);
     if (birth === this.#birth || !this.#onBirth(source, birth)) return;
     this.#birth = birth;
@@ -410,6 +450,7 @@ export class Transport<M> {
   /** Queues a message for `target` until `flush`; nobody may write to `bytes` any more. */
   send(target: EndPoint, bytes: Uint8Array): void {
     this.#prober?.asked(target);
+    this.#clientTunnel?.onSend(target);
     const { targetFor } = this.#options;
     const address = targetFor === undefined ? target : targetFor(target);
     if (this.#silent || address === null) this.counters.sendFailures++;
@@ -497,8 +538,11 @@ export class Transport<M> {
     this.#sendError = { code: errorCode(error), datagramsBefore: this.counters.datagramsReceived };
   };
 
-  readonly #emit = (datagram: Buffer, port: number, address: string): void =>
+  readonly #emit = (datagram: Buffer, port: number, address: string): void => {
+    const tunnel = this.#clientTunnel ?? this.#nodeTunnel;
+    if (tunnel?.isInUse && tunnel.divert(joinAddress(address, port) as EndPoint, datagram)) return;
     this.#router.send(datagram, port, address);
+  };
 }
 
 const bindAll = async <M>(options: TransportOptions<M>): Promise<E.Either<string, readonly BoundSocket[]>> => {

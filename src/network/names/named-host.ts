@@ -90,6 +90,16 @@ export class NamedHost {
     return true;
   }
 
+  /** Whether the name leads to `address`; `undefined` until a lookup that is recent enough has ended. */
+  resolvesTo(address: string): boolean | undefined {
+    const nowMs = this.#parts.nowMs();
+    const isOwn = this.addresses.includes(address);
+    this.#lookUpIfOlder(isOwn ? refreshMs : lookupPauseMs, nowMs);
+    // An unused name is not refreshed, so its old address may belong to another machine by now.
+    if (isOwn && nowMs - this.#lookedUpAtMs < 2 * refreshMs) return true;
+    return this.#isLookingUp ? undefined : false;
+  }
+
   /** Drops what waits, and ignores a lookup in flight. */
   close(): void {
     this.#isClosed = true;

@@ -85,6 +85,13 @@ export class Router {
     return portOf(one) === portOf(other) && this.#addressesOf(addressOf(one)).some((ip) => ofOther.includes(ip));
   }
 
+  /** Whether `host`, a name or an IP address, leads to `address`; `undefined` while the name is being resolved. */
+  resolvesTo(host: string, address: string): boolean | undefined {
+    if (!isHostName(host)) return host === address;
+    if (host === addressOf(this.#parts.me) && this.#parts.ownAddresses().includes(address)) return true;
+    return this.#routeTo(host).host.resolvesTo(address);
+  }
+
   /** Recognizes datagrams from `peer` from now on. */
   know(peer: EndPoint): void {
     if (isHostName(addressOf(peer))) this.#routeTo(addressOf(peer));

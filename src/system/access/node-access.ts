@@ -66,7 +66,12 @@ export class NodeAccess<T extends HostTypes> {
   }
 
   /** Who may read reports and copy the data directory now. */
-  readonly readers = (): Readers => ({ ...this.#config, ...(this.memberKeys && { keys: this.memberKeys.ring }) });
+  readonly readers = (): Readers => ({
+    ...this.#config,
+    members: () => nodesIn(this.#node?.recoveredHealth),
+    resolvesTo: (host, address) => this.#transport?.resolvesTo(host, address),
+    ...(this.memberKeys && { keys: this.memberKeys.ring }),
+  });
 
   /** The source under which the protocol sees a message; null if it must not see it. */
   readonly sourceFor = (source: EndPoint, message: T['message']): EndPoint | null => {
@@ -87,6 +92,10 @@ export class NodeAccess<T extends HostTypes> {
 
   attach(transport: Transport<T['message']>): void {
     this.#transport = transport;
+    transport.relayFor(() => [
+      ...this.#config.nodes.map(({ address }) => address),
+      ...nodesIn(this.#node?.recoveredHealth),
+    ]);
   }
 
   /**

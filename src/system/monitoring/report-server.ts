@@ -12,23 +12,40 @@ export interface ReportTransport extends Pick<AsideTransport, 'sendAside'> {
   keyHeardFrom(source: EndPoint): string | undefined;
 }
 
-/** The part of a cluster configuration that says who may read what. */
-export type Readers = Pick<ClusterConfig, 'nodes' | 'administrators' | 'keys'>;
+/** Who may read what. */
+export interface Readers extends Pick<ClusterConfig, 'nodes' | 'administrators' | 'keys'> {
+  /** The current nodes, including those that joined after the configuration was read. */
+  readonly members?: () => readonly EndPoint[];
+  /** As in `Transport`. */
+  readonly resolvesTo?: (host: string, address: string) => boolean | undefined;
+}
+
+/** Whether `source` is on the machine of a node or an administrator; `undefined` while their names are resolved. */
+export const isTrustedMachine = (
+  { nodes, administrators = [], members, resolvesTo = () => false }: Readers,
+  source: EndPoint,
+): boolean | undefined => {
+  const machine = addressOf(source);
+  if (isLoopback(machine)) return true;
+  const hosts = [...nodes.map(({ address }) => address), ...administrators, ...(members?.() ?? [])].map(addressOf);
+  let isResolving = false;
+  for (const host of new Set(hosts)) {
+    const matches = host === machine || resolvesTo(host, machine);
+    if (matches === true) return true;
+    isResolving ||= matches === undefined;
+  }
+  return isResolving ? undefined : false;
+};
 
 /**
  * The judge's evidence can quote any part of the state, and an application may let its clients read only some of it.
  * So a client's key is not enough. Without keys, a node trusts source addresses here as it does everywhere else.
  */
-export const maySeeUserData = (
-  { nodes, administrators = [], keys }: Readers,
-  source: EndPoint,
-  key?: string,
-): boolean => {
+export const maySeeUserData = (readers: Readers, source: EndPoint, key?: string): boolean => {
+  const { keys } = readers;
   if (keys !== undefined)
     return key !== undefined && (keys.administrators.keys.has(key) || [...keys.members.values()].includes(key));
-  const machine = addressOf(source);
-  const trusted = [...nodes.map(({ address }) => address), ...administrators];
-  return isLoopback(machine) || trusted.some((endPoint) => addressOf(endPoint) === machine);
+  return isTrustedMachine(readers, source) === true;
 };
 
 /** Reports whose later pages can still be requested. */

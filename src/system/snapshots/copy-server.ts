@@ -4,7 +4,7 @@
 import { randomInt } from 'node:crypto';
 import { isSystemError } from '../../host/disk.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import { maySeeUserData, type Readers, type ReportTransport } from '../monitoring/report-server.js';
+import { isTrustedMachine, type Readers, type ReportTransport } from '../monitoring/report-server.js';
 import {
   type CopyMessage,
   chunkBytes,
@@ -45,7 +45,7 @@ export class CopyServer {
   /** Takes a message of the bootstrap's channel; `false` if it is not about backups. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = copyMessageIn(bytes);
-    if (message?.tag === 'open' && message.padding.length === paddingBytes)
+    if (message?.tag === 'open' && message.padding.length === paddingBytes && !this.#awaitsLookup(source))
       this.#reportingErrors(source, message.nonce, () => this.#send(source, this.#open(source, message.nonce)));
     if (message?.tag !== 'read' && message?.tag !== 'close') return message !== undefined;
     const session = this.#sessions.get(message.token);
@@ -60,10 +60,18 @@ export class CopyServer {
     for (const session of this.#sessions.values()) this.#end(session);
   }
 
+  /** A refusal is final, so the node stays silent until it has resolved the names. The client repeats its request. */
+  #awaitsLookup(source: EndPoint): boolean {
+    const readers = this.#readers();
+    return readers.keys === undefined && isTrustedMachine(readers, source) === undefined;
+  }
+
   #objectionTo(source: EndPoint): string | undefined {
     const { keys } = this.#readers();
     if (keys === undefined)
-      return maySeeUserData(this.#readers(), source) ? undefined : 'this machine is not listed under "administrators"';
+      return isTrustedMachine(this.#readers(), source)
+        ? undefined
+        : 'this machine is not listed under "administrators"';
     const key = this.#transport.keyHeardFrom(source);
     if (key !== undefined && keys.administrators.keys.has(key)) return undefined;
     return 'a backup needs --key with a key that is listed under keys.administrators';

@@ -1,0 +1,31 @@
+/** A client without a route to the leader, in network namespaces. */
+import { expect, it } from 'vitest';
+import { isCampaign } from '../campaign-size.js';
+import { compose, deploy } from './example-deployment.js';
+import { hasNamespaces } from './private-network.js';
+
+it.skipIf(!hasNamespaces()).each(isCampaign ? ['ironkv', 'raft'] : ['ironkv'])(
+  '%s with keys and host names serves a client that reaches only the followers (needs network namespaces)',
+  { timeout: 240_000 },
+  async (system) => {
+    const { bench, machines, at, run, serveAll } = await deploy(compose());
+    const nodes = [];
+    for (const id of 'abc') {
+      const key = /key: "?([^\s"]+)/.exec((await bench.run('keys', 'new', at(`${id}.key`))).stdout)?.[1];
+      nodes.push({ id, address: `${id}:7001`, key, ...(system === 'ironkv' && { group: 'g1' }) });
+    }
+    bench.file(
+      'cluster.yaml',
+      JSON.stringify({ cluster: 'cut', system, nodes, ...(system === 'raft' && { application: 'kv' }) }),
+    );
+    await serveAll();
+    const client = (...words: readonly string[]) => run(3, 'client', '--timeout', '60000', ...words);
+    expect(await client('set', 'k', 'first')).toMatchObject({ code: 0 });
+    const leader = /^([abc]) .* leader /m.exec((await run(3, 'status')).stdout)?.[1];
+    expect(leader).toBeDefined();
+    machines[3]?.sh(`ip route add blackhole 10.77.0.${'abc'.indexOf(leader as string) + 1}`);
+    const value = 'x'.repeat(50_000);
+    expect(await client('set', 'k', value)).toMatchObject({ code: 0 });
+    expect(await client('get', 'k')).toMatchObject({ code: 0, stdout: `${value}\n` });
+  },
+);
