@@ -9,6 +9,10 @@ import { firstPlace, type StateHead, stateFile } from './node-records.js';
 import { type OriginHead, originFile, restoredFrom } from './origin.js';
 import { writeSnapshot } from './snapshot.js';
 
+const removeFiles = (disk: Disk, directory: string): void => {
+  for (const name of withoutLostAndFound(disk.names(directory))) disk.remove(join(directory, name));
+};
+
 /**
  * Makes it: on the disk when this returns. `state` is a protocol's, without what constants give, in the form
  * that `stateVersion` and `protocolVersion` name. `Left`: one sentence; what is in a folder that is not empty stays as
@@ -24,10 +28,12 @@ export const makeNodeFolder = (
   keepsOrigin = false,
   writeOtherFiles?: () => void,
 ): E.Either<string, void> => {
+  let wasEmpty = false;
   try {
     disk.makeFolder(directory);
     if (withoutLostAndFound(disk.names(directory)).length > 0)
       return E.left(`${directory} is not empty. Choose an empty or new directory`);
+    wasEmpty = true;
     const name = stateFile(firstPlace);
     const head: StateHead = {
       nowMs: 0,
@@ -46,6 +52,8 @@ export const makeNodeFolder = (
     writeIdentity(disk, directory, withVersions(first, { pinned: protocolVersion, agreed: baseVersion }));
     return E.right(undefined);
   } catch (error) {
+    // A part of the data would fill the disk, and make the next attempt refuse the directory.
+    if (wasEmpty) E.tryCatch(() => removeFiles(disk, directory), String);
     return E.left(`the data directory ${directory} cannot be written: ${refusalWords(error)}`);
   }
 };

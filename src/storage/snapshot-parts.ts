@@ -67,6 +67,31 @@ export interface SnapshotParts<S> {
   readonly portable?: PortableSnapshots<S>;
 }
 
+/** Where a restore puts the keys of a sharded store: where they were, evenly by size, or all on the first host. */
+export type Placement = 'keep' | 'spread' | 'first';
+
+/** What a restore asks of a sharded store. */
+export interface PlacementRequest {
+  /** At least one, in the order of preference. */
+  readonly placements: readonly Placement[];
+  /** The new hosts' quota, if the operator gave it. */
+  readonly memoryBytesMax: number | undefined;
+  /** What a new host may hold, given what an old one could. */
+  readonly limitFor: (oldQuotaBytes: number) => number;
+}
+
+/** Exported data with its owners in the new cluster. */
+export interface PlacedData {
+  /** For `imported`. */
+  readonly exported: unknown;
+  readonly placement: Placement;
+  /** Nodes that differ in this refuse each other. Absent if the first host owns everything. */
+  readonly fingerprint?: string;
+  /** The bytes that each host gets, and the result of `limitFor`. */
+  readonly loads: readonly number[];
+  readonly limitBytes: number;
+}
+
 /** `restored` in two halves, of which different systems can run one each. */
 export interface PortableSnapshots<S> {
   /** Systems with the same name here accept each other's exported values. */
@@ -78,6 +103,8 @@ export interface PortableSnapshots<S> {
   readonly imported: (initial: S, exported: unknown) => S;
   /** Why the new cluster cannot take `exported` over, in one sentence; `undefined` if it can. */
   readonly objection?: (initial: S, exported: unknown) => string | undefined;
+  /** For a sharded store: divides `exported` among the new hosts, with the same result on every node. */
+  readonly placed?: (initial: S, exported: unknown, request: PlacementRequest) => PlacedData;
 }
 
 /** How a node begins from what some system has exported. `Left`: one sentence. */

@@ -1,10 +1,10 @@
 /** `snapshot save --config` on real nodes, and clusters that are restored from its backups. */
-import { cpSync, existsSync, readdirSync, rmSync, truncateSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { isCampaign } from '../campaign-size.js';
 import { Bench } from './command-line.js';
-import { DurableClusters, ironkv } from './durable-clusters.js';
+import { DurableClusters, end, ironkv } from './durable-clusters.js';
 import { StoreNode, takeLock } from './store-node.js';
 
 let bench: Bench;
@@ -93,3 +93,24 @@ it.each(isCampaign ? ['raft', 'ironrsm', 'wormpaxos', 'ironkv'] : ['raft'])(
     await expectRefusal('is not a complete backup', 'second');
   },
 );
+
+it('leaves no copy after a signal, and removes abandoned drafts but not those in use', async () => {
+  await clusters.add('old', 2, ironkv);
+  await end((await clusters.serve('old', 'ab')).slice(1), 'SIGKILL');
+  const named = (prefix: string): string[] => readdirSync(bench.folder).filter((name) => name.startsWith(prefix));
+  const hasCopy = (prefix: string): boolean => named(prefix).some((draft) => existsSync(at(`${draft}/a.copy`)));
+  mkdirSync(at('yesterday.ironkeel-partial-abc123/a.copy'), { recursive: true });
+  const running = [];
+  for (const signal of ['SIGTERM', 'SIGINT', 'SIGKILL'] as const) {
+    const flags = ['--config', clusters.configOf('old'), '--timeout', '600000'];
+    running.push({ signal, backup: bench.start('snapshot', 'save', ...flags, at(signal)) });
+    await expect.poll(() => hasCopy(signal), { timeout: 60_000 }).toBe(true);
+  }
+  expect(named('yesterday')).toEqual([]);
+  for (const { signal, backup } of running) {
+    expect(hasCopy(signal)).toBe(true);
+    expect(await end([backup], signal)).not.toEqual([0]);
+    if (signal === 'SIGKILL') await expect.poll(() => named(signal), { timeout: 60_000 }).toEqual([]);
+    else expect(named(signal)).toEqual([]);
+  }
+});

@@ -2,8 +2,10 @@
  * `ironkeel snapshot`: saves a node or a whole cluster as snapshot files, and begins new clusters from such files
  * (docs/guides/backup-and-restore.md).
  */
-import type { Command } from 'commander';
+import { constants } from 'node:os';
+import { type Command, Option } from 'commander';
 import { E } from '../../spec/prelude.js';
+import type { Placement } from '../../storage/snapshot-parts.js';
 import type { System } from '../../system/define-system.js';
 import type { RestoreReport, SnapshotFile, Snapshots } from '../../system/snapshots/snapshots.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
@@ -11,6 +13,7 @@ import { dataDirOf, loadCluster, nodeIn } from '../cluster-config.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
 import { assertClientKey } from '../refused-key.js';
 import { systemHelp, systemNames, systemOf } from '../systems/systems.js';
+import { maxMemoryOption } from './serve/max-memory.js';
 
 interface Flags {
   readonly json?: boolean;
@@ -28,6 +31,8 @@ interface SaveFlags extends Flags {
 interface RestoreFlags extends Flags {
   readonly config: string;
   readonly node: string;
+  readonly maxMemory?: number;
+  readonly placement?: Placement;
   readonly dataDir?: string;
   readonly lose: readonly string[];
   readonly system?: string;
@@ -118,6 +123,13 @@ const save = async (path: string, flags: SaveFlags, command: Command): Promise<v
   return saveCluster(path, { ...flags, config });
 };
 
+/** A signal's default action skips the exit handlers, which remove an unfinished backup. */
+const exitingOnSignals = (work: () => Promise<void>): Promise<void> => {
+  const exit = (signal: NodeJS.Signals): void => process.exit(128 + constants.signals[signal]);
+  process.on('SIGTERM', exit).on('SIGHUP', exit);
+  return work().finally(() => process.off('SIGTERM', exit).off('SIGHUP', exit));
+};
+
 const check = async (paths: readonly string[], flags: Flags): Promise<void> => {
   const { readSnapshotsAt } = await door();
   const json = flags.json === true;
@@ -157,15 +169,33 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
   const source = await otherSource(snapshots, system, flags);
   const report = orNot(
     'restored',
-    await (await snapshotsOf(system)).restore(config, { node, directory, snapshots, lost: flags.lose, source }),
+    await (await snapshotsOf(system)).restore(config, {
+      node,
+      directory,
+      snapshots,
+      lost: flags.lose,
+      source,
+      memoryBytesMax: flags.maxMemory,
+      placement: flags.placement,
+    }),
   );
   const json = flags.json === true;
   const from = snapshots.map(({ facts }) => ofWhom(facts)).join(', ');
   if (!json)
     process.stdout.write(`${directory}: restored node ${node.id} of cluster "${config.cluster}" from ${from}.\n`);
   if (!json) printReport('The restored state', report);
-  const { lacks, staleRanges } = report;
-  const fields = { cluster: config.cluster, node: node.id, dataDir: directory, ...(lacks && { lacks, staleRanges }) };
+  const { lacks, staleRanges, placement } = report;
+  if (!json && placement === 'spread')
+    process.stdout.write(
+      'The ranges were divided by size (--placement spread), so keys that shared a host may now be apart.\n',
+    );
+  const fields = {
+    cluster: config.cluster,
+    node: node.id,
+    dataDir: directory,
+    ...(placement && { placement }),
+    ...(lacks && { lacks, staleRanges }),
+  };
   conclude({ command: 'snapshot restore', exitCode: exitCodes.ok, json, fields });
 };
 
@@ -189,7 +219,7 @@ export const registerSnapshot = (program: Command): void => {
     .option('--data-dir <dir>', 'data directory of the node')
     .option('--system <module>', systemHelp)
     .option('--json', jsonHelp)
-    .action(save);
+    .action((path: string, flags: SaveFlags, command: Command) => exitingOnSignals(() => save(path, flags, command)));
   snapshot
     .command('check')
     .description('Verify snapshot files, and describe their contents. Exits with 2 if one is damaged.')
@@ -216,6 +246,13 @@ export const registerSnapshot = (program: Command): void => {
     .option(
       '--data-dir <dir>',
       'data directory to create; it must be empty or absent (default: ironkeel-data/CLUSTER-NODE)',
+    )
+    .addOption(maxMemoryOption())
+    .addOption(
+      new Option(
+        '--placement <how>',
+        "IronKV's keys stay where they were, are spread by size, or go to the first host",
+      ).choices(['keep', 'spread', 'first']),
     )
     .option('--system <module>', systemHelp)
     .option('--json', jsonHelp)

@@ -2,8 +2,8 @@
  * Backs up a running cluster over the network. The nodes only send their files. This process replays them into
  * snapshots, and tries a restore before it calls the backup complete (docs/guides/backup-and-restore.md).
  */
-import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { existsSync, renameSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { birthCodec } from '../../birth/messages.js';
 import { openClientSocket } from '../../client/session-port.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
@@ -13,6 +13,7 @@ import { E } from '../../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../cluster-file/cluster-file.js';
 import type { ReportSocket } from '../monitoring/report-client.js';
 import { writeManifest } from './backup-directory.js';
+import { handlePendingSignals, withDraft } from './draft-directory.js';
 import type { RestoreReport } from './new-node.js';
 import { type CopyFailure, NodeCopy } from './node-copy.js';
 import type { Saved } from './saved-node.js';
@@ -73,6 +74,7 @@ const saveCopies = async (copies: Awaited<ReturnType<typeof copyNodes>>, steps: 
   const saved: Backup['saved'][number][] = [];
   const skipped: Backup['skipped'][number][] = [];
   for (const { id: node, directory, copied } of copies) {
+    await handlePendingSignals();
     const file = join(dirname(directory), `${node}.snapshot`);
     const made = E.isLeft(copied) ? E.left(copied.left.why) : await steps.save(directory, file, copied.right);
     rmSync(directory, { recursive: true, force: true });
@@ -109,8 +111,7 @@ const backUpOver = async (
   let refusal: string | undefined;
   for (const [i, order] of attempts.entries()) {
     const nodes = config.nodes.filter(({ id }) => skipped.every(({ node }) => node !== id));
-    const draft = mkdtempSync(`${resolve(path)}.partial-`);
-    try {
+    const outcome = await withDraft(path, async (draft): Promise<Backup | 'retry' | 'failed'> => {
       const ordered = order === 'backward' ? nodes.toReversed() : nodes;
       const made = await saveCopies(
         await copyNodes(socket, ordered, order !== 'together', draft, timeoutMs),
@@ -118,22 +119,23 @@ const backUpOver = async (
         path,
       );
       skipped.push(...made.skipped);
-      if (made.files.length === 0) break;
+      if (made.files.length === 0) return 'failed';
       const report = await steps.tryRestore(made.files);
       if (E.isLeft(report)) {
         refusal = report.left;
-        continue;
+        return 'retry';
       }
       // With every node saved, only a move or a membership change in progress leaves a doubt.
-      if (report.right.lacks !== undefined && skipped.length === 0 && i < attempts.length - 1) continue;
+      if (report.right.lacks !== undefined && skipped.length === 0 && i < attempts.length - 1) return 'retry';
       writeManifest(draft, made.files);
       systemDisk.syncFolder(draft);
+      await handlePendingSignals();
       renameSync(draft, path);
       systemDisk.syncFolder(dirname(draft));
-      return E.right({ ...report.right, saved: made.saved, skipped });
-    } finally {
-      rmSync(draft, { recursive: true, force: true });
-    }
+      return { ...report.right, saved: made.saved, skipped };
+    });
+    if (outcome === 'failed') break;
+    if (outcome !== 'retry') return E.right(outcome);
   }
   return E.left(failureOf(skipped, refusal));
 };

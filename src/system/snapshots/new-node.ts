@@ -28,12 +28,16 @@ import {
   type Beginning,
   importedBy,
   type NodeThen,
+  type PlacedData,
+  type Placement,
   type PortableSnapshots,
   type SnapshotParts,
 } from '../../storage/snapshot-parts.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import { termsOf } from '../terms.js';
 import { writeFormerNames } from './former-names.js';
+import { defaultPlacements } from './placements.js';
+import { restoreLimit, shortfall } from './restore-memory.js';
 import type { SnapshotFile } from './snapshot-file.js';
 
 /** A node that is to begin from snapshots. */
@@ -47,6 +51,10 @@ export interface NewNode {
   readonly lost: readonly string[];
   /** The system that saved the snapshots, if that is another one and its snapshots are portable. */
   readonly source?: SnapshotSource | undefined;
+  /** The memory quota with which the new nodes will run. */
+  readonly memoryBytesMax?: number | undefined;
+  /** For a sharded store; by default the first one that fits. */
+  readonly placement?: Placement | undefined;
 }
 
 /** Reads a system's snapshots for another system of the same service. */
@@ -59,7 +67,10 @@ export interface SnapshotSource {
 }
 
 /** What a restored cluster may lack. */
-export type RestoreReport = Pick<Beginning<unknown>, 'lacks' | 'staleRanges'>;
+export type RestoreReport = Pick<Beginning<unknown>, 'lacks' | 'staleRanges'> & {
+  /** For a sharded store, unless the first host owns every key. */
+  readonly placement?: Placement;
+};
 
 type Agreed = Readonly<Record<string, string>>;
 
@@ -162,9 +173,10 @@ const migratedAll = (
 };
 
 /** One digest for all, in whatever order they are given. */
-const digestOf = (snapshots: readonly SnapshotFile[], revised = false): string => {
+const digestOf = (snapshots: readonly SnapshotFile[], revised = false, fingerprint?: string): string => {
   const digests = snapshots.map(({ digest }) => digest).sort();
   if (revised) digests.push('revised');
+  if (fingerprint !== undefined) digests.push(fingerprint);
   return createHash('sha256').update(digests.join()).digest('hex');
 };
 
@@ -229,6 +241,43 @@ export const sourceOf = <T extends HostTypes>(
   },
 });
 
+/** The node's first state, if the data fits the new cluster. `Left`: one sentence. */
+const beginningOf = async <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  { restored, portable }: SnapshotParts<T['state']>,
+  constants: T['constants'],
+  config: ClusterConfig,
+  node: NewNode,
+): Promise<E.Either<string, Beginning<T['state']> & Partial<Pick<PlacedData, 'placement' | 'fingerprint'>>>> => {
+  const { source, memoryBytesMax, snapshots } = node;
+  const initial = definition.refinement.protocol.init(constants, node.node.address);
+  const limitFor = (oldQuotaBytes: number): number => restoreLimit(memoryBytesMax, oldQuotaBytes);
+  if (portable?.placed === undefined) {
+    if (node.placement !== undefined) return E.left(`${config.system} has no shards, so remove --placement`);
+    const whole =
+      portable === undefined || source === undefined
+        ? readWith(definition, constants, initial, node, restored)
+        : importedBy(portable, initial, await source.exported(config, node));
+    if (E.isLeft(whole)) return whole;
+    const { usedBytes = 0, limitBytes = 0 } = definition.health?.state?.(whole.right.state).memory ?? {};
+    const missing = shortfall([usedBytes], limitFor(Math.max(usedBytes, limitBytes)), false);
+    return missing === undefined ? whole : E.left(missing);
+  }
+  const read =
+    (await source?.exported(config, node)) ?? readWith(definition, constants, initial, node, portable.exported);
+  if (E.isLeft(read)) return read;
+  const placements = node.placement === undefined ? defaultPlacements(snapshots) : [node.placement];
+  const { exported, loads, limitBytes, ...layout } = portable.placed(initial, read.right.state, {
+    placements,
+    memoryBytesMax,
+    limitFor,
+  });
+  const missing = shortfall(loads, limitBytes, layout.placement === 'spread');
+  if (missing !== undefined) return E.left(missing);
+  const share = importedBy(portable, initial, E.right({ ...read.right, state: exported }));
+  return E.isLeft(share) || layout.fingerprint === undefined ? share : E.right({ ...share.right, ...layout });
+};
+
 /**
  * Makes the folder of a node of the cluster, which must be empty or absent; what the node may lack. `Left`: one
  * sentence.
@@ -236,14 +285,14 @@ export const sourceOf = <T extends HostTypes>(
 export const makeNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   shape: SystemShape,
-  { restored, portable }: SnapshotParts<T['state']>,
+  parts: SnapshotParts<T['state']>,
   config: ClusterConfig,
   node: NewNode,
 ): Promise<E.Either<string, RestoreReport>> => {
   const { directory, snapshots, lost, source } = node;
-  const { id, address } = node.node;
+  const { id } = node.node;
   const [first] = snapshots as readonly [SnapshotFile];
-  if (first.facts.system !== config.system && (source === undefined || source.service !== portable?.service))
+  if (first.facts.system !== config.system && (source === undefined || source.service !== parts.portable?.service))
     return E.left(
       `${first.path} is a snapshot of ${first.facts.system}, but "${config.cluster}" runs ${config.system}`,
     );
@@ -252,18 +301,14 @@ export const makeNode = async <T extends HostTypes>(
   const agreed = definition.agreed(constants.right);
   const wrong = mismatch(snapshots) ?? misfit(config, agreed, node) ?? notLost(lost, snapshots);
   if (wrong !== undefined) return E.left(wrong);
-  const { protocol, trace } = definition.refinement;
-  const initial = protocol.init(constants.right, address);
-  const beginning =
-    portable === undefined || source === undefined
-      ? readWith(definition, constants.right, initial, node, restored)
-      : importedBy(portable, initial, await source.exported(config, node));
+  const { trace } = definition.refinement;
+  const beginning = await beginningOf(definition, parts, constants.right, config, node);
   if (E.isLeft(beginning)) return beginning;
-  const { state, revised, ...told } = beginning.right;
+  const { state, revised, fingerprint, ...told } = beginning.right;
   const { system, cluster } = config;
   const identity = {
     ...{ system, cluster, node: id, life: drawNumber(), clockSinceMs: Date.now() },
-    terms: termsOf(config, shape, agreed, digestOf(snapshots, revised)),
+    terms: termsOf(config, shape, agreed, digestOf(snapshots, revised, fingerprint)),
   };
   const version = writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
   const stored = reverted(definition, constants.right, trace.strip(state), version);

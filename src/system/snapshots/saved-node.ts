@@ -1,6 +1,6 @@
 /** From the folder of a node to a snapshot. The node may run, and notices nothing. */
-import { realpathSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { linkSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { isSystemError, systemDisk } from '../../host/disk.js';
 import { refusalWords } from '../../host/folder.js';
 import type { JournalHeader } from '../../host/journal/index.js';
@@ -19,7 +19,9 @@ import { writeSnapshot } from '../../storage/snapshot.js';
 import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js';
 import { readSteadily } from '../../storage/steady-read.js';
 import { messageOf } from '../../storage/storage-problem.js';
+import { handlePendingSignals, withDraft } from './draft-directory.js';
 import { formerNameTerms, readFormerNames } from './former-names.js';
+import { placementTerm } from './placements.js';
 import { headWith, type SnapshotFacts } from './snapshot-file.js';
 
 /** What was saved. */
@@ -111,11 +113,15 @@ const found = async <T extends HostTypes>(
   });
 };
 
-const factsOf = ({ identity, header, formerNames }: Found<unknown>, holds: string): SnapshotFacts => {
+const factsOf = (
+  { identity, header, formerNames }: Found<unknown>,
+  holds: string,
+  isSharded: boolean,
+): SnapshotFacts => {
   const { system, cluster, node, application, nodes, parameters, administrators } = header;
   return {
     ...{ system, cluster, node, application, nodes, parameters, ...(administrators && { administrators }) },
-    terms: [...identity.terms, ...formerNameTerms(formerNames)],
+    terms: [...identity.terms, ...formerNameTerms(formerNames), ...(isSharded ? [placementTerm] : [])],
     ...{ birth: identity.birth?.id ?? 0, holds, savedAt: new Date().toISOString() },
   };
 };
@@ -130,13 +136,30 @@ const isWithin = (directory: string, path: string): boolean => {
   }
 };
 
+/** Creates the file only once it is whole. */
+const writeWhole = (path: string, write: (file: string) => number): Promise<number> =>
+  withDraft(path, async (draft) => {
+    const file = join(draft, 'snapshot');
+    const bytes = write(file);
+    await handlePendingSignals();
+    try {
+      // Unlike a rename, this cannot replace a file that appeared meanwhile.
+      linkSync(file, path);
+    } catch (error) {
+      if (disk.exists(path)) throw error;
+      // Some file systems have no hard links.
+      disk.rename(file, path);
+    }
+    return bytes;
+  });
+
 /**
  * Writes the state after the last whole record in `directory` into a new file. All that the node had answered is in it,
  * since that was on the disk before. `Left`: one sentence.
  */
 export const saveNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
-  { holds, rebased }: SnapshotParts<T['state']>,
+  { holds, rebased, portable }: SnapshotParts<T['state']>,
   directory: string,
   path: string,
   copied?: CopiedFrom,
@@ -153,10 +176,12 @@ export const saveNode = async <T extends HostTypes>(
   if (E.isLeft(read)) return read;
   const state = rebased?.(read.right.state, read.right.clock) ?? read.right.state;
   const version = writtenVersion(definition, versionsIn(read.right.identity).pinned);
-  const facts = { ...factsOf(read.right, holds(state)), ...versionField(version) };
+  const facts = { ...factsOf(read.right, holds(state), portable?.placed !== undefined), ...versionField(version) };
   try {
     const stored = reverted(definition, read.right.constants, definition.refinement.trace.strip(state), version);
-    const bytes = writeSnapshot(disk, path, headWith(facts), stored, true);
+    const write = (file: string): number => writeSnapshot(disk, file, headWith(facts), stored, true);
+    // The files of a cluster's backup are in a draft already.
+    const bytes = copied === undefined ? await writeWhole(path, write) : write(path);
     disk.syncFolder(dirname(path));
     return E.right({ facts, bytes });
   } catch (error) {

@@ -18,15 +18,20 @@ import {
   type StaleRange,
 } from '../../../src/storage/snapshot-parts.js';
 import { withoutKeys } from '../protocol/contents.js';
+import type { DelegationMap } from '../protocol/delegation-map.js';
 import { type HostState, type KeyRange, ownerOf, ttlTime } from '../protocol/protocol.js';
 import { hasLeaped } from '../protocol/ticks.js';
+import { layoutOf, type OldShards } from './placement.js';
 import { keysOf, type Segment, segmentsOf } from './range-copies.js';
 
 /** Hosts go by their own indices: these follow the order in which they joined, and not that of any file. */
 type Then = readonly HostState[];
 
 /** What a new cluster takes over. `ends` are remaining TTLs. */
-export type Carried = readonly Pick<HostState, 'table' | 'ends'>[];
+export interface Carried extends OldShards, Pick<HostState, 'ends'> {
+  /** The new owners; by default the first host. */
+  readonly map?: DelegationMap;
+}
 
 /** The hosts in the newest roster, with their IDs if a configuration names them. */
 const hostsOf = (then: Then, { nodes }: WrittenCluster) => {
@@ -63,14 +68,12 @@ const shownRange = ({ lo, hi }: KeyRange): string =>
 /** What the new cluster's limits do not allow, so that it could never be moved; `undefined` where all is allowed. */
 const oversize = (then: Carried, { constants }: HostState): string | undefined => {
   const { keyBytesMax, valueBytesMax } = constants.configuration.parameters;
-  for (const state of then)
-    for (const [key, { length }] of state.table) {
-      const shown = JSON.stringify(key.slice(0, 40));
-      if (key.length > keyBytesMax)
-        return `the key ${shown} has ${key.length} bytes: raise keyBytesMax (${keyBytesMax})`;
-      if (length > valueBytesMax)
-        return `the value of ${shown} has ${length} bytes: raise valueBytesMax (${valueBytesMax})`;
-    }
+  for (const [key, { length }] of then.table) {
+    const shown = JSON.stringify(key.slice(0, 40));
+    if (key.length > keyBytesMax) return `the key ${shown} has ${key.length} bytes: raise keyBytesMax (${keyBytesMax})`;
+    if (length > valueBytesMax)
+      return `the value of ${shown} has ${length} bytes: raise valueBytesMax (${valueBytesMax})`;
+  }
   return undefined;
 };
 
@@ -88,7 +91,7 @@ const rebased = (s: HostState, { lastMs, elapsedMs }: ClockAtSave): HostState =>
   return { ...s, ...withoutKeys({ ...s, ends }, expired) };
 };
 
-const contentsOf = (segments: readonly Segment[]): Carried[number] => {
+const contentsOf = (segments: readonly Segment[]): Pick<Carried, 'table' | 'ends'> => {
   const ends = new Map<string, number>();
   const table = OrderedMap.empty<Uint8Array>().withMutations((draft) => {
     for (const segment of segments)
@@ -100,6 +103,20 @@ const contentsOf = (segments: readonly Segment[]): Carried[number] => {
         }
   });
   return { table, ends: PersistentMap.of(ends) };
+};
+
+/** A range that no snapshot has goes to the first host. */
+const ownersOf = (segments: readonly Segment[], then: Then): Omit<OldShards, 'table'> => {
+  const holders = segments.map(({ copies }) => copies.at(-1)?.host.state.index ?? -1);
+  const indices = then
+    .filter(({ index, roster }) => roster.hosts[index]?.standing !== 'left' || holders.includes(index))
+    .map(({ index }) => index)
+    .sort((a, b) => a - b);
+  const quotas = then.flatMap(({ quota }) => quota?.limitBytes ?? []);
+  return {
+    owners: segments.map(({ lo }, i) => ({ lo, host: Math.max(0, indices.indexOf(holders[i] as number)) })),
+    quotaBytes: quotas.length === 0 ? undefined : Math.max(...quotas),
+  };
 };
 
 /** The segments as ranges, with neighbors of one kind joined. */
@@ -163,21 +180,22 @@ const exported = (
   );
   const revised = segments.some(({ copies }) => copies.some(({ piece }) => piece !== undefined));
   const report = { staleRanges: joinedRanges(stale), ...(lacks !== '' && { lacks }), ...(revised && { revised }) };
-  return E.right({ state: [contentsOf(segments)], ...report });
+  return E.right({ state: { ...contentsOf(segments), ...ownersOf(segments, then) }, ...report });
 };
 
-/** Sessions, streams and moves were the old cluster's; the keys go to whoever owns them at any beginning. */
+/** Sessions, streams and moves were the old cluster's, so a host takes over only its keys. */
 const imported = (initial: HostState, then: Carried): HostState => {
-  const { map, index } = initial;
+  const { index } = initial;
+  // A host that joins later gets its map from the host that introduces it.
+  const map = index < 0 ? initial.map : (then.map ?? initial.map);
   const table = initial.table.withMutations((draft) => {
-    for (const state of then)
-      for (const [key, value] of state.table) if (ownerOf(map, key) === index) draft.set(key, value);
+    for (const [key, value] of then.table) if (ownerOf(map, key) === index) draft.set(key, value);
   });
   // A snapshot of release 0.1.0 was not rebased, so its TTLs are extended by the time that its host had run.
   const ends = initial.ends.withMutations((draft) => {
-    for (const state of then) for (const [key, endsAtMs] of state.ends) if (table.has(key)) draft.set(key, endsAtMs);
+    for (const [key, endsAtMs] of then.ends) if (table.has(key)) draft.set(key, endsAtMs);
   });
-  return { ...initial, table, ends };
+  return { ...initial, map, table, ends };
 };
 
 /** Snapshots of replicated and unreplicated IronKV restore into each other. */
@@ -185,6 +203,15 @@ const portable: PortableSnapshots<HostState> = {
   service: 'ironkv',
   exported: (_initial, saved, was, lost) => exported(saved, was, lost),
   objection: (initial, carried) => oversize(carried as Carried, initial),
+  placed: ({ constants }, carried, request) => {
+    const { map, ...layout } = layoutOf(carried as Carried, constants.configuration, request);
+    const fingerprint = JSON.stringify(map.map(({ lo, host }) => [lo, host]));
+    return {
+      ...layout,
+      exported: { ...(carried as Carried), map },
+      ...(map.some(({ host }) => host > 0) && { fingerprint }),
+    };
+  },
   imported: (initial, carried) => imported(initial, carried as Carried),
 };
 

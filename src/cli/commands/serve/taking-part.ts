@@ -51,7 +51,7 @@ export const withPlaces = (sentence: string, { settingPlaces: places }: NodeName
 
 /** For nodes whose folders were made from different snapshots, or some from none. */
 const otherSnapshots = (other: string | undefined): string =>
-  `this node and node ${other} were not restored from the same snapshots. Run ironkeel snapshot restore with the same files for every node`;
+  `this node and node ${other} were not restored from the same snapshots. Run ironkeel snapshot restore with the same files for every node, and for IronKV with the same --placement`;
 
 /** Two systems differ in most of their parameters too, and listing those would hide the cause. */
 const otherSystem = (other: string | undefined, { system }: ClusterConfig): string =>

@@ -24,8 +24,7 @@ const replyOf = (settlement: Settlement): ProbeReply => {
   return { leftMs: outcome.present ? (outcome.endsInMs ?? Infinity) : null };
 };
 
-const leftMsIn = (exported: unknown, key: string): number | undefined =>
-  (exported as Carried).find(({ table }) => table.has(key))?.ends.get(key);
+const leftMsIn = (exported: unknown, key: string): number | undefined => (exported as Carried).ends.get(key);
 
 /** `cluster` with the probe. */
 export const probed = (

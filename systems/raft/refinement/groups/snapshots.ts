@@ -114,10 +114,12 @@ export const groupSnapshots = (
     const revised = hosts.some((host) => host.revised);
     return E.right({ ...carried.right, ...(lacks !== '' && { lacks }), ...(revised && { revised }) });
   };
+  const { placed } = portable;
   const ofMembers: Portable = {
     service: portable.service,
     exported,
     objection: ({ machine }, carried) => portable.objection?.(machine.inner, carried),
+    ...(placed && { placed: ({ machine }, carried, request) => placed(machine.inner, carried, request) }),
     imported: (initial, carried) => ({
       ...initial,
       machine: { ...initial.machine, inner: portable.imported(initial.machine.inner, carried) },

@@ -1,0 +1,38 @@
+/** The maps of restored clusters. Nodes of different releases must compute the same ones. */
+import { expect, it } from 'vitest';
+import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
+import { endPoint } from '../../src/spec/endpoint.js';
+import { E } from '../../src/spec/prelude.js';
+import { layoutOf } from '../../systems/ironkv/refinement/placement.js';
+import { kvConfiguration } from '../../systems/ironkv/shared/configuration.js';
+
+/** Each key counts 1,000 bytes. The old hosts had four keys, one and one. */
+const table = OrderedMap.of<Uint8Array>([...'abcdef'].map((key) => [key, new Uint8Array(742)] as const));
+const owners = [
+  { lo: '', host: 0 },
+  { lo: 'c', host: 2 },
+  { lo: 'd', host: 0 },
+  { lo: 'f', host: 1 },
+];
+
+it.each([
+  ['keeps the placement', 3, 4000, undefined, '0 c2 d0 f1'],
+  ['leaves further hosts empty', 4, 4000, undefined, '0 c2 d0 f1'],
+  ['merges whole hosts', 2, 4000, undefined, '0 c1 d0 f1'],
+  ['spreads keys over smaller hosts', 3, 4000, 2000, '0 c1 e2'],
+  ['spreads the keys of a host that was above its quota', 2, 3000, undefined, '0 d1'],
+  ['prefers an earlier placement that fits', 3, 6000, undefined, '0'],
+])('a restore %s', (_, count, quotaBytes, memoryBytesMax, expected) => {
+  const configuration = kvConfiguration(
+    Array.from({ length: count }, (_, i) => endPoint(`127.0.0.1:${i + 1}`)),
+    [],
+    {},
+  );
+  if (E.isLeft(configuration)) throw new Error(configuration.left.join());
+  const { map } = layoutOf({ table, owners, quotaBytes }, configuration.right, {
+    placements: ['first', 'keep', 'spread'],
+    memoryBytesMax,
+    limitFor: () => memoryBytesMax ?? 1e9,
+  });
+  expect(map.map(({ lo, host }) => lo + host).join(' ')).toBe(expected);
+});
