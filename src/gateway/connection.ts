@@ -12,7 +12,7 @@ import { type ExecutionIo, execute, executeTogether, isOfOne, refusalOf, replyOf
 import { ScriptPipeline } from './lua/pipeline.js';
 import type { Scripts } from './lua/scripts.js';
 import type { ClientMemory } from './memory/client-memory.js';
-import { Turn, upload } from './memory/gate.js';
+import { Upload, uploadBytesMin } from './memory/upload.js';
 import type { Plan } from './plans.js';
 import { argumentBytes, type Parsed, type RespLimits, RespParser } from './resp-parser.js';
 import { errorReply, type Reply, ReplyWriter } from './resp-reply.js';
@@ -111,9 +111,7 @@ class ParserLimits implements RespLimits {
 /** Serves one client until it, or the gateway, ends the connection. */
 export class RespConnection {
   stalledSinceMs: number | undefined;
-  readonly #upload: Turn;
-  /** Whether the command that took the turn to upload has arrived. */
-  #isUploaded = false;
+  readonly #upload: Upload;
   readonly #parts: ConnectionParts;
   readonly #store: StoreAccess;
   readonly #parser: RespParser;
@@ -140,7 +138,7 @@ export class RespConnection {
   constructor(parts: ConnectionParts) {
     const { socket, backing, limits, id, figures, users } = parts;
     this.#parts = parts;
-    this.#upload = new Turn(parts.all.uploads, this.#turnSoon);
+    this.#upload = new Upload(parts.all.uploads, this.#turnSoon);
     this.#store = new StoreAccess(backing, this.#turnSoon);
     this.#state = {
       id,
@@ -258,17 +256,14 @@ export class RespConnection {
     if (this.#ending && this.#slots.length === 0) this.#end();
   };
 
-  /** Large commands take turns when memory is short. Otherwise many healthy writers would get each other closed. */
+  /** Large commands take turns when memory is short. */
   #mayRead(needsInput: boolean): boolean {
-    const { all } = this.#parts;
-    if (this.#isUploaded && this.#slots.length === 0) {
-      this.#isUploaded = false;
-      this.#upload.end();
-    }
-    if (!needsInput || this.#parser.heldBytes < upload.bytesMin) return needsInput;
-    if (4 * all.bytes < all.bytesMax) this.#upload.end();
-    else if (this.#slots.length > 0 || !this.#upload.take(upload.bytes)) return false;
-    this.#upload.lapseAfter(upload.ms);
+    const { all, socket } = this.#parts;
+    if (this.#slots.length === 0 || socket.writableNeedDrain) this.#upload.answered();
+    if (!needsInput || this.#parser.heldBytes < uploadBytesMin) return needsInput;
+    if (4 * all.bytes >= all.bytesMax)
+      return this.#slots.length === 0 && this.#upload.mayContinue(socket.bytesRead, this.#parser.expectedBytes);
+    this.#upload.end();
     return true;
   }
 
@@ -317,9 +312,7 @@ export class RespConnection {
 
   #start({ args: words, bytes, skipped }: Extract<Parsed, { tag: 'command' }>): void {
     this.#parts.figures.commands++;
-    this.#isUploaded = true;
-    // A script waits until its client has read the earlier replies, which may never happen.
-    if (!this.#parts.socket.writableNeedDrain) this.#upload.keep();
+    this.#upload.complete(bytes);
     const course = courseOf(words, skipped, this.#state);
     const slot = this.#newSlot(bytes + argumentBytes * words.length);
     const viewedBytes = this.#parser.takeViewedBytes();

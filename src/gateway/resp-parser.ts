@@ -116,6 +116,11 @@ export class RespParser {
     return bytes;
   }
 
+  /** The declared length of the argument that is being gathered, or 0. */
+  get expectedBytes(): number {
+    return this.#skipping ? 0 : Math.max(0, this.#length);
+  }
+
   /** Lets go of everything. */
   clear(): void {
     this.#goOnWith(nothing);

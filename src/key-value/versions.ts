@@ -18,6 +18,9 @@ export const expectedVersionSchemaOf = ({ keyBytes }: Pick<WireBounds, 'keyBytes
 /** A store keeps this many versions of unchanged keys before it drops the oldest. One transaction can use them all. */
 export const versionsKept = 65_536;
 
+/** How many of `versionsKept` a key counts as, so that long keys cannot make the table large. */
+export const versionWeight = ({ length }: { readonly length: number }): number => Math.max(1, Math.ceil(length / 128));
+
 /**
  * Whether a command with this outcome changed its key. As in Redis, storing the same value or TTL again is a change.
  */

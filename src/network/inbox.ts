@@ -28,10 +28,14 @@ const countedBytes = ({ bytes, decodedBytes = 0 }: Datum<unknown>): number => by
 
 const slotsMin = 64;
 
+const shortBytesMax = 1024;
+
 /** A bounded first-in first-out queue of packets, with constant cost per packet. */
 export class Inbox<M> {
   /** May replace a packet as it arrives. */
   screen?: (datum: Datum<M>) => Datum<M>;
+  /** While it holds more than this, only short packets are added. */
+  crowdedBytes?: number;
   readonly #capacity: number;
   readonly #bytesMax: number;
   /** A ring; its length is a power of two that grows with need. */
@@ -68,7 +72,8 @@ export class Inbox<M> {
   push(arrived: Datum<M>): boolean {
     const datum = this.screen?.(arrived) ?? arrived;
     const bytes = this.#bytes + countedBytes(datum);
-    if (this.#size >= this.#capacity || (this.#size > 0 && bytes > this.#bytesMax)) {
+    const mustWait = this.#bytes > (this.crowdedBytes ?? Infinity) && datum.bytes.length > shortBytesMax;
+    if (mustWait || this.#size >= this.#capacity || (this.#size > 0 && bytes > this.#bytesMax)) {
       this.#dropped++;
       return false;
     }

@@ -1,5 +1,7 @@
 /** A node's memory budget, and its parts (docs/memory.md). */
+
 import { getHeapStatistics } from 'node:v8';
+import type { ParameterTable } from '../spec/constants.js';
 
 const mebibyte = 2 ** 20;
 
@@ -61,8 +63,22 @@ export const memoryBudget = (limits: ProcessLimits = processLimits()): MemoryBud
     storeBytes: Math.max(mebibyte, Math.floor((bytes - reservedBytes) / shares)),
     clientBytes: part(5, 24, 512),
     queueBytes: part(32, 4, 64),
-    transferBytes: part(16, 8),
+    transferBytes: part(16, 16),
     slabBytes: part(8, 4),
     connections: Math.floor(bytes / (64 * 1024)),
   };
+};
+
+/** The node-local parameters that bound an engine's queues. */
+const queueParameters = ['heldBytesMax', 'voteBytesMax', 'retainBytesMax'];
+
+/** Lower defaults for the queues of a replication engine with these parameters, if the budget requires any. */
+export const queueDefaults = (table: ParameterTable, { queueBytes }: MemoryBudget): Record<string, number> => {
+  const lowered: Record<string, number> = {};
+  // Another system may use one of the names for something else.
+  if (!('requestsHeldMax' in table)) return lowered;
+  for (const [name, [value, min, , , whose]] of Object.entries(table))
+    if (queueParameters.includes(name) && whose === 'own' && value > queueBytes)
+      lowered[name] = Math.max(min, queueBytes);
+  return lowered;
 };

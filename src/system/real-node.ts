@@ -35,7 +35,7 @@ import { replayFor } from '../storage/replay.js';
 import { NodeAccess } from './access/node-access.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import type { CodeGuard } from './code-guard/code-guard.js';
-import { memoryBudget } from './memory-limit.js';
+import { memoryBudget, queueDefaults } from './memory-limit.js';
 import { ReportServer } from './monitoring/report-server.js';
 import { rememberedByOthers, type WithMembers } from './remembered.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
@@ -103,13 +103,23 @@ const judgeFor = async <T extends HostTypes>(
   return judge;
 };
 
+/** Applies the memory budget to this process's slabs, and to the parameters that `config` does not set. */
+const withinBudget = (config: ClusterConfig, shape: SystemShape): ClusterConfig => {
+  const budget = memoryBudget();
+  limitSlabs(budget.slabBytes);
+  return { ...config, parameters: { ...queueDefaults(shape.parameters, budget), ...config.parameters } };
+};
+
 const openSocket = <T extends HostTypes>(
   { definition, config, options }: Omit<Request<T>, 'terms'>,
   access: NodeAccess<T>,
   members: () => readonly EndPoint[],
 ): Promise<E.Either<string, Transport<T['message']>>> => {
   const known = [...config.nodes.map(({ address }) => address), ...(config.administrators ?? [])];
+  const clients = { bytesMax: memoryBudget().transferBytes, peers: () => [...known, ...members()] };
   return openTransport({
+    reassembly: { clients },
+    pacing: { clients },
     bind: options.me,
     names: { ...options.names, known, members },
     clusterName: wireName(config.cluster, definition.wireName ?? definition.name),
@@ -299,15 +309,15 @@ export const startRealNode = async <T extends HostTypes>(
   options: ServeOptions,
 ): Promise<E.Either<string, RealNode<T>>> => {
   const { dataDir, times, holdVersion, versionMin, join: joins = false } = options;
-  limitSlabs(memoryBudget().slabBytes);
   const access = new NodeAccess<T>(withKeys, shape, options.me);
-  const given = { definition, config: withKeys, options };
+  const given = { definition, config: withinBudget(withKeys, shape), options };
   let node: Node<T> | undefined;
   let guard: CodeGuard<T> | undefined;
   let watch: DirectoryWatch | undefined;
   const opened = await openSocket(given, access, () => node?.members ?? []);
   if (E.isLeft(opened)) return opened;
   const transport = opened.right;
+  transport.inbox.crowdedBytes = memoryBudget().queueBytes;
   access.attach(transport);
   const reports = new ReportServer(transport, access.readers, options.report);
   const copies = new CopyServer(transport, access.readers, options.dataDir);

@@ -1,4 +1,5 @@
 /** `ironkeel serve`: runs one node of a cluster until a signal or its judge stops it. */
+
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
@@ -14,6 +15,7 @@ import { E } from '../../spec/prelude.js';
 import { hasIdentity } from '../../storage/identity.js';
 import { groupWarnings } from '../../system/cluster-file/groups.js';
 import type { Runner } from '../../system/define-system.js';
+import { memoryBudget } from '../../system/memory-limit.js';
 import { type LogLevel, logLevels } from '../../system/monitoring/events.js';
 import { NodeObserver } from '../../system/monitoring/node-observer.js';
 import {
@@ -37,6 +39,7 @@ import { connectionBudget, processDescriptors } from './serve/connection-budget.
 import { drained } from './serve/drain.js';
 import { tuneEngine } from './serve/engine.js';
 import { checkEtcdFlags, type EtcdFlags, openEtcdPort, versionMinOf } from './serve/etcd-port.js';
+import { collectGarbageNear } from './serve/garbage.js';
 import { checkGatewayFlags, type GatewayFlags, openGatewayPort } from './serve/gateway-port.js';
 import { assertDistinctAddresses, logNameEvents } from './serve/host-names.js';
 import { maxMemoryOption } from './serve/max-memory.js';
@@ -303,6 +306,7 @@ class NodeLife {
     reportStarted();
     // Not before: what only starts a node is not worth compiling.
     tuneEngine();
+    collectGarbageNear(memoryBudget().residentBytes);
   }
 
   /** The cluster's file says how it began; the nodes may have agreed on something else since. */

@@ -208,6 +208,7 @@ export class WatchStream {
     const events: Uint8Array[] = [];
     let through = Math.min(watch.last, watch.next + responseRevisionsMax - 1);
     let bytes = 0;
+    let bytesMax = smallBytesMax;
     for (const [at, change] of state.changes.entriesFrom(position(watch.next))) {
       const { key, revision, isDelete } = change;
       if (revision > through) break;
@@ -218,8 +219,11 @@ export class WatchStream {
       });
       events.push(event);
       bytes += event.length;
-      // The watch stays behind, and reads these events again in its turn.
-      if (bytes > smallBytesMax && this.#sink.mayGrow?.() === false) return;
+      if (bytes > bytesMax) {
+        // After a refusal the watch stays behind, and reads these events again in its turn.
+        if (this.#sink.mayGrow?.() === false) return;
+        bytesMax = bytes + responseBytesMax;
+      }
       if (bytes >= responseBytesMax) through = revision;
       if (budget.visit(event.length)) yield;
     }

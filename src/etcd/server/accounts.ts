@@ -2,7 +2,9 @@
 import type { Http2Session, ServerHttp2Stream } from 'node:http2';
 import type { Metadata, ServerInterceptingCall, ServerInterceptor } from '@grpc/grpc-js';
 import type { ClientMemory, Holder } from '../../gateway/memory/client-memory.js';
-import { Turn, upload } from '../../gateway/memory/gate.js';
+import { Gate } from '../../gateway/memory/gate.js';
+import { Upload, uploadBytesMin } from '../../gateway/memory/upload.js';
+import { Download } from './download.js';
 
 /** The objects of an open call in Node and in the gRPC library. */
 const callBytes = 8 * 1024;
@@ -10,19 +12,21 @@ const callBytes = 8 * 1024;
 /** gRPC's prefix of each message. */
 const prefixBytes = 5;
 
-/** How long a response keeps its turn: the time that it takes at 32 MB/s. */
-export const sendingMs = (bytes: number): number => 100 + bytes / 32_000;
+/** A paused stream still receives one flow-control window. */
+const windowBytes = 64 * 1024;
 
 /** What one connection holds. */
 export class Account implements Holder {
   bytes = 0;
   stalledSinceMs: number | undefined;
   readonly memory: ClientMemory;
+  readonly downloads: Gate;
   readonly #close: () => void;
   #isEvicted = false;
 
   constructor(memory: ClientMemory, close: () => void) {
     this.memory = memory;
+    this.downloads = new Gate(memory.bytesMax / 16);
     this.#close = close;
   }
 
@@ -44,8 +48,8 @@ export class Account implements Holder {
 export class CallAccount {
   readonly connection: Account;
   readonly #stream: ServerHttp2Stream;
-  readonly #turns = new Set<Turn>();
-  #upload: Turn | undefined;
+  #download: Download | undefined;
+  #upload: Upload | undefined;
   #bytes = 0;
   #inputBytes = 0;
   #isClosed = false;
@@ -57,12 +61,13 @@ export class CallAccount {
     stream.on('data', ({ length }: Buffer) => {
       this.#inputBytes += length;
       this.add(length);
-      if (isUnary && this.#inputBytes >= upload.bytesMin && this.#upload === undefined) this.#paceUpload();
+      if (isUnary && this.#inputBytes >= uploadBytesMin) this.#paceUpload();
     });
     stream.on('close', () => {
       this.add(-this.#bytes);
       this.#isClosed = true;
-      for (const turn of this.#turns) turn.end();
+      this.#upload?.end();
+      this.#download?.end();
     });
   }
 
@@ -78,15 +83,13 @@ export class CallAccount {
     const bytes = Math.min(this.#inputBytes, length + prefixBytes);
     this.#inputBytes -= bytes;
     this.add(-bytes);
-    this.#upload?.keep();
-    this.#upload?.resize(length);
+    this.#upload?.complete(length);
   }
 
-  /** A turn that ends with the call at the latest. */
-  turnAt(gate: 'uploads' | 'downloads', onGranted: () => void): Turn {
-    const turn = new Turn(this.connection.memory[gate], onGranted);
-    this.#turns.add(turn);
-    return turn;
+  /** The turn for the call's large responses, which ends with the call at the latest. */
+  download(onGranted: () => void): Download {
+    this.#download ??= new Download(this.connection.downloads, this.connection.memory.downloads, onGranted);
+    return this.#download;
   }
 
   /** Notes that a unary call has its response. A client that does not read it must not keep its turn to upload. */
@@ -95,18 +98,13 @@ export class CallAccount {
   }
 
   #paceUpload(): void {
-    const turn = this.turnAt('uploads', () => {
-      turn.lapseAfter(upload.ms);
-      this.add(-upload.bytesMin * 2);
+    this.#upload ??= new Upload(this.connection.memory.uploads, () => {
+      this.add(-windowBytes);
       this.#stream.resume();
     });
-    this.#upload = turn;
-    if (turn.take(upload.bytes)) turn.lapseAfter(upload.ms);
-    else {
-      // A paused stream still receives one flow-control window.
-      this.add(upload.bytesMin * 2);
-      this.#stream.pause();
-    }
+    if (this.#upload.isWaiting || this.#upload.mayContinue(this.#inputBytes)) return;
+    this.add(windowBytes);
+    this.#stream.pause();
   }
 }
 

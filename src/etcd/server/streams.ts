@@ -1,7 +1,6 @@
 /** The Watch and LeaseKeepAlive streams, with back pressure in both directions. */
 
 import type { ServerDuplexStream } from '@grpc/grpc-js';
-import type { Turn } from '../../gateway/memory/gate.js';
 import { attempt, EtcdError, errors } from '../api/errors.js';
 import { watchRequest } from '../api/messages.js';
 import { requestBytesMax } from '../api/validate.js';
@@ -9,7 +8,8 @@ import type { Gateway } from '../gateway/gateway.js';
 import { type Done, onSuccess } from '../gateway/replica.js';
 import { type Response, type Sink, smallBytesMax, WatchStream } from '../gateway/watch-stream.js';
 import type { Work } from '../store/work.js';
-import { type CallAccount, sendingMs } from './accounts.js';
+import type { CallAccount } from './accounts.js';
+import type { Download } from './download.js';
 
 /** A gRPC stream of encoded messages. */
 export type Duplex = ServerDuplexStream<Buffer, Buffer>;
@@ -19,7 +19,6 @@ const unsentBytesMax = 64 * 1024;
 
 /** The estimate for a large response, before its events have been read. */
 const eventsBytes = 2 ** 20;
-const buildingMsMax = 1000;
 
 /** A client renews all its leases on one stream, and each renewal waits for the log. */
 const renewalsInFlightMax = 128;
@@ -30,7 +29,7 @@ export class Stream implements Sink {
   readonly watches: WatchStream | undefined;
   readonly #call: Duplex;
   readonly #account: CallAccount;
-  readonly #turn: Turn;
+  readonly #turn: Download;
   readonly #gateway: Gateway;
   readonly #encode: (response: Response) => Buffer;
   /** The requests in flight, oldest first, each with its response once it has one. */
@@ -49,8 +48,8 @@ export class Stream implements Sink {
     this.watches = kind === 'watch' ? new WatchStream(gateway, this) : undefined;
     this.#call = call;
     this.#account = account;
-    this.#turn = account.turnAt('downloads', () => {
-      this.#turn.lapseAfter(buildingMsMax);
+    this.#turn = account.download(() => {
+      this.#turn.sending(eventsBytes);
       this.#resume();
     });
     this.#gateway = gateway;
@@ -67,7 +66,7 @@ export class Stream implements Sink {
   mayGrow(): boolean {
     if (this.#hasEnded || !this.#turn.take(eventsBytes)) return false;
     // The watch may be canceled before it sends anything.
-    this.#turn.lapseAfter(buildingMsMax);
+    this.#turn.sending(eventsBytes);
     return true;
   }
 
@@ -83,11 +82,7 @@ export class Stream implements Sink {
     const heldBytes = 2 * length + 256;
     this.#unsentBytes += length;
     this.charge(heldBytes);
-    if (length > smallBytesMax) {
-      this.#turn.resize(heldBytes);
-      this.#turn.keep();
-      this.#turn.lapseAfter(sendingMs(heldBytes));
-    }
+    if (length > smallBytesMax) this.#turn.sending(heldBytes);
     this.#call.write(encoded, () => {
       const wasFull = this.isFull;
       this.#unsentBytes -= length;

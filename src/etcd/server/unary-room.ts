@@ -2,15 +2,16 @@
 import type { EventEmitter } from 'node:events';
 import { Turn } from '../../gateway/memory/gate.js';
 import type { Room } from '../gateway/gateway.js';
-import { type CallAccount, sendingMs } from './accounts.js';
+import type { CallAccount } from './accounts.js';
+import { Download } from './download.js';
 
 /** A call takes at most one turn: it either writes or reads. */
 export class UnaryRoom implements Room {
   readonly #account: CallAccount;
   readonly #call: EventEmitter;
   readonly #onAbandoned: () => void;
-  #turn: Turn | undefined;
-  #isReading = false;
+  #turn: Turn | Download | undefined;
+  #isWaiting = false;
 
   /** `onAbandoned` is called if the client cancels the call while it waits. */
   constructor(account: CallAccount, call: EventEmitter, onAbandoned: () => void) {
@@ -25,24 +26,25 @@ export class UnaryRoom implements Room {
 
   take(gate: 'requests' | 'downloads', bytes: number, retry: () => void): boolean {
     if (this.#turn === undefined) {
-      const turn = new Turn(this.#account.connection.memory[gate], retry);
+      const start = (): void => {
+        this.#isWaiting = false;
+        retry();
+      };
+      const { requests } = this.#account.connection.memory;
+      const turn = gate === 'requests' ? new Turn(requests, start) : this.#account.download(start);
       this.#turn = turn;
-      this.#isReading = gate === 'downloads';
-      // The library also emits this event after it has sent the response. A canceled write stays in the log's queues.
-      this.#call.once('cancelled', () => {
-        if (turn.isWaiting) this.#onAbandoned();
-        else if (this.#isReading) turn.end();
-      });
+      // A canceled write that has started keeps its turn, because it stays in the log's queues.
+      this.#call.once('cancelled', () => this.#isWaiting && this.#onAbandoned());
     }
-    return this.#turn.take(bytes);
+    this.#isWaiting = !this.#turn.take(bytes);
+    return !this.#isWaiting;
   }
 
   /** Charges the response until it is sent. */
   answered(bytes: number): void {
     this.#account.answered();
     this.#account.add(bytes);
-    if (!this.#isReading || bytes === 0) this.#turn?.end();
-    this.#turn?.resize(bytes);
-    this.#turn?.lapseAfter(sendingMs(bytes));
+    if (this.#turn instanceof Download && bytes > 0) this.#turn.sending(bytes);
+    else this.#turn?.end();
   }
 }

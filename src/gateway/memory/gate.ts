@@ -62,6 +62,10 @@ export class Turn {
     return this.#state === 'waiting';
   }
 
+  get hasLapsed(): boolean {
+    return this.#state === 'granted' && this.#bytes === 0;
+  }
+
   /** Returns whether the client may proceed. If not, `onGranted` is called when it may. */
   take(bytes: number): boolean {
     if (this.#state !== 'idle') return this.#state === 'granted';
@@ -80,7 +84,9 @@ export class Turn {
   /** Frees the reservation after `ms`, so that a stalled client cannot block the gate. The client may still proceed. */
   lapseAfter(ms: number): void {
     if (this.#bytes === 0 || this.#timer !== undefined) return;
-    this.#timer = setTimeout(() => this.#reserve(0), ms).unref();
+    // After a long step of the node, the timer fires before the client's progress has been read.
+    const timer = setTimeout(() => setImmediate(() => this.#timer === timer && this.#reserve(0)), ms);
+    this.#timer = timer.unref();
   }
 
   /** Cancels `lapseAfter`. */
@@ -109,6 +115,3 @@ export class Turn {
     this.#onGranted();
   };
 }
-
-/** An unfinished request of `bytesMin` needs a turn of `bytes`, which lapses unless the rest arrives within `ms`. */
-export const upload = { bytesMin: 32 * 1024, bytes: 2 ** 20, ms: 250 } as const;

@@ -53,6 +53,11 @@ export class Assembly {
     return this.#shape.id;
   }
 
+  /** The size of the whole message. */
+  get length(): number {
+    return this.#shape.length;
+  }
+
   /** Bytes held, bookkeeping included. */
   get heldBytes(): number {
     return assemblyOverheadBytes + this.#bytes.length + this.#aheadCost;

@@ -2,11 +2,13 @@
  * The large messages to one destination: they take turns, and share a window of bytes in flight that acknowledgements
  * open and losses halve (after TCP's congestion control, RFC 5681, and the probes of RFC 9002, section 6.2).
  */
+
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { AckDrop, NetworkCounters } from '../counters.js';
 import type { Ack } from '../frame.js';
 import { type TransportSizes, transportSizes } from '../sizes.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
+import type { ClientShare } from './client-share.js';
 import type { Flight, Sent } from './flight.js';
 
 /** How large messages leave. */
@@ -27,6 +29,7 @@ export interface PacingLimits {
   readonly giveUpMs: number;
   /** How long a message may wait for the chunks of an earlier one. With 0, small messages always leave first. */
   readonly orderMsMax?: number;
+  readonly clients?: ClientShare;
 }
 
 /** How a message ended. */

@@ -1,10 +1,12 @@
 /** All large messages on their way out: kept until they have arrived or are given up, within fixed memory. */
+
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { NetworkCounters } from '../counters.js';
 import { type Ack, messageIdSpan } from '../frame.js';
 import { type TransportSizes, transportSizes } from '../sizes.js';
 import type { TransportTime } from '../transport-time.js';
 import { cut } from './chunk.js';
+import { fitsShare } from './client-share.js';
 import { Flight, type Sent } from './flight.js';
 import { type FlightEnd, Lane, type PacingLimits } from './lane.js';
 
@@ -68,7 +70,8 @@ export class Outgoing {
       return undefined;
     }
     const lane = this.#laneTo(target);
-    if (lane.heldBytes > 0 && lane.heldBytes + flight.heldBytes > limits.queuedBytesMax) {
+    const isLaneFull = lane.heldBytes > 0 && lane.heldBytes + flight.heldBytes > limits.queuedBytesMax;
+    if (isLaneFull || !this.#fitsShare(flight)) {
       counters.chunkedNotTaken++;
       return undefined;
     }
@@ -107,6 +110,12 @@ export class Outgoing {
     for (const lane of this.#lanes.values()) if (lane.heldBytes > (heaviest?.heldBytes ?? 0)) heaviest = lane;
     const oldest = heaviest?.oldest;
     if (oldest !== undefined) heaviest?.end(oldest, 'chunkedPushedOut');
+  }
+
+  #fitsShare({ target, heldBytes }: Flight): boolean {
+    const { clients } = this.#parts.limits;
+    if (clients === undefined || 2 * this.#heldBytes < clients.bytesMax) return true;
+    return fitsShare(clients, target, heldBytes, this.#lanes);
   }
 
   #laneTo(target: EndPoint): Lane {

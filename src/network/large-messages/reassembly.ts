@@ -2,12 +2,14 @@
  * All messages that come in chunks, within fixed memory: what a slow or lying sender holds is bounded, and is its own
  * share (docs/adr/0006-large-messages.md).
  */
+
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ChunkDrop, NetworkCounters } from '../counters.js';
 import type { Ack, Chunk } from '../frame.js';
 import { type TransportSizes, transportSizes } from '../sizes.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 import { Assembly, assemblyBytesMax } from './assembly.js';
+import { type ClientShare, fitsShare, smallBytesMax } from './client-share.js';
 
 /** What a reassembler may hold. */
 export interface ReassemblyLimits {
@@ -21,7 +23,11 @@ export interface ReassemblyLimits {
   readonly messagesPerSourceMax: number;
   /** How long a message may go without a new chunk, in milliseconds. */
   readonly ageMsMax: number;
+  readonly clients?: ClientShare;
 }
+
+/** A message that has stalled for this long no longer reserves memory for its missing chunks. */
+const reservedMsMax = 1000;
 
 /** What one sender has under way here. */
 interface Share {
@@ -134,7 +140,21 @@ export class Reassembler {
     return chunk.length > messageBytesMax || assemblyBytesMax(chunk) > Math.min(heldBytesMax, heldBytesPerSourceMax);
   }
 
+  #fitsShare(source: EndPoint, { length }: Chunk): boolean {
+    const { clients } = this.#limits;
+    if (clients === undefined) return true;
+    if (length > 2 * clients.bytesMax) return clients.peers().includes(source);
+    if (this.#heldBytes === 0 || (length <= smallBytesMax && 2 * this.#heldBytes < clients.bytesMax)) return true;
+    const stalledMs = this.#time.nowMs() - reservedMsMax;
+    const reserved = Array.from(
+      this.#byProgress,
+      (one) => [one.source, { heldBytes: one.progressMs < stalledMs ? one.heldBytes : one.length }] as const,
+    );
+    return fitsShare(clients, source, length, reserved);
+  }
+
   #start(source: EndPoint, chunk: Chunk): Assembly | undefined {
+    if (!this.#fitsShare(source, chunk)) return undefined;
     const assembly = new Assembly(source, chunk, this.#nextToken++, this.#time.nowMs());
     const assemblies = this.#shares.get(source)?.assemblies;
     if (assemblies !== undefined && assemblies.size >= this.#limits.messagesPerSourceMax) {

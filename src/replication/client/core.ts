@@ -39,6 +39,8 @@ import { Reads } from './reads.js';
 /** Bytes that share a request: more gain little, and are executed, or lost, together. */
 const sharedBytesMax = 65_536;
 
+const keptBytesMax = 128 * 1024;
+
 /** The same end for all that requests carry. */
 const endedAll = (requests: readonly Pending[], outcome: Outcome): readonly Ended<Outcome>[] =>
   requests.flatMap(({ open }) => open.map(({ id }) => [id, outcome] as const));
@@ -59,6 +61,8 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   /** Its `bytesMax` falls where the cluster takes less than was believed. */
   #sharing: Sharing;
   #deferred = false;
+  /** The replies since the window was last empty. */
+  #keptBytes = 0;
   /** When the last request was answered. `Infinity` if it was not, because it may then still execute. */
   #idleSinceMs = Infinity;
   protected readonly failed = failed;
@@ -257,7 +261,19 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     if (this.#window?.size === 1 && seqno + 1 === this.#window.next) this.#idleSinceMs = nowMs;
     if (value.length === 0) this.#fail(pending, replyTooLarge);
     else this.#onReplies(pending, value);
+    this.#releaseReplies(value.length);
     this.advance(nowMs);
+  }
+
+  /** The replicas keep a session's last replies until its next request. A gateway has thousands of idle sessions. */
+  #releaseReplies(bytes: number): void {
+    const window = this.#window;
+    if (this.#options.idleMsMax === undefined || window === undefined) return;
+    this.#keptBytes += bytes;
+    if (window.size > 0) return;
+    if (this.#keptBytes > keptBytesMax && this.waiting.empty && this.#idleSinceMs < Infinity)
+      this.#closeSession(window);
+    this.#keptBytes = 0;
   }
 
   #onRefused({ session, seqno, time, reason }: Message<'refused'>, nowMs: number): void {

@@ -1,4 +1,5 @@
 /** The versions of the keys that clients watch (README.md, "Key versions"). */
+import { versionWeight } from '../../../src/key-value/versions.js';
 import { add } from '../../../src/spec/nat.js';
 import { hostsMax } from '../shared/messages.js';
 import type { Cluster } from './cluster.js';
@@ -9,6 +10,8 @@ export class KeyVersions {
   /** By key text, the oldest first. */
   readonly entries = new Map<string, number>();
   issued = 0;
+  /** The sum of `versionWeight` over `entries`. */
+  #weight = 0;
   /** The keys of `entries`, ascending, so that a move finds those of its range without looking at the others. */
   #keys: string[] = [];
   readonly #cluster: Cluster;
@@ -24,6 +27,7 @@ export class KeyVersions {
     for (const [key, version] of [...versions].sort(([, a], [, b]) => a - b)) this.entries.set(key, version);
     this.#keys = [...this.entries.keys()].sort();
     this.issued = issued;
+    this.#weight = this.#keys.reduce((sum, key) => sum + versionWeight(key), 0);
   }
 
   /** The version of an owned key that has not expired. The key gets one if it has none. */
@@ -32,6 +36,7 @@ export class KeyVersions {
     if (known !== undefined) return known;
     const version = add(this.issued * hostsMax, this.#cluster.myIndex);
     this.issued++;
+    this.#weight += versionWeight(key);
     this.entries.set(key, version);
     this.#keys.splice(this.#positionOf(key), 0, key);
     this.#scope.touch('versionsIssued');
@@ -43,6 +48,7 @@ export class KeyVersions {
   changed(key: string): void {
     if (this.entries.size === 0 || !this.entries.delete(key)) return;
     this.#keys.splice(this.#positionOf(key), 1);
+    this.#weight -= versionWeight(key);
     this.#scope.touchAt('versions', key);
   }
 
@@ -52,15 +58,29 @@ export class KeyVersions {
     const to = hi === null ? this.#keys.length : this.#positionOf(hi);
     for (const key of this.#keys.splice(from, to - from)) {
       this.entries.delete(key);
+      this.#weight -= versionWeight(key);
       this.#scope.touchAt('versions', key);
     }
   }
 
-  /** Action: a full table drops its oldest versions. It drops several, because finding the first can be slow. */
-  dropOldest(): void {
+  /** How many of the oldest versions a full table drops. It drops several, because finding the first can be slow. */
+  get excess(): number {
     const { versionsKept } = this.#cluster.sizes;
-    const excess = this.entries.size - versionsKept;
-    if (excess <= versionsKept >> 10) return;
+    let weight = this.#weight - versionsKept;
+    if (weight <= versionsKept >> 10) return 0;
+    let count = 0;
+    for (const key of this.entries.keys()) {
+      count++;
+      weight -= versionWeight(key);
+      if (weight <= 0) break;
+    }
+    return count;
+  }
+
+  /** Action: a full table drops its oldest versions. */
+  dropOldest(): void {
+    const { excess } = this;
+    if (excess === 0) return;
     const oldest: string[] = [];
     for (const key of this.entries.keys()) if (oldest.push(key) === excess) break;
     this.#scope.record({ action: 'dropVersions', witness: oldest });

@@ -178,9 +178,7 @@ export class KvMachine implements HostMachine<KvMessage> {
   }
 
   get #excessVersions(): number {
-    const { versionsKept } = this.#parts.cluster.sizes;
-    const excess = this.host.versions.entries.size - versionsKept;
-    return excess > versionsKept >> 10 ? Math.min(excess, droppedVersionsMax) : 0;
+    return Math.min(this.#parts.versions.excess, droppedVersionsMax);
   }
 
   /** Whether a `keys` command would meet an expired key. */

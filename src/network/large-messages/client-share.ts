@@ -1,0 +1,32 @@
+/** Bounds the large messages that a node holds for UDP clients. A refused message is lost, and its client retries. */
+import type { EndPoint } from '../../spec/endpoint.js';
+
+/** The clients' part of a transport's memory, in one direction. */
+export interface ClientShare {
+  readonly bytesMax: number;
+  /** The nodes. They are exempt, because an election or a state transfer may depend on one very large message. */
+  readonly peers: () => readonly EndPoint[];
+}
+
+/** Shorter messages of a client that holds little always pass. */
+export const smallBytesMax = 64 * 1024;
+
+/**
+ * Whether a message of `bytes` for `party` may join those in `held`. The second half of the share is for clients that
+ * hold nothing, so that a busy client waits before the others do.
+ */
+export const fitsShare = (
+  share: ClientShare,
+  party: EndPoint,
+  bytes: number,
+  held: Iterable<readonly [EndPoint, { readonly heldBytes: number }]>,
+): boolean => {
+  const peers = share.peers();
+  if (peers.includes(party)) return true;
+  let [all, own] = [0, 0];
+  for (const [other, { heldBytes }] of held) {
+    if (other === party) own += heldBytes;
+    if (heldBytes > 0 && !peers.includes(other)) all += heldBytes;
+  }
+  return own + bytes <= smallBytesMax || all < share.bytesMax / (own > 0 ? 2 : 1);
+};
