@@ -10,6 +10,7 @@ import {
   storeIsFull,
 } from '../../gateway/store.js';
 import { isOutOfMemory } from '../../key-value/quota.js';
+import { versionWeight } from '../../key-value/versions.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { positions } from '../../protocol/maps/persistent-map.js';
 import { E } from '../../spec/prelude.js';
@@ -33,6 +34,9 @@ import { openRsmGateway } from './gateway.js';
 import { type Outcome, refusedAsTooLarge } from './outcome.js';
 import type { Asked } from './pending.js';
 import { batchFor, logFence } from './resp-batches.js';
+
+/** A replica of an earlier protocol version would refuse `weighted`, and diverge from those that execute it. */
+const weightedVersion = 4;
 
 const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { message } });
 
@@ -65,6 +69,7 @@ const rsmSession = (
   session: SharingSession<Asked, Outcome>,
   requestBytesMax: number,
   sizeOf: RespStore['sizeOf'],
+  versionsOf: (keys: readonly Uint8Array[]) => KvOperation,
 ): StoreSession => {
   const ask = (command: KvOperation, settled: (reply: E.Either<StoreFailure, KvOperationReply>) => void): void => {
     const operation = operationCodec.encode(command);
@@ -102,7 +107,7 @@ const rsmSession = (
     },
     // The log decides whether the cluster has switched. This replica may lag behind it.
     versions: (keys, settled) =>
-      ask({ tag: 'versions', keys }, (reply) => {
+      ask(versionsOf(keys), (reply) => {
         if (E.isRight(reply) && reply.right.tag === 'refused') settled({ tag: 'versions', versions: null });
         else settled(replyOf(reply, 'versions'));
       }),
@@ -154,11 +159,15 @@ export const rsmRespStore = async <H extends ServiceRoles>(
     (key: Uint8Array) => BytesMap.sizeAt((host.executor.app as KvState).values, stateKey(key))?.length ?? 0,
     undefined,
   );
+  const versionsOf = (keys: readonly Uint8Array[]): KvOperation =>
+    keys.some((key) => versionWeight(key) > 1) && (parts.activeVersion?.() ?? 1) >= weightedVersion
+      ? { tag: 'versions', keys, weighted: true }
+      : { tag: 'versions', keys };
   const connect = shareRequests(() => gateway.session(), logFence());
   return E.right({
     keyBytesMax,
     valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
-    session: () => rsmSession(connect(), requestBytesMax, sizeOf),
+    session: () => rsmSession(connect(), requestBytesMax, sizeOf, versionsOf),
     // How far an understudy has come is not known here; what it is asked goes through the log as ever.
     loading: guard(() => (hostActs() ? loading(host) : undefined), undefined),
     sizeOf,

@@ -2,6 +2,7 @@
  * What clients of the key-value application ask and are told: the commands of `src/key-value`, several at one moment,
  * and what concerns all keys. What a command does is said by `kv.ts`.
  */
+
 import {
   type Command,
   type CommandError,
@@ -16,7 +17,7 @@ import {
 } from '../../../key-value/commands.js';
 import { type ExpectedVersion, expectedVersionSchemaOf } from '../../../key-value/versions.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
-import { type IronSchemable, type Schema, schema } from '../../../network/codec/schema.js';
+import { type IronSchemable, type Schema, schema, withOptional } from '../../../network/codec/schema.js';
 import { positions } from '../../../protocol/maps/persistent-map.js';
 import type { E } from '../../../spec/prelude.js';
 
@@ -90,7 +91,12 @@ const bounds = { keyBytes: keyBytesMax, valueBytes: valueBytesMax };
 /** What protocol version 2 adds. Until the switch these are `MALFORMED`, as they are for a replica of version 1. */
 export type KvVersionCommand =
   /** Gives each key a version, unless it has one. */
-  | { readonly tag: 'versions'; readonly keys: readonly Uint8Array[] }
+  | {
+      readonly tag: 'versions';
+      readonly keys: readonly Uint8Array[];
+      /** From protocol version 4 on: long keys count by their `versionWeight`. */
+      readonly weighted?: boolean;
+    }
   /** An `all` that also requires each of `versions` to be current. */
   | {
       readonly tag: 'allIf';
@@ -143,7 +149,12 @@ export const kvReply: Schema<KvReply> = schema((S) => S.sum('tag')(firstReplies(
 export const kvOperation: Schema<KvOperation> = schema((S) =>
   S.sum('tag')({
     ...firstCommands(S),
-    versions: S.struct({ tag: S.literal('versions'), keys: S.list<Uint8Array>(S.bytes(keyBytesMax), allCommandsMax) }),
+    versions: withOptional(
+      S,
+      { tag: S.literal('versions'), keys: S.list<Uint8Array>(S.bytes(keyBytesMax), allCommandsMax) },
+      'weighted',
+      S.boolean,
+    ),
     allIf: S.struct({
       tag: S.literal('allIf'),
       versions: S.list<ExpectedVersion>(expectedVersionSchemaOf(bounds)(S), allCommandsMax),

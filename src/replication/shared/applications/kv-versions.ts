@@ -1,10 +1,15 @@
 /** The key versions of the key-value application (src/key-value/versions.ts), and their form in a state transfer. */
 import { bytesOfKey, textOfKey } from '../../../key-value/commands.js';
-import { type ExpectedVersion, expectedVersionSchemaOf, versionsKept } from '../../../key-value/versions.js';
+import {
+  type ExpectedVersion,
+  expectedVersionSchemaOf,
+  versionsKept,
+  versionWeight,
+} from '../../../key-value/versions.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
 import { schema } from '../../../network/codec/schema.js';
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
-import { successor } from '../../../spec/nat.js';
+import { add } from '../../../spec/nat.js';
 import { E } from '../../../spec/prelude.js';
 import type { Piece } from '../application.js';
 import { keyBytesMax } from './kv-commands.js';
@@ -32,22 +37,28 @@ export const withoutVersion = (watched: Watched | undefined, key: string): Watch
 const sweptAtOnce = 8;
 
 /** Drops old entries from a full table, a few at a time, so that no request pays for all of them. */
-const trimmed = (watched: Watched): Watched => {
-  if (watched.versions.size <= versionsKept) return watched;
+const trimmed = (watched: Watched, weight: number): Watched => {
+  const isFull = watched.versions.size > versionsKept;
+  if (!isFull && weight === 1) return watched;
   const { issued } = watched;
-  const { entries, next } = watched.versions.partFrom(watched.swept, sweptAtOnce);
+  const { entries, next } = watched.versions.partFrom(watched.swept, weight * sweptAtOnce);
   let { versions } = watched;
-  for (const [key, version] of entries) if (issued - version >= versionsKept) versions = versions.delete(key);
+  for (const [key, version] of entries)
+    if (issued - version >= versionsKept && (isFull || versionWeight(key) > 1)) versions = versions.delete(key);
   return { versions, issued, swept: next ?? 0 };
 };
 
-/** The version of `key`, and the table that has it. */
-export const withVersion = (watched: Watched, key: string): { readonly watched: Watched; readonly version: number } => {
+/** The version of `key`, and the table that has it. A new entry ages the others by `weight`. */
+export const withVersion = (
+  watched: Watched,
+  key: string,
+  weight: number,
+): { readonly watched: Watched; readonly version: number } => {
   const known = watched.versions.get(key);
   if (known !== undefined) return { watched, version: known };
-  const version = successor(watched.issued);
+  const version = add(watched.issued, weight);
   const versions = watched.versions.set(key, version);
-  return { watched: trimmed({ versions, issued: version, swept: watched.swept }), version };
+  return { watched: trimmed({ versions, issued: version, swept: watched.swept }, weight), version };
 };
 
 interface VersionsPiece {

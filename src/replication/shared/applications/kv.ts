@@ -6,7 +6,7 @@
 import { type Applied as AppliedToKey, applied, isOver } from '../../../key-value/applied.js';
 import { textOfKey } from '../../../key-value/commands.js';
 import { charged, exceeds, outOfMemory, type Quota, withLimit } from '../../../key-value/quota.js';
-import { isChange } from '../../../key-value/versions.js';
+import { isChange, versionWeight } from '../../../key-value/versions.js';
 import { BytePool } from '../../../network/codec/byte-pool.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
 import { type Schema, schema } from '../../../network/codec/schema.js';
@@ -148,7 +148,11 @@ const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told
 const malformed = (state: KvState): Told => ({ state, reply: { tag: 'refused', error: 'MALFORMED' }, timeless: true });
 
 /** An expired key is removed first. Otherwise its later removal, which no client can see, would count as a change. */
-const applyVersions = (before: KvState, keys: readonly Uint8Array[], timeMs: number): Told => {
+const applyVersions = (
+  before: KvState,
+  { keys, weighted }: KvOperation & { tag: 'versions' },
+  timeMs: number,
+): Told => {
   let { values, ends, quota, watched = nothingWatched } = before;
   const versions: number[] = [];
   let timeless = true;
@@ -161,7 +165,7 @@ const applyVersions = (before: KvState, keys: readonly Uint8Array[], timeMs: num
       ends = ends.delete(key);
       watched = withoutVersion(watched, key) ?? watched;
     }
-    const found = withVersion(watched, key);
+    const found = withVersion(watched, key, weighted === true ? versionWeight(key) : 1);
     watched = found.watched;
     versions.push(found.version);
   }
@@ -259,7 +263,7 @@ const applyCommand = (state: KvState, command: KvOperation, timeMs: number): Tol
     case 'allIf':
       return applyAllIf(state, command, timeMs);
     case 'versions':
-      return applyVersions(state, command.keys, timeMs);
+      return applyVersions(state, command, timeMs);
     case 'size':
       return { state, reply: { tag: 'number', number: state.values.size }, timeless: true };
     case 'keys':
