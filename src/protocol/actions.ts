@@ -9,6 +9,7 @@ import type { Packet } from '../spec/packet.js';
 import { O } from '../spec/prelude.js';
 import type { EnabledSteps } from './behavior.js';
 import type { ProtocolHost, Successor } from './protocol.js';
+import { wrapping } from './purity/in-place.js';
 import { pureInit } from './purity/initial-state.js';
 import { pureStep, type StepWords, unlessInMemory } from './purity/pure.js';
 
@@ -77,16 +78,16 @@ const isAmong = (tag: string, kinds: Kinds): boolean => kinds === anyKind || kin
 const buildersFor = <S, M extends Tagged, W>(witnesses: Action<S, M, W>['witnesses']): Builders<S, M, W> => ({
   on: (tags, act) => ({
     ...{ on: kindsOf(tags), timed: false, dueMs: anytime, witnesses },
-    act: (s, packet, _, witness) => act(s, packet as never, witness),
+    act: wrapping((s, packet, _, witness) => act(s, packet as never, witness), act),
   }),
   onAt: (tags, act) => ({ on: kindsOf(tags), timed: true, dueMs: anytime, witnesses, act: act as never }),
   when: (act) => ({
     ...{ on: undefined, timed: false, dueMs: anytime, witnesses },
-    act: (s, _, __, witness) => act(s, witness),
+    act: wrapping((s, _, __, witness) => act(s, witness), act),
   }),
   at: (dueMs, act) => ({
     ...{ on: undefined, timed: true, dueMs, witnesses },
-    act: (s, _, nowMs, witness) => (nowMs < dueMs(s) ? undefined : act(s, nowMs, witness)),
+    act: wrapping((s, _, nowMs, witness) => (nowMs < dueMs(s) ? undefined : act(s, nowMs, witness)), act),
   }),
 });
 
@@ -109,8 +110,11 @@ const onBoot = <S, M>(act: (s: S, booted: Booted) => Successor<S, M>): BootActio
   timed: true,
   dueMs: anytime,
   witnesses: settled,
-  act: (s, { source, message }, nowMs) =>
-    source === bootSource ? act(s, { nowMs, seed: (message as Boot).seed }) : undefined,
+  act: wrapping(
+    (s, { source, message }, nowMs) =>
+      source === bootSource ? act(s, { nowMs, seed: (message as Boot).seed }) : undefined,
+    act,
+  ),
 });
 
 /**
@@ -314,11 +318,20 @@ export const uncheckedProtocolOf = <C, S, T extends Table<S>, M extends Tagged =
   return protocol as unknown as ActionProtocol<C, S, M, StepsIn<T, M>>;
 };
 
-/** `action`, which throws if a restart could not replay it. */
-export const pureAction = <S>(words: StepWords, action: Action<S, Tagged>): Action<S, Tagged> => ({
+/** `action`, which throws if a restart could not replay it. `handlers` are the user's functions that it calls. */
+export const pureAction = <S>(
+  words: StepWords,
+  action: Action<S, Tagged>,
+  ...handlers: readonly (object | undefined)[]
+): Action<S, Tagged> => ({
   ...action,
   act: unlessInMemory(
-    pureStep(words, action.act.bind(action), (args) => (args[1] as Packet<Tagged> | undefined)?.message),
+    pureStep(
+      words,
+      wrapping(action.act.bind(action), action.act, ...handlers),
+      (args) => (args[1] as Packet<Tagged> | undefined)?.message,
+      'warn',
+    ),
     action.act.bind(action),
   ),
 });

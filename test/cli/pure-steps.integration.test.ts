@@ -80,7 +80,7 @@ it.each<Case>([
   }
 });
 
-it('loads a module with side effects once, and notices a write from a file that is not in strict mode', async () => {
+it('loads a module with side effects once, and keeps a write from a file that is not in strict mode', async () => {
   bench.file('step.cjs', 'step = 010; exports.add = (state) => ({ state, sends: [], n: (state.n += step) });');
   const module = bench.file(
     'effects.mjs',
@@ -91,9 +91,9 @@ it('loads a module with side effects once, and notices a write from a file that 
   );
   const program = `import { importModule } from './dist/src/system/modules.js';
     const { init, step } = (await importModule(${JSON.stringify(module)})).right.default;
-    try { step(init(), { tag: 'add' }); } catch (error) { console.error(error.message); }`;
+    console.error('n is', step(init(), { tag: 'add' }).value.state.n);`;
   expect(await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program])).toEqual({
     stdout: 'timer\n',
-    stderr: expect.stringContaining('the action add modified its state'),
+    stderr: expect.stringMatching(/n is .*8.*the action add modifies its state/s),
   });
 });

@@ -1,5 +1,7 @@
 /** Steps that a node could not recover are refused at their first execution, however the system is written. */
-import { describe, expect, it } from 'vitest';
+import nodeCrypto from 'node:crypto';
+import { describe, expect, it, vi } from 'vitest';
+import { endsWithin } from '../../src/checks/simulator/ends-within.js';
 import { actionsOf, protocolOf, uncheckedProtocolOf } from '../../src/protocol/actions.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { declareStoredForm } from '../../src/protocol/purity/initial-state.js';
@@ -101,12 +103,6 @@ const mistakes: readonly (readonly [string, (state: State) => unknown])[] = [
   ['has a symbol as a key', () => ({ [Symbol.iterator]: 1 })],
   ['must not be asynchronous', async () => 1],
   ['is circular', circular],
-  ["property 'n'", (state) => state.n++],
-  ['in place', ({ list }) => list.push(1)],
-  ['in place', ({ list }) => list.sort()],
-  ['in place', ({ list }) => list.pop()],
-  ["property 'value'", ({ table }) => Object.assign(table.get('a') ?? {}, { value: 1 })],
-  ['wrote to a Uint8Array', ({ bytes }) => bytes.fill(1)],
   ['Date.now()', () => Date.now() > Date.UTC(2100, 0)],
   ['new Date()', () => new Date().getUTCDay()],
   ['Date()', () => Date()],
@@ -118,9 +114,22 @@ const mistakes: readonly (readonly [string, (state: State) => unknown])[] = [
   ['Math.random()', () => Math.floor(Math.random() * 6) === 3],
   ['crypto.randomUUID()', () => crypto.randomUUID()],
   ['crypto.getRandomValues()', () => crypto.getRandomValues(new Uint8Array(1))[0] === 0],
+  ['crypto.randomInt()', () => nodeCrypto.randomInt(1, 7) === 3],
+  ['crypto.randomBytes()', () => nodeCrypto.randomBytes(256)],
   ['different results at state.table.a.value', () => counter++],
   ['Keep counters', () => counter++ + 0 * Date.now()],
 ];
+
+const writes: typeof mistakes = [
+  ["property 'n'", (state) => state.n++],
+  ['in place', ({ list }) => list.push(1)],
+  ['in place', ({ list }) => list.sort()],
+  ['in place', ({ list }) => list.pop()],
+  ["property 'value'", ({ table }) => Object.assign(table.get('a') ?? {}, { value: 1 })],
+  ['wrote to a Uint8Array', ({ bytes }) => bytes.fill(1)],
+];
+
+const inChecker = (step: () => unknown) => (): boolean => endsWithin(Infinity, step);
 
 describe.each(forms)('a step of %s', (_, name, checked) => {
   it.each(mistakes)('is refused with the words "%s"', (words, make) => {
@@ -128,6 +137,33 @@ describe.each(forms)('a step of %s', (_, name, checked) => {
     expect(step).toThrow(words);
     expect(() => underOtherClock(step)).toThrow(name);
   });
+
+  it.each(writes)('that writes to its state is reported by the checkers with the words "%s"', (words, make) => {
+    const step = inChecker(() => checked(storing(make))(initial()));
+    expect(step).toThrow(words);
+    expect(step).toThrow(name);
+  });
+
+  it('may log random IDs, and leaves real random bytes in its buffers', () => {
+    const [log, buffer, pool] = [[] as unknown[], new Uint8Array(16), new Uint8Array(256)];
+    let instance: string | undefined;
+    const logs = [
+      () => [crypto.randomUUID(), crypto.getRandomValues(buffer), nodeCrypto.randomInt(9), Math.random()],
+      () => (instance ??= crypto.randomUUID()),
+      () => pool.some(Boolean) || nodeCrypto.randomFillSync(pool),
+    ];
+    for (const entry of logs)
+      expect(checked(storing(() => log.push(entry()) > 0))(initial()).table.get('a')).toEqual({ value: true });
+    expect(new Set(buffer).size).toBeGreaterThan(1);
+  });
+
+  it.each([() => crypto.randomUUID(), () => nodeCrypto.randomBytes(8).toString('hex')])(
+    'is refused if it stores a random value that its module keeps (%#)',
+    (draw) => {
+      let kept: string | undefined;
+      expect(() => checked(storing(() => (kept ??= draw())))(initial())).toThrow('depends on crypto');
+    },
+  );
 
   it('may read the clock if its result does not depend on it, and leaves the real one in place', () => {
     const before = [Date, Math.random, performance.now];
@@ -158,9 +194,61 @@ describe.each(forms)('a step of %s', (_, name, checked) => {
   });
 });
 
-it('refuses a handler that changes its input', () => {
-  const { init, step } = handlerProtocol('p', [], { init: () => 0, onInput: (_, input: number[]) => input.pop() });
-  expect(() => step(init(members, me), inputOf([1]))).toThrow('onInput modified');
+describe.each(forms.slice(0, -1))('on a node, a step of %s that writes to its state', (_, __, checked) => {
+  it.each(writes)('has its effect once, and leaves the earlier state intact (%#)', (_, make) => {
+    const [change, before] = [storing(make), initial()];
+    const step = checked(change);
+    expect(toPlain(step(step(before)))).toEqual(toPlain(change(change(initial()))));
+    expect(toPlain(before)).toEqual(toPlain(initial()));
+  });
+
+  it('shares the parts that it leaves alone', () => {
+    const before = initial();
+    const after = checked((state) => Object.assign(state, { n: 1 }))(before);
+    for (const part of ['list', 'bytes', 'table'] as const) expect(after[part]).toBe(before[part]);
+  });
+
+  it('counts once in large bytes, and is refused if a write could take effect twice', () => {
+    const count = ({ bytes }: State): unknown => [0, bytes.length - 1].map((i) => bytes.set([Number(bytes[i]) + 1], i));
+    const step = (length: number): State => checked(storing(count))({ ...initial(), bytes: new Uint8Array(length) });
+    expect(step(100_000).bytes.at(-1)).toBe(1);
+    expect(() => step(2 ** 21)).toThrow('too large');
+  });
+
+  it('is still refused if it is not deterministic or cannot be stored', () => {
+    let kept: string | undefined;
+    const step = (make: () => unknown) => () => checked(storing((state) => [make(), state.n++]))(initial());
+    expect(step(() => Date.now())).toThrow('Date.now()');
+    expect(step(() => (kept ??= crypto.randomUUID()))).toThrow('randomUUID');
+    expect(step(() => new Map())).toThrow('is a Map');
+  });
+});
+
+it('keeps the write of an action that catches errors, and warns once', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  const careful = actionsOf<State, { tag: 'none' }>().when((state) => {
+    try {
+      state.n++;
+      return { state, sends: [] };
+    } catch {
+      return undefined;
+    }
+  });
+  const step = (state: State): State => stateIn(protocolOf('p', initial, { careful }).step(state, { tag: 'careful' }));
+  expect(step(step(initial())).n).toBe(2);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('the action careful modifies'), expect.anything()]]);
+  warn.mockRestore();
+  expect(inChecker(() => step(initial()))).toThrow('in place');
+});
+
+it('gives a handler that changes its input or its list of nodes a copy', () => {
+  const { init, step } = handlerProtocol('p', [], {
+    init: ({ nodes }) => (nodes as unknown[]).push(me),
+    onInput: (_, input: number[]) => input.pop(),
+  });
+  const input = [1, 7];
+  inChecker(() => expect(stateIn(step(init(members, me), inputOf(input))).state).toBe(7))();
+  expect([input, members.nodes, init(members, me).state]).toEqual([[1, 7], [me], 2]);
 });
 
 it('refuses an initial state that is random or cannot be stored, but allows anything in a fixed field', () => {

@@ -4,8 +4,9 @@
  */
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
+import { Secrets } from './secrets.js';
 
-/** A clock or a random source. `secret` is cryptographic randomness, which is observed but never replaced. */
+/** A clock or a random source. `secret` is cryptographic randomness. */
 export interface Source {
   readonly name: string;
   readonly kind: 'clock' | 'random' | 'secret';
@@ -16,15 +17,28 @@ const latestMs = 7_274_155_067_009;
 
 /** The readings of one run. */
 export class Probe {
-  /** The least predictable source that the run has read, if any. */
+  /** The clock or the `Math.random` that the run has read, preferring the latter. */
   source: Source | undefined;
+  secretSource: Source | undefined;
+  secrets: Secrets | undefined;
   readonly #level: number;
+  readonly #ofSecrets: Probe | undefined;
   #ticks = 0;
   #draws = 0;
 
-  /** `level` is from 0 to 1. These two lie on opposite sides of any realistic deadline or probability. */
-  constructor(level: number) {
+  /**
+   * A level is from 0 to 1. These two lie on opposite sides of any realistic deadline or probability. Without
+   * `secretLevel`, cryptographic values are real.
+   */
+  constructor(level: number, secretLevel?: number) {
     this.#level = level;
+    this.#ofSecrets = secretLevel === undefined ? undefined : new Probe(secretLevel);
+  }
+
+  /** The run's value for a cryptographic draw. */
+  secret(real: unknown, args: readonly unknown[]): unknown {
+    this.secrets ??= new Secrets();
+    return this.secrets.draw(real, args, this.#ofSecrets?.random());
   }
 
   /** Milliseconds since 1970, or since the process started. */
@@ -39,8 +53,6 @@ export class Probe {
   }
 }
 
-const ranks = { clock: 0, random: 1, secret: 2 };
-
 type Reader = (...args: unknown[]) => unknown;
 type Fake = (probe: Probe) => unknown;
 
@@ -50,7 +62,9 @@ let probeOfModule: (() => Probe | undefined) | undefined;
 
 const probeFor = (source: Source): Probe | undefined => {
   const probe = active ?? probeOfModule?.();
-  if (probe !== undefined && ranks[source.kind] >= ranks[probe.source?.kind ?? 'clock']) probe.source = source;
+  if (probe === undefined) return undefined;
+  if (source.kind === 'secret') probe.secretSource = source;
+  else if (probe.source?.kind !== 'random') probe.source = source;
   return probe;
 };
 
@@ -58,7 +72,8 @@ const watched = <F>(real: F, source: Source, fake?: Fake): F =>
   new Proxy(real as Reader, {
     apply: (target, self, args) => {
       const probe = probeFor(source);
-      return probe === undefined || fake === undefined ? Reflect.apply(target, self, args) : fake(probe);
+      if (probe === undefined) return Reflect.apply(target, self, args);
+      return fake === undefined ? probe.secret(Reflect.apply(target, self, args), args) : fake(probe);
     },
   }) as F;
 
@@ -133,6 +148,7 @@ export const underProbe = <A extends readonly unknown[], R>(probe: Probe, run: (
   try {
     return run(...args);
   } finally {
+    probe.secrets?.restore();
     active = outer;
     install(globals);
   }

@@ -1,5 +1,5 @@
 /** The checks of a protocol's initial state. */
-import { assertStorable, deterministic, unlessInMemory } from './pure.js';
+import { assertStorable, copying, deterministic, unlessInMemory } from './pure.js';
 import { freeze } from './storable.js';
 
 type Strip = (state: never) => unknown;
@@ -14,7 +14,8 @@ export const declareStoredForm = (init: object, strip: Strip): void => {
 /** `init`, which throws an `ImpureStep` unless it is deterministic and its result can be stored. */
 export const pureInit = <A extends readonly unknown[], S>(init: (...args: A) => S): ((...args: A) => S) => {
   const advice = 'Start from a constant, and set the field in onStart or in an onBoot action';
-  const run = deterministic({ name: 'init', clock: advice, random: advice }, init);
+  // The constants become a part of the frozen state, and `init` may sort its list of nodes, for example.
+  const run = deterministic({ name: 'init', clock: advice, random: advice }, copying<A, S>('state')(init));
   const checked: typeof init = unlessInMemory(
     (...args: A): S =>
       run(args, (state) => {

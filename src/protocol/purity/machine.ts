@@ -1,6 +1,7 @@
 /** The checks of a replicated state machine's `apply`. */
 import { equalBytes } from '../../spec/bytes.js';
-import { assertStorable, deterministic, ImpureStep, pureStep, type StepWords } from './pure.js';
+import { wrapping } from './in-place.js';
+import { assertStorable, deterministic, ImpureStep, type OnWrite, pureStep, type StepWords } from './pure.js';
 
 interface Applied<S> {
   readonly state: S;
@@ -23,17 +24,20 @@ export const applyWords = (name: string): StepWords => ({
 export const pureApply = <S, R extends Applied<S>>(
   machine: { readonly initial: S; readonly apply: Apply<S, R> },
   copy: (bytes: Uint8Array, of: 'request' | 'reply') => Uint8Array = (bytes) => new Uint8Array(bytes),
+  onWrite: OnWrite = 'refuse',
 ): Apply<S, R> => {
-  const apply = pureStep(applyWords('apply'), (state: S, request: Uint8Array, timeMs: number): R => {
+  const step = (state: S, request: Uint8Array, timeMs: number): R => {
     const own = copy(request, 'request');
     const applied = machine.apply(state, own, timeMs);
     if (applied instanceof Promise) throw new ImpureStep('apply must not be asynchronous');
     if (typeof applied !== 'object' || applied === null || !('reply' in applied && 'state' in applied))
       throw new ImpureStep('apply did not return an object with state and reply');
     if (!(applied.reply instanceof Uint8Array)) throw new ImpureStep('the reply is not a Uint8Array');
-    if (!equalBytes(own, request)) throw new ImpureStep('apply modified the bytes of the request');
+    if (onWrite === 'refuse' && !equalBytes(own, request))
+      throw new ImpureStep('apply modified the bytes of the request');
     return { ...applied, reply: copy(applied.reply, 'reply') };
-  });
+  };
+  const apply = pureStep(applyWords('apply'), wrapping(step, machine.apply), undefined, onWrite);
   // Only a second copy of the module can show that this differs between processes, and that copy is loaded later.
   const checkInitial = deterministic(applyWords('the initial state'), () => machine.initial);
   let isChecked = false;

@@ -4,9 +4,11 @@
  */
 import { StopNode } from '../../spec/stop-node.js';
 import { Probe, type Source, underProbe } from './ambient.js';
+import { Copies } from './copies.js';
+import { type CopyScope, mayWriteState, scopesFor, warnOfWrite } from './in-place.js';
 import { runsDiffer } from './runs-differ.js';
 import { freeze, isFreezing, mayHoldBytes, pathText, storageMistake } from './storable.js';
-import { watchWrites } from './write-watch.js';
+import { type WriteWatch, watchWrites } from './write-watch.js';
 
 /** A user's step cannot be recovered. The node stops, because an understudy would run the same code. */
 export class ImpureStep extends StopNode {
@@ -28,6 +30,8 @@ export interface Checked {
   /** Whether it has been called. */
   hasRun: boolean;
 }
+
+type Step<A extends readonly unknown[], R> = (...args: A) => R;
 
 let isInMemory = false;
 
@@ -65,10 +69,13 @@ export const collectChecked = async <A>(load: () => Promise<A>): Promise<readonl
 export const isWriteRefused = (error: unknown): error is TypeError =>
   error instanceof TypeError && /not extensible|read only|Cannot (delete|redefine|remove)/.test(error.message);
 
-const modified = (name: string, detail: string, cause?: unknown): ImpureStep =>
-  new ImpureStep(`${name} modified its state or another argument in place (${detail}). Return a changed copy instead`, {
-    cause,
-  });
+class WriteRefused extends ImpureStep {
+  constructor(name: string, detail: string, cause?: unknown) {
+    super(`${name} modified its state or another argument in place (${detail}). Return a changed copy instead`, {
+      cause,
+    });
+  }
+}
 
 const notDeterministic = (words: StepWords, why: string): ImpureStep =>
   new ImpureStep(`${words.name} is not deterministic, so a restart could not replay it: ${why}`);
@@ -82,15 +89,11 @@ const runUnder = <A extends readonly unknown[], R>(
   run: (...args: A) => R,
   args: A,
 ): R => {
-  let result: R;
   try {
-    result = underProbe(probe, run, args);
+    return underProbe(probe, run, args);
   } catch (error) {
-    throw isWriteRefused(error) ? modified(words.name, error.message, error) : error;
+    throw isWriteRefused(error) ? new WriteRefused(words.name, error.message, error) : error;
   }
-  // Two runs can draw the same small number by chance, so comparing them is not enough.
-  if (probe.source?.kind === 'secret') throw dependsOn(words, probe.source);
-  return result;
 };
 
 /** The two extremes alone would miss a test for one face of a die. */
@@ -98,21 +101,42 @@ const randomLevels = 32;
 
 const placeOf = (path: (string | number)[]): string => (path.length === 0 ? '' : ` at ${pathText(path)}`);
 
+/** Whether `result`, from a run under `first`, depends on the cryptographic values that the run drew. */
+const usesSecrets = <R>(result: R, { secrets }: Probe, again: (probe: Probe) => R): boolean => {
+  if (secrets === undefined) return false;
+  const levels = secrets.hasNumber ? randomLevels : 1;
+  for (let i = 0; i <= levels; i++) {
+    const probe = new Probe(0, i / levels);
+    if (runsDiffer(result, again(probe)) || (i === 0 && secrets.mayBeKeptIn(result, probe.secrets))) return true;
+  }
+  return false;
+};
+
 /**
- * `run`, which throws an `ImpureStep` if its result depends on more than its arguments. Each call runs it twice.
- * `accept` sees the first result before the second run, and may throw.
+ * `step`, which throws an `ImpureStep` if its result depends on more than its arguments. Each call runs it twice.
+ * `accept` sees the first result before the second run, and may throw. `wrap` changes how every run is made.
  */
 export const deterministic = <A extends readonly unknown[], R>(
   words: StepWords,
-  run: (...args: A) => R,
-): ((args: A, accept?: (result: R) => void) => R) => {
-  const checked: Checked = { name: words.name, run, twin: undefined, hasRun: false };
+  step: Step<A, R>,
+): ((args: A, accept?: (result: R) => void, wrap?: (step: Step<A, R>) => Step<A, R>) => R) => {
+  const checked: Checked = { name: words.name, run: step, twin: undefined, hasRun: false };
   for (const collected of collectors) collected.push(checked);
-  return (args, accept) => {
+  // A run that was given up for a write may have left a random value in the module for the next one.
+  let abandoned: Probe | undefined;
+  return (args, accept, wrap) => {
     checked.hasRun = true;
+    const run = wrap?.(step) ?? step;
     const early = new Probe(0);
+    const first = abandoned?.secrets === undefined ? early : abandoned;
+    abandoned = first;
     const result = runUnder(words, early, run, args);
     accept?.(result);
+    abandoned = undefined;
+    if (first.secretSource && first.secrets?.mayBeKeptIn(result, early.secrets))
+      throw dependsOn(words, first.secretSource);
+    if (early.secretSource && usesSecrets(result, early, (probe) => runUnder(words, probe, run, args)))
+      throw dependsOn(words, early.secretSource);
     const levels = early.source?.kind === 'random' ? randomLevels : 1;
     let path: ReturnType<typeof runsDiffer>;
     for (let i = levels; i > 0 && path === undefined; i--)
@@ -127,7 +151,8 @@ export const deterministic = <A extends readonly unknown[], R>(
       );
     }
     if (checked.twin === undefined) return result;
-    const inTwin = runsDiffer(result, runUnder(words, new Probe(0), checked.twin as typeof run, args));
+    const twin = checked.twin as typeof step;
+    const inTwin = runsDiffer(result, runUnder(words, new Probe(0), wrap?.(twin) ?? twin, args));
     if (inTwin === undefined) return result;
     throw notDeterministic(
       words,
@@ -142,27 +167,64 @@ export const assertStorable = (name: string, before: unknown, state: unknown): v
   if (mistake !== undefined) throw new ImpureStep(`after ${name}, ${mistake}`);
 };
 
+/** `warn` runs a step that modifies its arguments on copies. `refuse` is for contracts that have always forbidden it. */
+export type OnWrite = 'warn' | 'refuse';
+
+/** Makes a step run on copies. Adds the originals of those that it changes to `changed`. */
+export const copying =
+  <A extends readonly unknown[], R>(scope: CopyScope, changed?: Set<unknown>) =>
+  (step: Step<A, R>): Step<A, R> =>
+  (...args) => {
+    const copies = new Copies(scope === 'maps');
+    const result = step(...(args.map((arg, i) => (i === 0 && scope === 'input' ? arg : copies.of(arg))) as never as A));
+    for (const original of copies.finish(result)) changed?.add(original);
+    return result;
+  };
+
+const noCopies: readonly CopyScope[] = ['nothing'];
+
 /**
- * `step`, which throws an `ImpureStep` unless it is deterministic, leaves its state and its input unchanged, and
- * returns a state that can be stored. `inputOf` selects the input among the arguments.
+ * `step`, which throws an `ImpureStep` unless it is deterministic and returns a state that can be stored. It leaves its
+ * state and its input unchanged. `inputOf` selects the input among the arguments.
  */
 export const pureStep = <A extends readonly [unknown, ...unknown[]], R extends { readonly state: unknown } | undefined>(
   words: StepWords,
-  step: (...args: A) => R,
+  step: Step<A, R>,
   inputOf?: (args: A) => unknown,
-): ((...args: A) => R) => {
+  onWrite: OnWrite = 'refuse',
+): Step<A, R> => {
+  const { name } = words;
   const run = deterministic(words, step);
+  const scopesNow = onWrite === 'warn' ? scopesFor(step) : () => noCopies;
+  const attempt = (args: A, scope: CopyScope, watch: WriteWatch | undefined, isRetry: boolean): R => {
+    const changed = scope === 'nothing' ? undefined : new Set<unknown>();
+    const accept = (result: R): void => {
+      const written = watch?.written();
+      if (written !== undefined) throw new WriteRefused(name, `it wrote to ${written}`);
+      if (changed?.has(args[0]) && !mayWriteState()) throw new WriteRefused(name, 'it wrote to its state');
+      // An earlier attempt may have made the same write to the original, which would then take effect twice.
+      if (isRetry && [...(changed ?? [])].some((part) => watch?.cannotUndo(part)))
+        throw new WriteRefused(name, 'it wrote to a part that is too large or too deep to be restored');
+      if (result instanceof Promise) throw new ImpureStep(`${name} must not be asynchronous`);
+      if (result) assertStorable(name, args[0], result.state);
+    };
+    const result = run(args, accept, changed && copying(scope, changed));
+    if (changed?.size) warnOfWrite(name);
+    return result;
+  };
   return (...args) => {
     const state = args[0];
     const input = inputOf?.(args);
     freeze(state);
     freeze(input);
-    const findWrite = mayHoldBytes() || !isFreezing() ? watchWrites([input, state]) : undefined;
-    return run(args, (result) => {
-      const written = findWrite?.();
-      if (written !== undefined) throw modified(words.name, `it wrote to ${written}`);
-      if (result instanceof Promise) throw new ImpureStep(`${words.name} must not be asynchronous`);
-      if (result) assertStorable(words.name, state, result.state);
-    });
+    const watch = mayHoldBytes() || !isFreezing() ? watchWrites([input, state], onWrite === 'warn') : undefined;
+    const scopes = scopesNow();
+    for (let i = 0; ; i++) {
+      try {
+        return attempt(args, scopes[i] as CopyScope, watch, i > 0);
+      } catch (error) {
+        if (!(error instanceof WriteRefused) || i + 1 === scopes.length || watch?.undo() === false) throw error;
+      }
+    }
   };
 };

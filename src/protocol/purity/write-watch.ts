@@ -8,6 +8,9 @@ import { isFreezing } from './storable.js';
 const partsMax = 64;
 const bytesMax = 16 * 1024;
 
+/** Outside maps, for a step that may write. It can only be run again if its writes can be undone. */
+const undoneBytesMax = 1024 * 1024;
+
 const partsOf = (value: object): Iterable<unknown> => {
   if (Array.isArray(value)) return value;
   if (value instanceof MapValue) return value.values();
@@ -25,28 +28,52 @@ const watchFields = (value: object): (() => boolean) => {
   };
 };
 
-/** Copies the parts nearest to the roots. The result says what has been written to since, if anything. */
-export const watchWrites = (roots: readonly unknown[]): (() => string | undefined) => {
+/** The watched parts of one call's arguments. */
+export interface WriteWatch {
+  /** What has been written to, if anything. */
+  readonly written: () => string | undefined;
+  /** Restores the watched bytes. Returns false if something else was written to. */
+  readonly undo: () => boolean;
+  /** Whether `part` is bytes that are not watched in full. */
+  readonly cannotUndo: (part: unknown) => boolean;
+}
+
+/** Copies the parts nearest to the roots. */
+export const watchWrites = (roots: readonly unknown[], mayWrite: boolean): WriteWatch => {
   const objects: (() => boolean)[] = [];
   const watched: Uint8Array[] = [];
   const queue = [...roots];
-  let room = bytesMax;
-  for (const value of queue) {
+  const small = { room: bytesMax };
+  const ofRoots = mayWrite ? { room: undoneBytesMax } : small;
+  const budgets = roots.map(() => ofRoots);
+  for (let i = 0; i < queue.length; i++) {
+    const [value, budget = small] = [queue[i], budgets[i]];
     if (value instanceof Uint8Array) {
-      watched.push(value.length <= room ? value : value.subarray(0, room));
-      room -= Math.min(room, value.length);
+      watched.push(value.length <= budget.room ? value : value.subarray(0, budget.room));
+      budget.room -= Math.min(budget.room, value.length);
     } else if (typeof value === 'object' && value !== null && queue.length < partsMax) {
       if (!isFreezing() && (Array.isArray(value) || isPlainObject(value))) objects.push(watchFields(value));
       let seen = 0;
       for (const part of partsOf(value)) {
-        if (typeof part === 'object') queue.push(part);
+        if (typeof part === 'object') {
+          queue.push(part);
+          budgets.push(value instanceof MapValue ? small : budget);
+        }
         if (++seen >= partsMax / 2) break;
       }
     }
   }
   const copies = watched.map((bytes) => Buffer.from(bytes));
-  return () => {
-    if (watched.some((bytes, i) => !equalBytes(bytes, copies[i] as Uint8Array))) return 'a Uint8Array';
-    return objects.some((hasChanged) => hasChanged()) ? 'an object or an array' : undefined;
+  const hasChangedObject = (): boolean => objects.some((hasChanged) => hasChanged());
+  return {
+    written: () => {
+      if (watched.some((bytes, i) => !equalBytes(bytes, copies[i] as Uint8Array))) return 'a Uint8Array';
+      return hasChangedObject() ? 'an object or an array' : undefined;
+    },
+    undo: () => {
+      for (const [i, bytes] of watched.entries()) bytes.set(copies[i] as Uint8Array);
+      return !hasChangedObject();
+    },
+    cannotUndo: (part) => part instanceof Uint8Array && !watched.includes(part),
   };
 };

@@ -226,10 +226,10 @@ export const handlerProtocol = <S, M extends Tagged, In, Out, P extends Paramete
       ),
   );
   const table = {
-    start: pureAction(wordsFor(reboot ? 'reboot or onStart' : 'onStart'), start),
-    ...(onInput && { input: pureAction(wordsFor('onInput'), input), replyAgain }),
-    ...(onMessage && { message: pureAction(wordsFor('onMessage'), message) }),
-    ...(onTimeout && { timeout: pureAction(wordsFor('onTimeout'), timeout) }),
+    start: pureAction(wordsFor(reboot ? 'reboot or onStart' : 'onStart'), start, reboot, onStart),
+    ...(onInput && { input: pureAction(wordsFor('onInput'), input, onInput), replyAgain }),
+    ...(onMessage && { message: pureAction(wordsFor('onMessage'), message, onMessage) }),
+    ...(onTimeout && { timeout: pureAction(wordsFor('onTimeout'), timeout, onTimeout) }),
   };
   return uncheckedProtocolOf(name, pureInit(first), table as never) as never;
 };

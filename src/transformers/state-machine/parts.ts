@@ -70,7 +70,9 @@ const assertMachine = (transformer: string, machine: Partial<StateMachine<unknow
 /** `machine`, whose `apply` throws if a restart could not replay it. */
 const checkedMachine = <A>(machine: StateMachine<A>): StateMachine<A> => {
   const { name, initial } = machine;
-  return { ...machine, name, initial, apply: unlessInMemory(pureApply(machine), machine.apply.bind(machine)) };
+  // A service answers a write to its state with an error, which logs already hold.
+  const checked = pureApply(machine, undefined, 'api' in machine && isService(machine.api) ? 'refuse' : 'warn');
+  return { ...machine, name, initial, apply: unlessInMemory(checked, machine.apply.bind(machine)) };
 };
 
 /** `raw`, with the requests and the checks of a service. */

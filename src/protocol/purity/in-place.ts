@@ -1,0 +1,59 @@
+/**
+ * Decides what happens to a step that modifies its arguments. A node runs it again on copies, which makes it pure. The
+ * choice depends only on the code and the arguments, so replicas and WAL replay make the same one.
+ */
+import { isFreezing } from './storable.js';
+
+/** How much a run copies. Each scope includes the earlier ones. */
+export type CopyScope = 'nothing' | 'input' | 'state' | 'maps';
+
+let isInChecker = false;
+
+/** Runs the synchronous `work` of a checker, which reports a write to the state instead of copying the state. */
+export const reportingWrites = <A>(work: () => A): A => {
+  const outer = isInChecker;
+  isInChecker = true;
+  try {
+    return work();
+  } finally {
+    isInChecker = outer;
+  }
+};
+
+const wrapped = new WeakMap<object, readonly (object | undefined)[]>();
+
+/** Returns `wrapper`, and notes the user's functions that it calls. */
+export const wrapping = <F extends object>(wrapper: F, ...inner: readonly (object | undefined)[]): F => {
+  wrapped.set(wrapper, inner);
+  return wrapper;
+};
+
+const catchesErrors = (step: object | undefined): boolean =>
+  step !== undefined && (wrapped.get(step)?.some(catchesErrors) ?? /\bcatch\s*[({]/.test(String(step)));
+
+/**
+ * Returns a function that lists the scopes to try for `step`, cheapest first. A `catch` or sloppy mode would hide a
+ * refused write, and the step would then lose it. Such code gets copies from the start.
+ */
+export const scopesFor = (step: object): (() => readonly CopyScope[]) => {
+  const catches = catchesErrors(step);
+  return () => {
+    if (catches || !isFreezing()) return isInChecker ? ['state'] : ['state', 'maps'];
+    return isInChecker ? ['nothing', 'input'] : ['nothing', 'input', 'state', 'maps'];
+  };
+};
+
+/** Whether a step may write to its copy of the state. */
+export const mayWriteState = (): boolean => !isInChecker;
+
+const warned = new Set<string>();
+
+/** Warns once for each name. A node writes the warning to its log. */
+export const warnOfWrite = (name: string): void => {
+  if (warned.has(name)) return;
+  warned.add(name);
+  process.emitWarning(
+    `${name} modifies its state or another argument in place, so it runs on copies. That is slow for a large state, and a call that returns undefined keeps no change. Return a changed copy instead`,
+    { code: 'IRONKEEL_IN_PLACE' },
+  );
+};

@@ -1,0 +1,73 @@
+/**
+ * Shows whether a step's result depends on cryptographic randomness. The run whose result counts gets real values.
+ * The runs that are only compared with it get fixed ones, so that a rare outcome does not depend on luck.
+ */
+import { MapValue } from '../maps/map-value.js';
+
+/** Libraries such as uuid and nanoid fill a buffer of this many bytes or more, and hand them out over later calls. */
+const poolBytesMin = 128;
+
+/** The bytes that a call drew. `randomFillSync` takes an offset and a size, in elements. */
+const bytesIn = (drawn: unknown, [, offset = 0, size]: readonly unknown[]): Uint8Array | undefined => {
+  const view = drawn instanceof ArrayBuffer ? new Uint8Array(drawn) : drawn;
+  if (!ArrayBuffer.isView(view)) return undefined;
+  const unit = (view as Partial<Uint8Array>).BYTES_PER_ELEMENT ?? 1;
+  const end = size === undefined ? undefined : (Number(offset) + Number(size)) * unit;
+  return new Uint8Array(view.buffer, view.byteOffset, view.byteLength).subarray(Number(offset) * unit, end);
+};
+
+const mentions = (result: unknown, text: string): boolean => {
+  const parts = new Set([result]);
+  for (const part of parts) {
+    if (typeof part === 'string' || part instanceof Uint8Array) {
+      if (Buffer.from(part).includes(text)) return true;
+    } else if (typeof part === 'object' && part !== null)
+      for (const entry of part instanceof MapValue ? part : Object.entries(part)) parts.add(entry[0]).add(entry[1]);
+  }
+  return false;
+};
+
+/** The draws of one run. */
+export class Secrets {
+  /** The real values, without pools. */
+  readonly #drawn: (number | string | Uint8Array)[] = [];
+  readonly #undo: (() => void)[] = [];
+
+  /** Whether a value was small enough to be a number rather than an ID. */
+  get hasNumber(): boolean {
+    return this.#drawn.some((value) => typeof value === 'number' || value.length <= 4);
+  }
+
+  /** The result of a call with `args`. With `fraction`, from 0 to 1, it is the value at that point of its range. */
+  draw(real: unknown, args: readonly unknown[], fraction: number | undefined): unknown {
+    const value = typeof real === 'number' || typeof real === 'string' ? real : bytesIn(real, args);
+    if (value === undefined || (real === args[0] && value instanceof Uint8Array && value.length >= poolBytesMin))
+      return real;
+    this.#drawn.push(value);
+    if (fraction === undefined) return real;
+    if (typeof value === 'string')
+      return 'xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx'.replaceAll('x', Math.floor(fraction * 16).toString(16));
+    if (typeof value === 'number') {
+      const [min, max] = (args[1] === undefined ? [0, args[0]] : args) as readonly [number, number];
+      return min + Math.floor(fraction * (max - min));
+    }
+    const kept = value.slice();
+    this.#undo.unshift(() => value.set(kept));
+    value.fill(Math.floor(fraction * 256));
+    return real;
+  }
+
+  /** Puts the real bytes back, because code outside the step may use the same buffer later. */
+  restore(): void {
+    for (const undo of this.#undo) undo();
+  }
+
+  /**
+   * Whether `result` may depend on a value that the module kept, as in `key ??= randomBytes(16)`. The `next` run then
+   * draws less and has the same result, although a new process would not. Only a UUID can be traced in a result.
+   */
+  mayBeKeptIn(result: unknown, next: Secrets | undefined): boolean {
+    if (this.#drawn.length <= (next === undefined ? 0 : next.#drawn.length)) return false;
+    return this.#drawn.some((value) => typeof value !== 'string' || mentions(result, value.slice(0, 8)));
+  }
+}
