@@ -3,6 +3,7 @@
 import { fork } from 'node:child_process';
 import type { Hunt, Patch } from '../../checks/plants/plant.js';
 import type { Steering } from '../../checks/simulator/steering.js';
+import { nodeExecutable } from '../../network/node-executable.js';
 import type { CheckKind } from '../../spec/check.js';
 import type { System } from '../../system/define-system.js';
 
@@ -93,6 +94,7 @@ const errorIn = (output: string): string | undefined => {
 export const tryInChild = (trial: Trial): Promise<TrialAnswer> =>
   new Promise((resolve) => {
     const child = fork(new URL('./trial-process.js', import.meta.url), {
+      execPath: nodeExecutable(),
       // A single run ends before the optimizing compiler has paid for itself.
       execArgv: trial.runs === 1 ? ['--no-opt'] : [],
       serialization: 'advanced',

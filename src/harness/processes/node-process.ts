@@ -1,6 +1,7 @@
 /** One node as a child process that must not outlive this one. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
+import { nodeExecutable } from '../../network/node-executable.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Runner } from '../../system/define-system.js';
 import type { NodeStats } from '../../system/serve.js';
@@ -120,7 +121,7 @@ export class NodeProcess {
       ...(options.holdVersion === undefined ? [] : ['--hold-version', String(options.holdVersion)]),
     ];
     const execArgv = [...(loaded?.execArgv ?? []), ...(options.execArgv ?? [])];
-    this.#child = spawn(process.execPath, [...execArgv, options.bin ?? binFile, ...flags], {
+    this.#child = spawn(nodeExecutable(), [...execArgv, options.bin ?? binFile, ...flags], {
       stdio: ['ignore', log, log, 'ipc'],
       env: withoutEnvironmentFlags(loaded?.env ?? process.env),
     });

@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
+import { ownNode } from '../node-executable.js';
 
 type Answer = { readonly addresses: readonly string[] } | { readonly code: string };
 
@@ -20,35 +21,37 @@ const program = `
 export class LookupProcess {
   /** Each gets `undefined` if the child ends first. */
   readonly #waiting = new Map<number, (answer: Answer | undefined) => void>();
-  readonly #executable: string;
+  readonly #executable: string | undefined;
   #child: ChildProcess | undefined;
   #nextId = 0;
 
-  constructor(executable: string = process.execPath) {
+  constructor(executable?: string) {
     this.#executable = executable;
   }
 
   /** The addresses of `host`. Rejects with an error that has a `code`. */
   async lookUp(host: string): Promise<readonly string[]> {
     const answer = await this.#ask(host).catch(() => undefined);
-    // Names must also resolve in a sandbox that forbids processes, or at the limit of processes.
+    // Names must also resolve in a packaged program, in a sandbox that forbids processes, or at the limit of processes.
     if (answer === undefined) return (await lookup(host, { all: true })).map(({ address }) => address);
     if ('code' in answer) throw Object.assign(new Error(`getaddrinfo ${answer.code} ${host}`), answer);
     return answer.addresses;
   }
 
   #ask(host: string): Promise<Answer | undefined> {
+    const executable = this.#executable ?? ownNode();
+    if (executable === undefined) return Promise.resolve(undefined);
     return new Promise((resolve) => {
-      this.#child ??= this.#start();
+      this.#child ??= this.#start(executable);
       this.#waiting.set(this.#nextId, resolve);
       this.#child.send([this.#nextId++, host]);
     });
   }
 
-  #start(): ChildProcess {
-    const child = spawn(this.#executable, ['--eval', program], {
+  #start(executable: string): ChildProcess {
+    const child = spawn(executable, ['--eval', program], {
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-      env: { ...process.env, NODE_OPTIONS: undefined, NODE_EXTRA_CA_CERTS: undefined, ELECTRON_RUN_AS_NODE: '1' },
+      env: { ...process.env, NODE_OPTIONS: undefined, NODE_EXTRA_CA_CERTS: undefined },
       windowsHide: true,
     });
     const onEnd = (): void => {

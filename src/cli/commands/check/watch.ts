@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { moduleContents } from '../../../campaign/module-files.js';
 import { binFile } from '../../../harness/package-root.js';
+import { nodeExecutable } from '../../../network/node-executable.js';
 
 /** Polling also works on network and container mounts, and with editors that replace a file. */
 const pollMs = 300;
@@ -25,7 +26,7 @@ const digestOf = (modules: readonly string[]): string => {
 const start = (argv: readonly string[]): ChildProcess => {
   if (process.stdout.isTTY) process.stdout.write(clearScreen);
   const command = [...process.execArgv, binFile, ...argv];
-  return spawn(process.execPath, command, { stdio: ['ignore', 'inherit', 'inherit'] }).on('exit', (code) => {
+  return spawn(nodeExecutable(), command, { stdio: ['ignore', 'inherit', 'inherit'] }).on('exit', (code) => {
     if (code !== null) process.stderr.write('\nWatching for changes. Press Ctrl-C to stop.\n');
   });
 };

@@ -6,6 +6,7 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { getHeapStatistics } from 'node:v8';
+import { nodeExecutable } from '../../../network/node-executable.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import type { ChildOutput } from './child.js';
 import { type LincheckReport, type LincheckRequest, lincheckReport } from './report.js';
@@ -20,7 +21,7 @@ const outOfMemory =
 const inChild = async (fd: number, request: LincheckRequest): Promise<LincheckReport | undefined> => {
   const script = fileURLToPath(new URL('./child.js', import.meta.url));
   const heapFlags = process.execArgv.filter((flag) => /^--max[-_].*[-_]size=/.test(flag));
-  const child = spawn(process.execPath, [...heapFlags, script, JSON.stringify(request)], {
+  const child = spawn(nodeExecutable(), [...heapFlags, script, JSON.stringify(request)], {
     stdio: [fd, 'pipe', 'pipe'],
   });
   closeSync(fd);
