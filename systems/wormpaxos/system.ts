@@ -118,7 +118,7 @@ export const wormpaxos: typeof stacked = systemOf({
     return { ...simulated, strangers: arbitraryOf(secondWire) };
   },
   capabilities: {
-    ttls: true,
+    ttls: { except: 'Keys expire, but may do so early when several replicas write at once.' },
     quota: true,
     membership: { except: 'Its members are also its register servers.' },
     deadlines: true,

@@ -18,6 +18,7 @@ let lockEpoch = 0;
 
 /** A key-value store needs no options, and neither does a system without clients. */
 const options: Readonly<Record<string, ContractOptions>> = {
+  wormpaxos: { alsoTest: ['ttls'] },
   vard: {
     workload: async ({ client, round }) => {
       expect(Number(await client('get', 'n'))).toBe(round);

@@ -10,6 +10,7 @@ import { endPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type Canary, canariesOf } from './canary/canaries.js';
 import { Occasions } from './canary/occasions.js';
+import { optionalCanariesOf, withoutLiveness } from './canary/optional-checks.js';
 import { sureOfTheEnd } from './endless.js';
 import type { RunOptions, RunResult } from './run-result.js';
 import type { SimulatedSystem } from './simulated-system.js';
@@ -40,28 +41,55 @@ const options: Omit<RunOptions, 'seed'> = { steps: 200, faults: [], nodes: undef
 /** Clusters in which a canary is looked for: what it needs may not happen in the first. */
 const seedsMax = 16;
 
-/** Tries every canary. Throws `OutOfTime` as `simulate` does. */
-export const tryCanaries = async <T extends SystemTypes>(
+type Tier = NonNullable<RunOptions['tier']>;
+
+/** Light runs check liveness in every third seed. The first is short, because it nearly always suffices. */
+const runOf = (tier: Tier, i: number): RunOptions =>
+  tier === 'full' ? { ...options, seed: i + 1 } : { ...options, tier, seed: 3 * i + 1, ...(i === 0 && { steps: 100 }) };
+
+const tryTier = async <T extends SystemTypes>(
   whole: SimulatedSystem<T>,
   simulate: Simulate<T>,
-  patience: Patience = {},
+  patience: Patience,
+  tier: Tier,
 ): Promise<CanaryReport> => {
-  // No canary is meant for these, which could report it before the check that it tries.
-  const system: SimulatedSystem<T> = { ...whole, conduct: undefined, detours: undefined };
-  const tally = new Tally();
-  for (let seed = 1; seed <= seedsMax && !tally.complete; seed++) {
+  // These could report a planted bug before the check that it is meant for.
+  const plain: SimulatedSystem<T> = { ...whole, conduct: undefined, detours: undefined };
+  const tally = new Tally(tier === 'light' ? 'in light runs, ' : '');
+  for (let i = 0; i < seedsMax && !tally.complete; i++) {
     const occasions = new Occasions();
-    const run = { ...options, seed };
+    const run = runOf(tier, i);
+    const system = tier === 'light' && i === 0 ? withoutLiveness(plain) : plain;
     const unchanged = await sureOfTheEnd(() => simulate(occasions.watch(system), { ...run, ...patience }));
     if (unchanged.found !== undefined)
       return { silent: [], untried: [], violating: { options: run, result: unchanged } };
-    for (const canary of canariesOf(system, occasions, unchanged)) {
+    const optional = optionalCanariesOf(system, whole.detours, occasions, unchanged);
+    for (const canary of [...canariesOf(system, occasions, unchanged), ...optional]) {
       if (!tally.wants(canary)) continue;
-      const { found } = await simulate(canary.changed, { ...run, ...patience });
+      const { found } = await simulate(canary.changed, { ...run, ...canary.options, ...patience });
       tally.add(canary, found?.code);
     }
+    // Two self-tests cover the comparison of states, and many systems never give one of them an occasion.
+    if (tier === 'light' && hasPassed(tally.report())) break;
   }
   return { ...tally.report(), violating: undefined };
+};
+
+const hasPassed = ({ silent, untried }: Omit<CanaryReport, 'violating'>): boolean =>
+  silent.length + untried.length === 0;
+
+/** Tries every canary in each tier, up to the first tier that fails. Throws `OutOfTime` as `simulate` does. */
+export const tryCanaries = async <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  simulate: Simulate<T>,
+  patience: Patience = {},
+  tiers: readonly Tier[] = ['full', 'light'],
+): Promise<CanaryReport> => {
+  for (const tier of tiers) {
+    const report = await tryTier(system, simulate, patience, tier);
+    if (!hasPassed(report) || report.violating !== undefined) return report;
+  }
+  return { silent: [], untried: [], violating: undefined };
 };
 
 /** What is known of one canary. */
@@ -76,6 +104,11 @@ interface Tried {
 /** What became of each canary. */
 class Tally {
   readonly #canaries = new Map<string, Tried>();
+  readonly #prefix: string;
+
+  constructor(prefix: string) {
+    this.#prefix = prefix;
+  }
 
   /** Whether every canary was reported. */
   get complete(): boolean {
@@ -100,18 +133,20 @@ class Tally {
     const canaries = [...this.#canaries];
     const shown = new Set(canaries.flatMap(([, { reported, codes }]) => (reported ? codes : [])));
     const silent = canaries.filter(([, { occasion, reported }]) => occasion && !reported);
-    const untried = canaries.filter(([, { occasion, codes }]) => !occasion && !codes.some((code) => shown.has(code)));
+    const untried = canaries.filter(([, { occasion, codes }]) => !occasion && !codes.every((code) => shown.has(code)));
     return {
       silent: [
         ...(E.isRight(sendBeforeReceive())
           ? ['a send before a receive was planted, but the reduction obligation was not violated.']
           : []),
         ...silent.map(
-          ([planted, { other }]) => `${planted} was planted, but the checks reported ${other ?? 'nothing'}.`,
+          ([planted, { other }]) =>
+            `${this.#prefix}${planted} was planted, but the checks reported ${other ?? 'nothing'}.`,
         ),
       ],
       untried: untried.map(
-        ([planted]) => `${planted} could not be tested: ${seedsMax} fault-free runs had too little activity.`,
+        ([planted]) =>
+          `${this.#prefix}${planted} could not be tested: ${seedsMax} fault-free runs had too little activity.`,
       ),
     };
   }

@@ -81,7 +81,10 @@ export class StoreChecks<T extends HostTypes> {
   /** What was checked, for a campaign's summary. */
   get counts(): Readonly<Record<string, number>> {
     const { comparisons } = this.#store.acknowledged;
-    return { ...this.#counts, ...(comparisons > 0 && { 'TTL compared with real time': comparisons }) };
+    const runMs = this.#run.nowMs();
+    // With a tolerance of the whole run, the comparison says nothing about real time.
+    const isReal = (this.#store.slackMs?.(runMs) ?? 0) < runMs;
+    return { ...this.#counts, ...(isReal && comparisons > 0 && { 'TTL compared with real time': comparisons }) };
   }
 
   /** Call it after each protocol step that has reached its host's disk. */

@@ -89,7 +89,9 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
       {
         name: 'the checks pass their self-tests',
         run: async () => {
-          const { silent, untried, violating } = await tryCanaries(system, simulate, { stepMsMax: budget.stepMsMax });
+          const patience = { stepMsMax: budget.stepMsMax };
+          // A suite makes only full runs.
+          const { silent, untried, violating } = await tryCanaries(system, simulate, patience, ['full']);
           // Every suite runs it first, so that there is no need to save it.
           if (violating?.result.found !== undefined) throw runs.failure(violating.options, violating.result.found);
           if (silent.length + untried.length > 0) throw new SuiteFailure([...silent, ...untried].join('\n'));

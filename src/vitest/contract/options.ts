@@ -1,4 +1,5 @@
 /** The options of `contractSuite`. */
+import type { Capability } from '../../system/capabilities.js';
 
 /** One call of a workload. */
 export interface ContractRound {
@@ -12,6 +13,8 @@ export interface ContractRound {
 
 /** The cluster that `contractSuite` starts, and what its clients do. */
 export interface ContractOptions {
+  /** Capabilities to test although the system does not claim them in full. */
+  readonly alsoTest?: readonly Capability[];
   /** By default 3. */
   readonly nodes?: number;
   /** A name or a path. By default the application of the system's key-value store. */

@@ -61,6 +61,7 @@ export const subjectOf = async (name: string, options: ContractOptions): Promise
     store,
     workload: options.workload ?? (store ? storeWorkload : defaultWorkload(asked, tools.operations !== undefined)),
     has: (capability) =>
-      system.capabilities?.[capability] === true && !(runsOtherApplication && needsStore.includes(capability)),
+      (system.capabilities?.[capability] === true || options.alsoTest?.includes(capability) === true) &&
+      !(runsOtherApplication && needsStore.includes(capability)),
   };
 };

@@ -42,7 +42,7 @@ describe('light runs', () => {
   });
 
   it("report the bugs of the checkers' self-tests", async () => {
-    const report = await tryCanaries(pair, (system, run) => simulate(system, { ...run, tier: 'light' }));
+    const report = await tryCanaries(pair, simulate, {}, ['light']);
     expect(report).toEqual({ silent: [], untried: [], violating: undefined });
   });
 

@@ -183,6 +183,23 @@ describe('canaries', () => {
     await expect(campaign(agreeing, options())).rejects.toThrow(SilentCanaries);
   });
 
+  it.each([
+    ['light', 'NOT_AS_SPECIFIED', 'final verdict'],
+    ['light', 'NOT_LINEARIZABLE', 'not linearizable'],
+    ['light', 'UNDECLARED_CHANGE', 'full comparison'],
+    ['light', 'MODULE_STEP_REFUSED', 'proved module'],
+    ['full', 'DETOUR_DIFFERS', 'differential tests'],
+    ['full', 'NOT_RECOVERED', 'crash point'],
+  ] as const)('are missed if %s runs drop %s', async (tier, code, words) => {
+    const proofs = async () => [{ path: '', invariant: '', checkRun: () => undefined }];
+    const dropping: typeof simulate = async (system, run) => {
+      const result = await simulate(system, { ...run, steps: 20, nodes: 2 });
+      return (run.tier ?? 'full') === tier && result.found?.code === code ? { ...result, found: undefined } : result;
+    };
+    const { silent } = await tryCanaries({ ...lockSimulation, proofs }, dropping);
+    expect(silent).toContainEqual(expect.stringMatching(`${tier === 'light' ? '^in light runs' : ''}.*${words}`));
+  });
+
   it('are missed where no run is asked for progress', async () => {
     const patient = async (...run: Parameters<typeof simulate>): Promise<RunResult> => {
       const result = await simulate(...run);

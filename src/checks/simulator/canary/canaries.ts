@@ -5,7 +5,7 @@ import { isPlainObject } from '../../../protocol/values/kind.js';
 import type { ModelOf, SystemTypes } from '../../../refinement/system-types.js';
 import { holds, violated } from '../../../spec/check.js';
 import { O } from '../../../spec/prelude.js';
-import type { RunResult } from '../run-result.js';
+import type { RunOptions, RunResult } from '../run-result.js';
 import type { SimulatedSystem } from '../simulated-system.js';
 import type { Occasions } from './occasions.js';
 import { RegisterHistory, spoiled } from './spoiled-history.js';
@@ -19,6 +19,8 @@ export interface Canary<System> {
   /** Whether the change makes a difference in the cluster at hand. */
   readonly occasion: boolean;
   readonly changed: System;
+  /** Replaces options of the unchanged system's run. */
+  readonly options?: Partial<RunOptions>;
 }
 
 /** Protocol steps after which the planted invariant is broken, where a run has so many. */
@@ -48,6 +50,7 @@ export const canariesOf = <T extends SystemTypes>(
   {
     planted: 'a goal that is never reached',
     codes: ['NO_PROGRESS'],
+    options: { steps: 20 },
     occasion: true,
     changed: {
       ...system,

@@ -3,6 +3,7 @@
  * sends is like any other where nobody sends. Taken from what hosts do, not from what checks look at.
  */
 import type { StepIo } from '../../../host/step/step-io.js';
+import { ProtocolRunner } from '../../../refinement/run/protocol-runner.js';
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import { equalValues } from '../../../refinement/values/index.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
@@ -20,6 +21,8 @@ export class Occasions {
   transitions = 0;
   /** Whether the system states a spec. */
   specified = true;
+  /** Whether some node runs host code, and not the protocol itself. */
+  hasHostCode = false;
   readonly #asked = new Set<EndPoint>();
 
   /** `system`, watched: for one run. */
@@ -29,7 +32,11 @@ export class Occasions {
       ...system,
       definition: {
         ...definition,
-        createHost: (constants, me) => steppingOver(definition.createHost(constants, me), (io) => this.#watchIo(io)),
+        createHost: (constants, me) => {
+          const host = definition.createHost(constants, me);
+          this.hasHostCode ||= !((host as object) instanceof ProtocolRunner);
+          return steppingOver(host, (io) => this.#watchIo(io));
+        },
       },
       model: (constants) => {
         const model = system.model(constants);

@@ -57,7 +57,7 @@ export const probed = (
         leftMsIn,
         parameters: cluster.constants.parameters,
         isSharded: false,
-        slackMs: (runMs) => (hasExactTtls ? 0 : runMs),
+        slackMs: hasExactTtls ? undefined : (runMs) => runMs,
       },
     },
     options,
