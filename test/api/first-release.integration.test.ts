@@ -47,7 +47,7 @@ describe('a program written for the first release', () => {
 
   it('is told by the command line that a bare definition needs migrating', async () => {
     const failure = await failureOf('bin/ironkeel.js', 'simulate', join(built, 'lock/index.js'));
-    expect(failure).toMatch(/"lockSystem" is a SystemDefinition.*"Migrate type parameters" in docs\/compatibility.md/);
+    expect(failure).toMatch(/"lockSystem" is a SystemDefinition.*"Migrate type parameters" in docs\/first-release.md/);
   });
 
   it('talks to running nodes of IronRSM and IronKV', async () => {

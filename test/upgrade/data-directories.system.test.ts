@@ -11,6 +11,8 @@ import { systemNamed } from '../../src/cli/systems/systems.js';
 import { contextOf, toolsOf } from '../../src/cli/tool-context.js';
 import type { ActionRecord } from '../../src/host/action-record.js';
 import * as ironkeel from '../../src/index.js';
+import { readSnapshotsAt } from '../../src/system/snapshots/backup-directory.js';
+import type { SnapshotFile } from '../../src/system/snapshots/snapshot-file.js';
 import { readSnapshotFile } from '../../src/system/snapshots/snapshots.js';
 import type { StoreClient, StoreTool } from '../../src/system/tools/store.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';
@@ -139,6 +141,21 @@ const withoutClocks = ({ ends: _ends, ...state }: Record<string, unknown>): Reco
 describe('the snapshots of an earlier release', () => {
   const pathOf = unpackedFixtures();
 
+  const restores = async (row: (typeof clusters)[number], snapshots: readonly SnapshotFile[], name: string) => {
+    const old = pathOf(row.release, row.config);
+    const { system, application, nodes } = parse(readFileSync(old, 'utf8'));
+    const file = `${old}.${name}.yaml`;
+    const only = { id: 'n', address: '127.0.0.1:7001', group: nodes[0].group };
+    writeFileSync(file, stringify({ cluster: name, system, application, nodes: [only] }));
+    const loaded = await loadCluster(file);
+    const [node] = loaded.config.nodes;
+    const directory = `${file}.data`;
+    const restoring = await loaded.system.snapshots?.();
+    if (restoring === undefined || node === undefined) throw new Error(`${system} has no snapshots`);
+    must(await restoring.restore(loaded.config, { node, directory, snapshots, lost: [] }));
+    await RecoveredCluster.run(file, [['n', directory]], (cluster) => servesAll(cluster, row));
+  };
+
   it.each(clusters.filter(({ snapshots }) => snapshots))('restore a new cluster: $release, $name', async (row) => {
     const snapshots = (row.snapshots ?? []).map((file) => must(readSnapshotFile(pathOf(row.release, file))));
     for (const [i, { state, facts }] of snapshots.entries()) {
@@ -147,18 +164,10 @@ describe('the snapshots of an earlier release', () => {
       const isRebased = facts.protocolVersion !== undefined || row.system === 'ironkv-replicated';
       expect(ironkeel.toPlain(state)).toMatchObject(isRebased ? withoutClocks(recovered) : recovered);
     }
-
-    const old = pathOf(row.release, row.config);
-    const { system, application, nodes } = parse(readFileSync(old, 'utf8'));
-    const file = `${old}.new.yaml`;
-    const only = { id: 'n', address: '127.0.0.1:7001', group: nodes[0].group };
-    writeFileSync(file, stringify({ cluster: 'new', system, application, nodes: [only] }));
-    const loaded = await loadCluster(file);
-    const [node] = loaded.config.nodes;
-    const directory = `${file}.data`;
-    const restoring = await loaded.system.snapshots?.();
-    if (restoring === undefined || node === undefined) throw new Error(`${system} has no snapshots`);
-    must(await restoring.restore(loaded.config, { node, directory, snapshots, lost: [] }));
-    await RecoveredCluster.run(file, [['n', directory]], (cluster) => servesAll(cluster, row));
+    await restores(row, snapshots, 'new');
   });
+
+  it.each(clusters.filter(({ backup }) => backup))('restore it from a network backup: $release, $name', (row) =>
+    restores(row, must(readSnapshotsAt(pathOf(row.release, row.backup as string))), 'from-backup'),
+  );
 });

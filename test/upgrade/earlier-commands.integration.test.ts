@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Counterexample, writeCounterexample } from '../../src/checks/counterexamples/counterexample.js';
+import { sized } from '../campaign-size.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 import { firstRelease, jsonIn, rowsOf, unpackedFixtures } from './fixtures.js';
 
@@ -67,7 +68,9 @@ describe('a counterexample', () => {
     release === firstRelease ? file.includes('L1') : !file.includes('lock-L'),
   );
 
-  it.each(replayed)('is replayed by the same steps: $release, $file', async (row) => {
+  const inCi = replayed.filter(({ release, file }) => release !== '0.3.0' || /lockserv|raft/.test(file));
+
+  it.each(sized(inCi, replayed))('is replayed by the same steps: $release, $file', async (row) => {
     const { code, stdout } = await bench.run('replay', pathOf(row.release, row.file), '--json');
     expect([code, lastJson(stdout)]).toMatchObject([1, row.replay]);
   });

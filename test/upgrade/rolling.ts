@@ -2,11 +2,15 @@
 import { expect, it } from 'vitest';
 import { releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { rollingUpgrade, upgradedSystems } from '../../bench/upgrade/rolling-upgrade.js';
+import { sized } from '../campaign-size.js';
 
 const upgrades = [
   { release: '4e1366ef', system: 'ironrsm' },
   { release: '4e1366ef', system: 'ironkv' },
-  ...(['0.2.0', '0.3.0'] as const).flatMap((release) => upgradedSystems.map((system) => ({ release, system }))),
+  ...upgradedSystems.map((system) => ({ release: '0.2.0', system }) as const),
+  ...sized<typeof upgradedSystems>(['ironrsm', 'raft'], upgradedSystems).map(
+    (system) => ({ release: '0.3.0', system }) as const,
+  ),
 ] as const;
 
 export const itUpgrades = (operations: number, inFlight: number): void =>

@@ -17,14 +17,20 @@ const stepsMax = sized(650, Infinity);
 describe('the regressions of an earlier release', () => {
   const rows = rowsOf(({ savedRuns }) => savedRuns);
 
-  it.each(rows)('replay as the same runs: $release, $system', async ({ release, file, system, outcomes }) => {
-    const simulation = await (await systemNamed(system)).simulation('host');
-    const { runs } = readRegressions(pathOf(release, file), system);
-    expect(runs).toHaveLength(outcomes.length);
-    for (const [i, run] of runs.entries())
-      if (i === 0 || Number(outcomes[i]?.steps) <= stepsMax)
-        expect(outcomeOf(await simulation.run(run))).toEqual(outcomes[i]);
-  });
+  const isInCi = ({ release, system }: (typeof rows)[number]): boolean =>
+    release === '0.2.0' || ['ironrsm', 'raft', 'lock'].includes(system);
+
+  it.each(sized(rows.filter(isInCi), rows))(
+    'replay as the same runs: $release, $system',
+    async ({ release, file, system, outcomes }) => {
+      const simulation = await (await systemNamed(system)).simulation('host');
+      const { runs } = readRegressions(pathOf(release, file), system);
+      expect(runs).toHaveLength(outcomes.length);
+      for (const [i, run] of runs.entries())
+        if (i === 0 || Number(outcomes[i]?.steps) <= stepsMax)
+          expect(outcomeOf(await simulation.run(run))).toEqual(outcomes[i]);
+    },
+  );
 
   it('include restarts, power failures and nodes that lose their state', () => {
     const fired = rows.flatMap(({ outcomes }) => outcomes.flatMap((outcome) => Object.keys(outcome.fired as object)));

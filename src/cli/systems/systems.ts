@@ -112,7 +112,7 @@ const adviceFor = (exports: Exports): string => {
   const [name] = Object.entries(exports).find(([, value]) => isDefinition(value)) ?? [];
   return name === undefined
     ? 'export the result of defineSystem'
-    : `"${name}" is a SystemDefinition, which the command line cannot run. Export the result of defineSystem, and see "Migrate type parameters" in docs/compatibility.md`;
+    : `"${name}" is a SystemDefinition, which the command line cannot run. Export the result of defineSystem, and see "Migrate type parameters" in docs/first-release.md`;
 };
 
 /** The system in a module, or that of a Modular PlusCal spec. */

@@ -1,0 +1,30 @@
+/** Users' programs of earlier releases run unchanged, on the data directories that they left after a kill. */
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { unpack } from '../../bench/fixtures/expected.js';
+import { releases } from '../../bench/upgrade/earlier-build.js';
+import { commandsOf, programsOf, type Reply, repliesFile } from '../../bench/upgrade/user-program.js';
+import { Bench } from '../cli/command-line.js';
+import { jsonIn } from './fixtures.js';
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const programs = Object.keys(releases).flatMap((release) => programsOf(release).map((one) => ({ ...one, release })));
+
+it.each(programs)('$name replies as under $release, also after another kill', async ({ source }) => {
+  unpack(source, bench.folder);
+  const commands = commandsOf(bench.folder);
+  for (const expected of jsonIn<readonly (readonly Reply[])[]>(join(source, repliesFile))) {
+    const nodes = commands.nodes.map((args) => bench.start(...args));
+    await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
+    const replies: Reply[] = [];
+    for (const args of commands.requests) replies.push(await bench.run(...args));
+    for (const { child } of nodes) child.kill('SIGKILL');
+    for (const { ended } of nodes) expect((await ended).stderr).not.toContain('"level":"error"');
+    expect(replies).toMatchObject(expected);
+  }
+});

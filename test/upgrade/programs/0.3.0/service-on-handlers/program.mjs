@@ -1,0 +1,43 @@
+import { PersistentMap, S, service } from 'ironkeel';
+import { handlers } from 'ironkeel/transformers';
+
+const account = S.text(32);
+
+export const api = service({
+  name: 'bank',
+  init: PersistentMap.of([['treasury', 100]]),
+  requests: {
+    pay: {
+      args: { from: account, to: account, amount: S.int(1, 100) },
+      apply: (accounts, { from, to, amount }) => {
+        const left = (accounts.get(from) ?? 0) - amount;
+        if (left < 0) return { error: 'insufficient funds' };
+        const debited = accounts.set(from, left);
+        return [debited.set(to, (debited.get(to) ?? 0) + amount), 'ok'];
+      },
+    },
+    balances: {
+      args: { of: S.list(account, 8) },
+      returns: S.list(S.struct({ account, balance: S.nullable(S.nat) }), 8),
+      read: (accounts, { of }) => of.map((account) => ({ account, balance: accounts.get(account) ?? null })),
+    },
+    // A bug that only fails its own request. The log holds that request too.
+    audit: {
+      apply: () => {
+        throw new Error('not implemented');
+      },
+    },
+  },
+});
+
+export default handlers({
+  name: 'bank',
+  nodes: [1, 1],
+  api,
+  init: () => api.init,
+  onInput: (accounts, input, request, { reply }) => {
+    const [next, result] = api.apply(accounts, input);
+    reply(request, result);
+    return next;
+  },
+});
