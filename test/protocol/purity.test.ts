@@ -1,7 +1,7 @@
 /** Steps that a node could not recover are refused at their first execution, however the system is written. */
 import nodeCrypto from 'node:crypto';
 import { describe, expect, it, vi } from 'vitest';
-import { endsWithin } from '../../src/checks/simulator/ends-within.js';
+import { Watchdog } from '../../src/checks/simulator/watchdog.js';
 import { actionsOf, protocolOf, uncheckedProtocolOf } from '../../src/protocol/actions.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { declareStoredForm } from '../../src/protocol/purity/initial-state.js';
@@ -129,7 +129,8 @@ const writes: typeof mistakes = [
   ['wrote to a Uint8Array', ({ bytes }) => bytes.fill(1)],
 ];
 
-const inChecker = (step: () => unknown) => (): boolean => endsWithin(Infinity, step);
+const inChecker = (step: () => unknown) => (): unknown =>
+  new Watchdog({ stepMsMax: Infinity }).watch({ next: () => ({ done: true, value: void step() }) });
 
 describe.each(forms)('a step of %s', (_, name, checked) => {
   it.each(mistakes)('is refused with the words "%s"', (words, make) => {
@@ -239,6 +240,12 @@ it('keeps the write of an action that catches errors, and warns once', () => {
   expect(warn.mock.calls).toEqual([[expect.stringContaining('the action careful modifies'), expect.anything()]]);
   warn.mockRestore();
   expect(inChecker(() => step(initial()))).toThrow('in place');
+});
+
+it('keeps refusing a random value that an earlier call left in the module', () => {
+  let kept: string | undefined;
+  const { step } = protocolOf('p', initial, tableOf(storing(() => (kept ??= crypto.randomUUID()))));
+  for (let i = 0; i < 2; i++) expect(() => step(initial(), { tag: 'act' })).toThrow('randomUUID');
 });
 
 it('gives a handler that changes its input or its list of nodes a copy', () => {

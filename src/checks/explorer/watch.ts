@@ -1,4 +1,5 @@
 /** Ends code of a model that does not return, and says where it was. */
+import { reportingWrites } from '../../protocol/purity/in-place.js';
 import { endsWithin, stepMsMaxDefault } from '../simulator/ends-within.js';
 import { ModelFault } from './fault.js';
 import type { ActionValue, StateModel } from './model.js';
@@ -53,9 +54,10 @@ export const watchOver = <S, A extends ActionValue>(model: StateModel<S, A>, ste
     const msMax = Math.max(stepMsMax, performance.now() - begunMs);
     let result: T | undefined;
     running.question = undefined;
-    const ended = endsWithin(sliceMs + msMax, () => {
+    const work = (): void => {
       result = slice();
-    });
+    };
+    const ended = reportingWrites(() => endsWithin(sliceMs + msMax, work));
     if (ended) return result as T;
     fault = new ModelFault('endless', `${placeIn(model)} had not returned after ${Math.round(msMax / 100) / 10} s`);
     throw fault;

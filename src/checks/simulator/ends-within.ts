@@ -4,7 +4,6 @@
  */
 import { createContext, Script } from 'node:vm';
 import { abandonProbe } from '../../protocol/purity/ambient.js';
-import { reportingWrites } from '../../protocol/purity/in-place.js';
 import { backToOwnClock } from '../../refinement/host/other-clock.js';
 
 /**
@@ -22,18 +21,16 @@ const call = new Script('work()');
 
 /**
  * Calls `work`; false where it had not ended after `msMax` and was stopped in the midst of it, without its `finally`
- * blocks. All checkers run users' steps through here, so a step that writes to its state throws.
+ * blocks.
  */
 export const endsWithin = (msMax: number, work: () => void): boolean => {
   if (msMax === Number.POSITIVE_INFINITY) {
-    reportingWrites(work);
+    work();
     return true;
   }
   place.work = work;
   try {
-    reportingWrites(() =>
-      call.runInContext(context, { timeout: Math.ceil(Math.min(msMax, timerMsMax)), displayErrors: false }),
-    );
+    call.runInContext(context, { timeout: Math.ceil(Math.min(msMax, timerMsMax)), displayErrors: false });
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;

@@ -1,4 +1,5 @@
 /** Watches a simulated run: ends a step that does not end by itself, and a run whose time is over. */
+import { reportingWrites } from '../../protocol/purity/in-place.js';
 import { endsWithin, stepMsMaxDefault } from './ends-within.js';
 
 export { stepMsMaxDefault } from './ends-within.js';
@@ -67,7 +68,7 @@ export class Watchdog {
       this.#sliceEndMs = nowMs + sliceMs;
       // From scratch, a long run is judged at a cost that grows with it.
       const stepMsMax = pace === 'steps' ? Math.max(this.stepMsMax, nowMs - this.#begunMs) : Number.POSITIVE_INFINITY;
-      if (!endsWithin(Math.min(sliceMs + stepMsMax, this.#untilMs - nowMs), goOn))
+      if (!reportingWrites(() => endsWithin(Math.min(sliceMs + stepMsMax, this.#untilMs - nowMs), goOn)))
         return realNowMs() >= this.#untilMs ? 'out of time' : 'a step without an end';
     }
     return undefined;

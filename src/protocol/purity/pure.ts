@@ -101,16 +101,44 @@ const randomLevels = 32;
 
 const placeOf = (path: (string | number)[]): string => (path.length === 0 ? '' : ` at ${pathText(path)}`);
 
-/** Whether `result`, from a run under `first`, depends on the cryptographic values that the run drew. */
-const usesSecrets = <R>(result: R, { secrets }: Probe, again: (probe: Probe) => R): boolean => {
-  if (secrets === undefined) return false;
-  const levels = secrets.hasNumber ? randomLevels : 1;
-  for (let i = 0; i <= levels; i++) {
-    const probe = new Probe(0, i / levels);
-    if (runsDiffer(result, again(probe)) || (i === 0 && secrets.mayBeKeptIn(result, probe.secrets))) return true;
+/** Throws an `ImpureStep` if a function's result depends on the cryptographic values that it drew. */
+class SecretCheck {
+  readonly #words: StepWords;
+  /** A run that is repeated on copies may have left a value in the module. */
+  #unfinished: Probe | undefined;
+  #args: unknown;
+  /** Once the module has kept a value, later calls draw nothing and would pass. So the refusal is permanent. */
+  #kept: Source | undefined;
+
+  constructor(words: StepWords) {
+    this.#words = words;
   }
-  return false;
-};
+
+  /** All attempts of one call have the same `args`. */
+  begin(probe: Probe, args: unknown): void {
+    if (args !== this.#args || this.#unfinished?.secrets === undefined) this.#unfinished = probe;
+    this.#args = args;
+  }
+
+  /** `result` is that of the run under `first`. */
+  finish<R>(result: R, first: Probe, again: (probe: Probe) => R): void {
+    const earlier = this.#unfinished;
+    this.#unfinished = this.#args = undefined;
+    this.#assertNotKept(result, earlier, first);
+    if (first.secretSource === undefined) return;
+    const levels = first.secrets?.hasNumber ? randomLevels : 1;
+    for (let i = 0; i <= levels; i++) {
+      const probe = new Probe(0, i / levels);
+      if (runsDiffer(result, again(probe))) throw dependsOn(this.#words, first.secretSource);
+      if (i === 0) this.#assertNotKept(result, first, probe);
+    }
+  }
+
+  #assertNotKept(result: unknown, earlier: Probe | undefined, later: Probe): void {
+    if (earlier?.secrets?.mayBeKeptIn(result, later.secrets)) this.#kept = earlier.secretSource;
+    if (this.#kept !== undefined) throw dependsOn(this.#words, this.#kept);
+  }
+}
 
 /**
  * `step`, which throws an `ImpureStep` if its result depends on more than its arguments. Each call runs it twice.
@@ -122,21 +150,15 @@ export const deterministic = <A extends readonly unknown[], R>(
 ): ((args: A, accept?: (result: R) => void, wrap?: (step: Step<A, R>) => Step<A, R>) => R) => {
   const checked: Checked = { name: words.name, run: step, twin: undefined, hasRun: false };
   for (const collected of collectors) collected.push(checked);
-  // A run that was given up for a write may have left a random value in the module for the next one.
-  let abandoned: Probe | undefined;
+  const secrets = new SecretCheck(words);
   return (args, accept, wrap) => {
     checked.hasRun = true;
     const run = wrap?.(step) ?? step;
     const early = new Probe(0);
-    const first = abandoned?.secrets === undefined ? early : abandoned;
-    abandoned = first;
+    secrets.begin(early, args);
     const result = runUnder(words, early, run, args);
     accept?.(result);
-    abandoned = undefined;
-    if (first.secretSource && first.secrets?.mayBeKeptIn(result, early.secrets))
-      throw dependsOn(words, first.secretSource);
-    if (early.secretSource && usesSecrets(result, early, (probe) => runUnder(words, probe, run, args)))
-      throw dependsOn(words, early.secretSource);
+    secrets.finish(result, early, (probe) => runUnder(words, probe, run, args));
     const levels = early.source?.kind === 'random' ? randomLevels : 1;
     let path: ReturnType<typeof runsDiffer>;
     for (let i = levels; i > 0 && path === undefined; i--)
