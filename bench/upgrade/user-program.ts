@@ -1,6 +1,6 @@
 /**
  * A user's program in test/upgrade/programs/RELEASE/NAME: its source, `cluster.yaml` and `requests.txt`. A data
- * directory belongs to its node's address, so each program has fixed ports, below those that `freePorts` chooses.
+ * directory belongs to its node's address, so programs run one at a time, on ports below those of `freePorts`.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

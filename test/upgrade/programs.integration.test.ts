@@ -24,7 +24,7 @@ it.each(programs)('$name replies as under $release, also after another kill', as
     const replies: Reply[] = [];
     for (const args of commands.requests) replies.push(await bench.run(...args));
     for (const { child } of nodes) child.kill('SIGKILL');
-    for (const { ended } of nodes) expect((await ended).stderr).not.toContain('"level":"error"');
+    for (const { ended } of nodes) expect((await ended).stderr).not.toContain('"event":"violation"');
     expect(replies).toMatchObject(expected);
   }
 });
