@@ -27,9 +27,9 @@ interface Attempt {
 /** These come first for a conjunct that names its hypotheses. */
 const namedAttempts: readonly Attempt[] = [
   { hypotheses: 'named', budget: 0.1, matches: true },
-  { hypotheses: 'named', budget: 0.3, relaxes: true },
+  { hypotheses: 'few', budget: 0.1, matches: true },
   { hypotheses: 'named', budget: 1.2, matches: true, hasAllAxioms: true },
-  { hypotheses: 'named', budget: 2, relaxes: true, hasAllAxioms: true },
+  { hypotheses: 'named', budget: 1.2, relaxes: true },
 ];
 
 const shortAttempts: readonly Attempt[] = [
@@ -95,9 +95,10 @@ export const decide = async (
   if (goal.named !== undefined && (await proves(namedAttempts))) return { result: 'proved' };
   if (await proves(shortAttempts)) return { result: 'proved' };
   const search = new Search(context, obligation, goal);
-  const small = await search.run(sizes.slice(0, 3));
+  // The goal may still be true, and then a full search would cost more than its proof.
+  const small = await search.run(sizes.slice(0, 3), 0.1);
   if (small === undefined && (await proves(longAttempts))) return { result: 'proved' };
-  const confirmed = small ?? (await search.run(sizes.slice(3)));
+  const confirmed = small ?? (await search.run(sizes));
   if (confirmed !== undefined) return { result: 'counterexample', confirmed };
   return { result: 'unknown', doubt: search.doubt, isSatisfiable };
 };

@@ -29,9 +29,10 @@ const search = async (
   named: NamedSets,
   formulas: readonly Expr[],
   size: Size,
+  share = 1,
 ): Promise<Model | undefined> => {
   const universe = new Universe(size, nodesBehind(formulas, named));
-  const expander = new Expander(universe, named, (application) => application);
+  const expander = new Expander(universe, named, (application) => application, share);
   const ground = formulas.map((f) => expander.expand(f));
   if (ground.includes(FALSE)) return undefined;
   const applications = nodesOf(ground).filter(({ kind }) => kind === 'symbol');
@@ -40,7 +41,7 @@ const search = async (
     ...universe.elementsOf(sort),
     ...(sort === 'Any' ? [universe.outside] : []),
   ];
-  const answer = await solver.check(groundScriptOf(bounded, elementsOf), { label: 'small model', budget: 3 });
+  const answer = await solver.check(groundScriptOf(bounded, elementsOf), { label: 'small model', budget: 3 * share });
   if (answer !== 'sat') return undefined;
   const fallback = ({ sort }: Expr): Expr => (sort === 'Int' ? num(0) : (elementsOf(sort)[0] as Expr));
   const literalOf = (e: Expr, tree: Tree): Expr => {
@@ -56,7 +57,7 @@ const search = async (
   return { universe, evaluator: new Expander(universe, named, (e) => table.get(e) ?? fallback(e)) };
 };
 
-/** A model of the formulas, or `undefined` if none of this size is found within the limits. */
+/** A model of the formulas, or `undefined` if none of this size is found within this share of the limits. */
 export const smallModel: typeof search = async (...args) => {
   try {
     return await search(...args);

@@ -51,8 +51,8 @@ export class Search {
     this.#goal = goal;
   }
 
-  /** Tries these universes in order. */
-  async run(sizes: readonly Size[]): Promise<Confirmed | undefined> {
+  /** Tries these universes in order, each with this share of the usual limits. */
+  async run(sizes: readonly Size[], share = 1): Promise<Confirmed | undefined> {
     const { problem, solver } = this.#context;
     const { situation, formula } = this.#goal;
     const { constants, named } = problem.encoder;
@@ -66,7 +66,7 @@ export class Search {
     const variants = [...new Set([may(violation), must(violation)].map((f) => simplify(f)))].map(conjuncts);
     for (const size of sizes)
       for (const formulas of variants) {
-        const model = await smallModel(solver, named, formulas, size);
+        const model = await smallModel(solver, named, formulas, size, share);
         if (model === undefined) break;
         const confirmed = this.#confirm(model, formulas);
         if (confirmed !== undefined) return confirmed;

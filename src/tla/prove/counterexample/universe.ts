@@ -148,9 +148,11 @@ export class Expander {
   readonly #named: NamedSets;
   readonly #interpret: (application: Expr) => Expr;
   readonly #done = new Map<string, Expr>();
-  #work = 0;
+  #workLeft: number;
 
-  constructor(universe: Universe, named: NamedSets, interpret: (application: Expr) => Expr) {
+  /** `share` scales the limit on work. */
+  constructor(universe: Universe, named: NamedSets, interpret: (application: Expr) => Expr, share = 1) {
+    this.#workLeft = share * workMax;
     this.#universe = universe;
     this.#named = named;
     this.#interpret = interpret;
@@ -174,7 +176,7 @@ export class Expander {
     assignment: Assignment,
     found?: (a: Assignment) => void,
   ): Expr {
-    if (++this.#work > workMax) throw new TooLarge();
+    if (--this.#workLeft < 0) throw new TooLarge();
     const later = parts.filter(({ free }) => variables.some((v) => free.has(v)));
     const now = this.#junction(
       FALSE,
@@ -198,7 +200,7 @@ export class Expander {
   }
 
   #compute(e: Expr, assignment: Assignment): Expr {
-    if (++this.#work > workMax) throw new TooLarge();
+    if (--this.#workLeft < 0) throw new TooLarge();
     if (e.op === 'exists') return this.search(e.bound, conjuncts(operand(e, 0)), assignment);
     if (e.op === 'and' || e.op === 'or') return this.#junction(e.op === 'or' ? TRUE : FALSE, e.args, assignment);
     const args = e.args.map((arg) => this.expand(arg, assignment));
