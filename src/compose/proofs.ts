@@ -11,10 +11,10 @@ export const projectedProof = <T extends SystemTypes, O extends SystemTypes>(
 ): SystemProof<O> => ({
   ...claims,
   ...(checkRun && {
-    checkRun: ({ constants, hosts, transitions }) => {
+    checkRun: ({ constants, transitions, ...run }) => {
       const inner = transitions.map(innerTransition);
       const taken = inner.filter((transition) => transition !== undefined);
-      const refused = checkRun({ constants: innerConstants(constants), hosts, transitions: taken });
+      const refused = checkRun({ ...run, constants: innerConstants(constants), transitions: taken });
       return refused && { ...refused, index: inner.indexOf(taken[refused.index]) };
     },
   }),

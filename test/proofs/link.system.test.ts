@@ -1,11 +1,13 @@
 /** How a link drives a module, and how the simulator uses it. */
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { campaign, simulationOf } from '../../src/checks/simulator/campaign/campaign.js';
 import { runAt } from '../../src/checks/simulator/campaign/mix.js';
 import { drawPeriod } from '../../src/checks/simulator/drawn-checks.js';
 import { allFaultNames, selectFaults } from '../../src/checks/simulator/faults/faults.js';
 import { safeFaults } from '../../src/checks/simulator/faults/faults-of-network.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import { checksLine } from '../../src/cli/commands/simulate/coverage-lines.js';
 import { systemNamed } from '../../src/cli/systems/systems.js';
 import type { ProtocolRun } from '../../src/refinement/cluster/proved-module.js';
 import type { HostTypes } from '../../src/refinement/system-types.js';
@@ -110,6 +112,26 @@ describe('the simulator', () => {
       if (checks?.provedModules) checked.push(seed);
     }
     expect({ loaded, checked }).toEqual({ loaded: [4], checked: [4] });
+  });
+
+  it('reports the steps that a link skips', async () => {
+    let [linked, total] = [0, 0];
+    const proof = provedModule<TypesOf<typeof lock>>(counter, {
+      invariant: 'TRUE',
+      link: ({ start }) => {
+        const module = start({ Starts: new Set([0]) });
+        return ({ step }) => {
+          total++;
+          if (step.tag !== 'grant' && step.tag !== 'accept') return undefined;
+          linked++;
+          return step.tag === 'grant' ? module.expect('x', [], 0) : 'linked';
+        };
+      },
+    });
+    const system = { ...(await lock.simulated()), proofs: async () => [proof] };
+    const result = await campaign(simulationOf(system), { ...run, runs: drawPeriod, drawChecks: true });
+    expect(linked).toBeGreaterThan(0);
+    expect(checksLine(result)).toContain(`linked steps: Counter ${linked} of ${total} (steps skipped in 1 of 1 runs)`);
   });
 
   it('shrinks a refused run, and replays it', async () => {

@@ -1,4 +1,5 @@
 /** What a simulated run is asked for, and what it answers. */
+import type { LinkedSteps } from '../../refinement/cluster/proved-module.js';
 import type { CheckKind, Violation } from '../../spec/check.js';
 import type { ExpensiveCheck } from './drawn-checks.js';
 import type { FaultSelection, FaultsFired, PerFault } from './faults/faults.js';
@@ -81,6 +82,8 @@ export interface RunResult {
   readonly crashPoints: number;
   /** Of the expensive checks that apply to the system, whether the run made each. */
   readonly checks?: Readonly<Partial<Record<ExpensiveCheck | 'provedModules', boolean>>>;
+  /** If the run was checked against proved modules, the protocol steps that the link of each covered. */
+  readonly linkedSteps?: Readonly<Record<string, LinkedSteps>>;
   readonly reached: Readonly<Record<string, number>>;
   /** Whether each kind of check applied to the run, such as `liveness`. */
   readonly checked?: Readonly<Record<string, boolean>>;

@@ -544,6 +544,7 @@ class Run<T extends SystemTypes> {
         ...(this.#system.detours && { differentialTests: this.#detours !== undefined }),
         ...(this.#system.proofs && { provedModules: this.#record !== undefined }),
       },
+      ...(this.#record && { linkedSteps: this.#record.linkedSteps }),
       reached: { ...this.#reached, ...this.#cluster.tally?.counts(), ...this.#store?.counts },
       ...this.#activity.result(),
       actions: Object.fromEntries(this.#actions),

@@ -1,4 +1,5 @@
 /** A system's proved TLA+ modules, as the command line and the simulator see them. `ironkeel/tla` makes them. */
+import { basename } from 'node:path';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Transition } from '../host/transition.js';
@@ -27,6 +28,14 @@ export interface ProtocolRun<T extends HostTypes> {
   readonly constants: T['constants'];
   readonly hosts: readonly EndPoint[];
   readonly transitions: readonly Transition<T>[];
+  /** A check calls this with the number of steps that its link did not cover. */
+  readonly onUnlinked?: ((steps: number) => void) | undefined;
+}
+
+/** How many of the protocol steps were checked against a module. */
+export interface LinkedSteps {
+  readonly linked: number;
+  readonly total: number;
 }
 
 /** The first step of a run that a module does not allow. */
@@ -50,11 +59,14 @@ const transitionsMax = 50_000;
 
 /** Records a run's protocol steps, each with a `Place` that says where it happened, to check them afterwards. */
 export class RunRecord<T extends HostTypes, Place> {
+  /** By module. `firstRefusal` fills it in. */
+  readonly linkedSteps: Record<string, LinkedSteps> = {};
   readonly #transitions: Transition<T>[] = [];
   readonly #places: Place[] = [];
+  #total = 0;
 
   add(transition: Transition<T>, place: Place): void {
-    if (this.#transitions.length === transitionsMax) return;
+    if (++this.#total > transitionsMax) return;
     this.#transitions.push(transition);
     this.#places.push(place);
   }
@@ -65,8 +77,22 @@ export class RunRecord<T extends HostTypes, Place> {
     constants: T['constants'],
     hosts: readonly EndPoint[],
   ): { readonly violation: Violation; readonly place: Place } | undefined {
-    const run = { constants, hosts, transitions: this.#transitions };
-    const [first] = proofs.flatMap(({ checkRun }) => checkRun?.(run) ?? []).sort((a, b) => a.index - b.index);
+    const transitions = this.#transitions;
+    const refusals = proofs.flatMap(({ path, checkRun }) => {
+      if (checkRun === undefined) return [];
+      let linked = transitions.length;
+      const onUnlinked = (steps: number): void => {
+        linked -= steps;
+      };
+      const refusal = checkRun({ constants, hosts, transitions, onUnlinked });
+      const name = basename(path, '.tla');
+      this.linkedSteps[name] = {
+        linked: Math.min(linked, this.linkedSteps[name]?.linked ?? linked),
+        total: this.#total,
+      };
+      return refusal ?? [];
+    });
+    const [first] = refusals.sort((a, b) => a.index - b.index);
     return first && { violation: first.violation, place: this.#places[first.index] as Place };
   }
 }

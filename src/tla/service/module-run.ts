@@ -67,14 +67,17 @@ const guardsOf = (module: LoadedModule, term: Term): readonly Term[] => {
 /** A `ModuleRun` whose methods throw a `Refusal`, or a `TlaError` for a mistake in the link. */
 export class FollowedRun implements ModuleRun {
   readonly #module: LoadedModule;
+  readonly #onCall: () => void;
   #state: State;
 
-  constructor(module: LoadedModule, init: object | undefined) {
+  constructor(module: LoadedModule, init: object | undefined, onCall: () => void) {
+    this.#onCall = onCall;
     this.#module = module;
     this.#state = init === undefined ? onlyInitialState(module) : module.initialStateOf(init);
   }
 
   take(action: string, ...args: readonly unknown[]): void {
+    this.#onCall();
     const module = this.#module;
     const values = module.argumentsOf(action, args);
     const successors = module.successors(action);
@@ -104,6 +107,7 @@ export class FollowedRun implements ModuleRun {
     agree: (ofProtocol: Value, ofModule: Value) => boolean,
     problem: string,
   ): void {
+    this.#onCall();
     const ofProtocol = fromJavaScript(expected, this.#module.spec.modules.atoms, `the value for ${name}`);
     const ofModule = this.#module.evaluate(name, args, this.#state);
     if (agree(ofProtocol, ofModule)) return;

@@ -43,12 +43,18 @@ export interface LinkedRun<T extends HostTypes> extends ProtocolRun<T> {
 
 /** The options of `provedModule`. */
 export interface ProvedModuleOptions<T extends HostTypes> extends Omit<ProvedModule, 'path'> {
-  /** Called once for each checked run. The function that it returns is called with each protocol step, in order. */
+  /**
+   * Called once for each checked run. The function that it returns is called with each protocol step, in order. A step
+   * counts as linked if that function uses the module, or returns `'linked'` because the step needs no action.
+   */
   readonly link?: (run: LinkedRun<T>) => (transition: Transition<T>) => void;
 }
 
 /** A loaded module keeps every string that it has seen, so the cache is dropped after this many runs. */
 const cachedRunsMax = 200;
+
+/** A link may use other constants in every run, so the least recently used module is dropped beyond this number. */
+const cachedModulesMax = 48;
 
 const evidenceLengthMax = 400;
 
@@ -100,16 +106,25 @@ export const provedModule = <T extends HostTypes>(
   if (link === undefined) return { ...claims, path };
   const options = { configText: `SPECIFICATION ${claims.spec ?? 'Spec'}`, libraries: claims.libraries };
   const loaded = new Map<string, LoadedModule>();
-  let runs = 0;
+  let [runs, calls] = [0, 0];
   const start = (constants: Constants, init?: object): ModuleRun => {
     const key = keyOf(constants);
     const module = loaded.get(key) ?? new LoadedModule(path, { ...options, constants });
+    loaded.delete(key);
     loaded.set(key, module);
-    return new FollowedRun(module, init);
+    if (loaded.size > cachedModulesMax) loaded.delete(loaded.keys().next().value as string);
+    return new FollowedRun(module, init, () => calls++);
   };
   const checkRun = (run: ProtocolRun<T>): RefusedStep | undefined => {
     if (++runs % cachedRunsMax === 0) loaded.clear();
-    return firstRefused(path, run.transitions, link({ ...run, start }));
+    const follow: (transition: Transition<T>) => unknown = link({ ...run, start });
+    let linked = 0;
+    const refused = firstRefused(path, run.transitions, (transition) => {
+      calls = 0;
+      if (follow(transition) === 'linked' || calls > 0) linked++;
+    });
+    run.onUnlinked?.(run.transitions.length - linked);
+    return refused;
   };
   return { ...claims, path, checkRun };
 };

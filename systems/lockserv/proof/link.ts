@@ -20,7 +20,7 @@ export const proofs = [
         if (counts !== undefined) counts[message.tag] += change;
       };
       return ({ host, step, after: { role }, sends }) => {
-        if (step.tag === 'ignore') return;
+        if (step.tag === 'ignore') return 'linked';
         const packet = 'packet' in step ? step.packet : undefined;
         module.take(actions[step.tag], host === server ? (packet?.source ?? host) : host);
         if (packet !== undefined) count(packet, -1);
@@ -28,6 +28,7 @@ export const proofs = [
         if (role.tag === 'serving') module.expect('queue', [], role.queue);
         else module.expect('Holds', [host], role.tag === 'holding');
         for (const [agent, counts] of inFlight) module.expect('InFlight', [agent], counts);
+        return 'linked';
       };
     },
   }),

@@ -9,6 +9,7 @@ import { serverIndex, type Vote } from '../protocol/state.js';
 import { cellAt, isTrimmed } from '../protocol/store.js';
 import { keyOf, ownerKeyOf, segmentOfKey } from '../shared/addresses.js';
 import { keyOfCall } from '../shared/calls.js';
+import { usesChain } from '../shared/configuration.js';
 
 type Types = LinkTypes<typeof wormProtocol>;
 type Step = Transition<Types>;
@@ -54,7 +55,7 @@ const followServer = (register: ModuleRun, key: number, transition: Step): void 
   register.expect('Cell', [server], { promised: Math.max(cell.promised, ofSegment), vote: votesOf(cell) });
 };
 
-const link = ({ constants, transitions, start }: LinkedRun<Types>): ((transition: Step) => void) => {
+const link = ({ constants, transitions, start }: LinkedRun<Types>): ((transition: Step) => 'linked' | undefined) => {
   const servers = [...constants.roles.server.keys()];
   const given = { Servers: new Set(servers), Quorums: majoritiesOf(servers), Values: String };
   const registers = new Map<number, ModuleRun>();
@@ -76,6 +77,7 @@ const link = ({ constants, transitions, start }: LinkedRun<Types>): ((transition
       if (call !== undefined && message.tag === 'registerReturn' && message.result.is === 'written')
         registerAt(keyOfCall(call)).take('Return', hex(message.result.value));
     }
+    return usesChain(constants) ? undefined : 'linked';
   };
 };
 

@@ -1,4 +1,5 @@
 /** The sums of a campaign, taken in the order of the seeds, so that they do not depend on which run ended first. */
+import type { LinkedSteps } from '../../../refinement/cluster/proved-module.js';
 import type { GuidanceResult } from '../guidance/guide.js';
 import type { Found, RunOptions, RunResult } from '../run-result.js';
 
@@ -19,6 +20,8 @@ export interface CampaignResult {
   readonly faultsFired: Readonly<Record<string, number>>;
   /** For each expensive check that applied to some run, the number of runs that made it. */
   readonly checkedRuns?: Readonly<Record<string, number>>;
+  /** For each proved module, the protocol steps of the checked runs, and how many runs were linked only in part. */
+  readonly linkedSteps?: Readonly<Record<string, LinkedSteps & { readonly partialRuns: number }>>;
   /** Whether the self-tests were skipped, because this build had passed them. */
   readonly selfTestsCached?: boolean;
   readonly reached: Readonly<Record<string, number>>;
@@ -81,6 +84,7 @@ export class CampaignSums {
   readonly #max = { livenessStepsMax: 0, livenessMsMax: 0 };
   readonly #faultsFired: Record<string, number> = {};
   readonly #checkedRuns: Record<string, number> = {};
+  readonly #linkedSteps: Record<string, Record<keyof LinkedSteps | 'partialRuns', number>> = {};
   readonly #reached: Record<string, number> = {};
   readonly #actions: Record<string, number> = {};
   readonly #checked: Record<string, number> = {};
@@ -158,6 +162,7 @@ export class CampaignSums {
       ...this.#max,
       faultsFired: this.#faultsFired,
       checkedRuns: this.#checkedRuns,
+      linkedSteps: this.#linkedSteps,
       selfTestsCached: this.#selfTestsCached,
       reached,
       found: violating?.result.found === undefined ? [] : [violating.result.found],
@@ -189,6 +194,10 @@ export class CampaignSums {
     addTo(this.#actions, result.actions ?? {});
     for (const [check, wasMade] of Object.entries(result.checks ?? {}))
       addTo(this.#checkedRuns, { [check]: Number(wasMade) });
+    for (const [module, steps] of Object.entries(result.linkedSteps ?? {})) {
+      this.#linkedSteps[module] ??= { linked: 0, total: 0, partialRuns: 0 };
+      addTo(this.#linkedSteps[module], { ...steps, partialRuns: Number(steps.linked < steps.total) });
+    }
     for (const [check, applied] of Object.entries(result.checked ?? {}))
       addTo(this.#checked, { [check]: Number(applied) });
     if (result.completed !== undefined) {

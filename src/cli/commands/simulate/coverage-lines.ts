@@ -10,11 +10,18 @@ const names: Readonly<Record<ExpensiveCheck | 'provedModules', string>> = {
 };
 
 /** No line if no run has ended. */
-export const checksLine = ({ checkedRuns = {}, runs }: CampaignResult): readonly string[] => {
+export const checksLine = ({ checkedRuns = {}, linkedSteps = {}, runs }: CampaignResult): readonly string[] => {
   const counts = Object.entries(names).flatMap(([check, name]) =>
     checkedRuns[check] === undefined ? [] : [`${name} in ${checkedRuns[check]}`],
   );
-  return counts.length === 0 ? [] : [`expensive checks: ${counts.join(', ')} of ${runs} runs`];
+  const links = Object.entries(linkedSteps).map(([module, { linked, total, partialRuns }]) => {
+    const gaps = partialRuns === 0 ? '' : ` (steps skipped in ${partialRuns} of ${checkedRuns.provedModules} runs)`;
+    return `${module} ${linked} of ${total}${gaps}`;
+  });
+  return [
+    ...(counts.length === 0 ? [] : [`expensive checks: ${counts.join(', ')} of ${runs} runs`]),
+    ...(links.length === 0 ? [] : [`linked steps: ${links.join(', ')}`]),
+  ];
 };
 
 /** What guidance did, and which actions no run took. */
