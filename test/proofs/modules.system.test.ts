@@ -7,7 +7,7 @@ import { checkTla, proveTla } from '../../src/tla/index.js';
 import { sized } from '../campaign-size.js';
 
 const systems = ['lock', 'lockserv', 'ironrsm', 'ironkv', 'wormspace', 'raft'];
-const modules = (await Promise.all(systems.map(async (name) => (await (await systemNamed(name)).proofs?.()) ?? [])))
+const declared = (await Promise.all(systems.map(async (name) => (await (await systemNamed(name)).proofs?.()) ?? [])))
   .flat()
   .map((module) => [basename(module.path, '.tla'), module] as const);
 
@@ -19,8 +19,11 @@ const guards: Readonly<Record<string, readonly [action: string, guard: string]>>
   Configurations: ['Install', 'Reached(c, s)'],
   Handover: ['TakeBack', 'p.seq > acked[s][d]'],
   Register: ['Accept', 'p.bal >= promised[a]'],
-  Raft: ['Elect', 'HasWon(s, term[s])'],
 };
+
+/** theorems.integration.test.ts proves these, because they are slow. */
+const theorems = ['LiveLock', 'Execution', 'Replicated', 'LivePaxos', 'LiveHandover', 'RaftCommit'];
+const modules = declared.filter(([name]) => !theorems.includes(name));
 
 it('finds the modules that the systems declare', () => {
   expect(modules.map(([name]) => name)).toEqual(Object.keys(guards));

@@ -150,7 +150,7 @@ class HandoverLink {
   }
 }
 
-/** A key has at most one owner, and a move neither loses nor changes its value. */
+/** A key has at most one owner, and a move neither loses nor changes its value. A moving key arrives. */
 export const proofs = [
   provedModule<KvTypes>(new URL('Handover.tla', import.meta.url), {
     invariant: 'Inv',
@@ -158,7 +158,15 @@ export const proofs = [
     refines: 'Refinement',
     link: (run) => {
       const link = new HandoverLink(run);
-      return (transition) => link.follow(transition);
+      return (transition) => {
+        link.follow(transition);
+        return 'linked';
+      };
     },
+  }),
+  provedModule<KvTypes>(new URL('LiveHandover.tla', import.meta.url), {
+    spec: 'LiveSpec',
+    invariant: 'LiveInv',
+    liveness: 'Liveness',
   }),
 ];

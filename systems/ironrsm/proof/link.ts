@@ -11,6 +11,7 @@ import {
   type RsmMessage,
   replicasMax,
 } from '../shared/messages.js';
+import { ExecutionLink } from './execution-link.js';
 
 type Step = Transition<RsmTypes>;
 
@@ -87,13 +88,14 @@ class Consensus {
   }
 }
 
-const linkMultiPaxos = (run: LinkedRun<RsmTypes>): ((transition: Step) => void) => {
+const linkMultiPaxos = (run: LinkedRun<RsmTypes>): ((transition: Step) => 'linked') => {
   const configurations = new Map<number, Consensus>();
   return (transition) => {
     const membership = membershipOf(transition.after);
     const consensus = configurations.get(membership.configuration) ?? new Consensus(run, membership);
     configurations.set(membership.configuration, consensus);
     consensus.follow(transition);
+    return 'linked';
   };
 };
 
@@ -102,7 +104,7 @@ const positionOf = (replica: Replica): { readonly config: number; readonly slot:
   slot: replica.executor.opsComplete,
 });
 
-const linkConfigurations = ({ hosts, start }: LinkedRun<RsmTypes>): ((transition: Step) => void) => {
+const linkConfigurations = ({ hosts, start }: LinkedRun<RsmTypes>): ((transition: Step) => 'linked') => {
   const log = start({ Replicas: new Set(hosts), Values: String });
   const incarnations = new Map<string, number>();
   return (transition) => {
@@ -110,20 +112,44 @@ const linkConfigurations = ({ hosts, start }: LinkedRun<RsmTypes>): ((transition
     const [from, to] = [positionOf(before), positionOf(after)];
     if (incarnations.get(host) !== before.life) log.take('Install', host, from.config, from.slot);
     incarnations.set(host, before.life);
-    if (before.executor === after.executor) return;
+    if (before.executor === after.executor) return 'linked';
     const { decided: batch } = before.executor;
     if (step.tag === 'execute' && batch !== null) log.take('Execute', host, hex(digestOf(batch.batch)), to.config);
     else if (to.slot > from.slot) log.take('Install', host, to.config, to.slot);
     const decided = decidedIn(transition);
     if (decided !== undefined) log.take('Decide', to.config, to.slot, decided);
     log.expect('Position', [host], to);
+    return 'linked';
+  };
+};
+
+const linkExecution = (run: LinkedRun<RsmTypes>): ((transition: Step) => 'linked') => {
+  const link = new ExecutionLink(run);
+  return (transition) => {
+    link.follow(transition);
+    return 'linked';
   };
 };
 
 const claims = { invariant: 'Inv', safety: 'Safety', refines: 'Refinement' };
 
-/** Each configuration decides a slot at most once, and all replicas execute the same log across configurations. */
+/** Replicas agree on one log, and behave like one machine that executes a request at most once. Slots get decided. */
 export const proofs = [
   provedModule<RsmTypes>(new URL('MultiPaxos.tla', import.meta.url), { ...claims, link: linkMultiPaxos }),
   provedModule<RsmTypes>(new URL('Configurations.tla', import.meta.url), { ...claims, link: linkConfigurations }),
+  provedModule<RsmTypes>(new URL('Execution.tla', import.meta.url), {
+    invariant: 'Inv',
+    refines: 'Refinement',
+    link: linkExecution,
+  }),
+  provedModule<RsmTypes>(new URL('Replicated.tla', import.meta.url), {
+    spec: 'FullSpec',
+    invariant: 'FullInv',
+    refines: 'Refinement',
+  }),
+  provedModule<RsmTypes>(new URL('LivePaxos.tla', import.meta.url), {
+    spec: 'LiveSpec',
+    invariant: 'LiveInv',
+    liveness: 'Liveness',
+  }),
 ];

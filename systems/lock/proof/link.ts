@@ -2,7 +2,7 @@
 import { type LinkTypes, provedModule } from '../../../src/tla/index.js';
 import type { lockProtocol } from '../protocol.js';
 
-/** At most one node holds the lock, and each epoch has one holder. */
+/** At most one node holds the lock, each epoch has one holder, and every node gets the lock again and again. */
 export const proofs = [
   provedModule<LinkTypes<typeof lockProtocol>>(new URL('RingLock.tla', import.meta.url), {
     invariant: 'Inv',
@@ -20,5 +20,11 @@ export const proofs = [
         }
       };
     },
+  }),
+  provedModule<LinkTypes<typeof lockProtocol>>(new URL('LiveLock.tla', import.meta.url), {
+    spec: 'LiveSpec',
+    invariant: 'LiveInv',
+    liveness: 'Liveness',
+    refines: 'Spec',
   }),
 ];

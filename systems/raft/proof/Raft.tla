@@ -1,7 +1,7 @@
 ---- MODULE Raft ----
 \* Raft's election safety and log matching, for a fixed set of voters. A log is a set of entries, including the
 \* compacted ones, and each entry names the term of its predecessor. `votes` and `entries` are all that were ever sent.
-\* `leaders` and `led` are ghost state: the leader of each term, and its log. Commitment is not modeled.
+\* `leaders` and `led` are ghost state: the leader of each term, and its log. RaftCommit adds commitment.
 EXTENDS Naturals
 CONSTANTS Servers, Quorums, Values
 ASSUME Quorums \subseteq SUBSET Servers
