@@ -27,7 +27,8 @@ export const requestScreen = <M>(
     if (id === undefined) return true;
     if (rollout.delaysRequests) return false;
     if (!rollout.leads || passed.has(id)) return true;
-    const input = withLessStack(stackSlots() - rollout.stackSlots, () => service().overflowInput(message));
+    const slots = rollout.stackSlots;
+    const input = withLessStack(stackSlots() - slots, () => service().overflowInput(message, slots));
     if (input !== undefined) offer(input);
     else {
       if (passed.size === passedMax) passed.clear();

@@ -20,8 +20,8 @@ export interface ServiceControl<M> {
   switchInput(): M;
   /** Equal for a client's request and its retries; `undefined` for other messages. */
   requestIdOf(message: M): string | undefined;
-  /** Tries a request on the caller's stack. Returns the input that must be executed before it, if any. */
-  overflowInput(message: M): M | undefined;
+  /** Tries a request on the remaining stack. Returns the input that must be executed before it, if any. */
+  overflowInput(message: M, stackSlots: number): M | undefined;
 }
 
 /** How a node finds the service. Both functions return `undefined` for other applications. */

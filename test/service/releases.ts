@@ -1,5 +1,5 @@
 /** A durable cluster whose nodes run different releases of one service. */
-import { expect, vi } from 'vitest';
+import { expect, onTestFailed, vi } from 'vitest';
 import { type Bench, lastJson, type Running, type RunOptions } from '../cli/command-line.js';
 
 export const eventually = <A>(check: () => A | Promise<A>) => vi.waitFor(check, { timeout: 240_000, interval: 100 });
@@ -14,6 +14,9 @@ export const serviceCluster = async (
   const ports = await bench.ports(ids.length);
   const members = ports.map((port, i) => `  - { id: ${ids[i]}, address: "127.0.0.1:${port}" }\n`).join('');
   const nodes: Record<string, Running> = {};
+  onTestFailed(() => {
+    for (const { stderr } of Object.values(nodes)) console.error(stderr.slice(-3000));
+  });
   const configs = new Map<string, string>();
   const config = (module: string) => {
     const text = `cluster: ${name}\nsystem: ${engine}\napplication: ${module}\nnodes:\n${members}`;
@@ -30,7 +33,7 @@ export const serviceCluster = async (
     Promise.all([...some].map((id) => start(id, module, ...flags).printed('"event":"ready"')));
   const stop = async (some: string, signal: NodeJS.Signals = 'SIGKILL') => {
     for (const id of some) {
-      expect(nodes[id].child.exitCode, nodes[id].stderr).toBeNull();
+      expect(nodes[id].child.exitCode, id).toBeNull();
       nodes[id].child.kill(signal);
     }
     for (const id of some) expect((await nodes[id].ended).stderr).not.toContain('"event":"violation"');

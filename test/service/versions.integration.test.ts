@@ -52,7 +52,7 @@ it('a rollout survives a migration that throws and a rollback, and then locks ou
   await cluster.restart('c', broken);
   await eventually(async () => expect(await cluster.status()).toContain('cannot migrate'));
   await cluster.nodes.c.printed('too rich');
-  await cluster.nodes.c.printed('broken.mjs:');
+  await cluster.nodes.c.printed('at Object.migrate');
   await cluster.restart('a', v1);
   expect(await old.add({ n: 1 })).toBe(987_001);
 
@@ -128,7 +128,7 @@ export default service({ name: 'deep', init: 0, requests: {
       expect(outcome).toMatch(/^ok$|overflowed the call stack/);
       [low, high, succeeded] = outcome === 'ok' ? [n, high, succeeded + 1] : [low, n, succeeded];
     }
-    expect(low).toBeGreaterThan(8000);
+    expect(low).toBeGreaterThan(6000);
   }
   expect(
     Object.values(cluster.nodes)

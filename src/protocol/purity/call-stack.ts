@@ -8,11 +8,12 @@ export const isStackOverflow = (error: unknown): error is RangeError =>
 
 /** Calls `run` with `slots` fewer words of stack. Arguments take the same space whether or not a function is compiled. */
 export const withLessStack = <A>(slots: number, run: () => A): A => {
-  if (padding.length !== slots) padding = new Array(slots).fill(0);
+  const padding = paddings.get(slots) ?? new Array(slots).fill(0);
+  paddings.set(slots, padding);
   return Reflect.apply(run, undefined, padding);
 };
 
-let padding: readonly number[] = [];
+const paddings = new Map<number, readonly number[]>();
 let measuredSlots: number | undefined;
 
 /** About how many words the stack of this thread holds. */
@@ -26,26 +27,33 @@ export const stackSlots = (): number => {
       if (!isStackOverflow(error)) throw error;
     }
   }
+  paddings.clear();
   return measuredSlots;
 };
 
-const isRecursion = ({ stack = '' }: Error): boolean => {
+/** Whether an overflow came from recursion, and not from a long list of arguments. */
+export const isRecursion = ({ stack = '' }: Error): boolean => {
   const frames = stack.split('\n');
   return new Set(frames).size < frames.length;
 };
 
-const attemptsMax = 32;
+const attemptsMax = { quick: 32, patient: 200 } as const;
+const pauseMs = 5;
+const sleeper = new Int32Array(new SharedArrayBuffer(4));
 
 /**
  * Calls `run`, and repeats a recursion that overflows. Compiled code has smaller frames, so a process that has just
- * started would otherwise fail on a request that the others executed.
+ * started would otherwise fail on a request that the others executed. With `isPatient`, it waits up to a second for
+ * the compiler's thread.
  */
-export const warmedUp = <A>(run: () => A): A => {
+export const warmedUp = <A>(run: () => A, isPatient = false): A => {
   for (let attempt = 1; ; attempt++) {
     try {
       return run();
     } catch (error) {
-      if (attempt === attemptsMax || !isStackOverflow(error) || !isRecursion(error)) throw error;
+      const isLast = attempt === attemptsMax[isPatient ? 'patient' : 'quick'];
+      if (isLast || !isStackOverflow(error) || !isRecursion(error)) throw error;
+      if (isPatient) Atomics.wait(sleeper, 0, 0, pauseMs);
     }
   }
 };

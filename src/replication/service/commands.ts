@@ -1,8 +1,8 @@
 /** The commands by which the leader's node controls a service through the log. */
 
-import { isStackOverflow } from '../../protocol/purity/call-stack.js';
+import { isRecursion, isStackOverflow, withLessStack } from '../../protocol/purity/call-stack.js';
 import { E } from '../../spec/prelude.js';
-import { type Definition, execute } from '../../system/service/definition.js';
+import { type Definition, execute, overflowFailure } from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
 import type { ServiceCommand } from '../shared/application.js';
 import { commandValuesMax, requestDigest } from '../shared/requests.js';
@@ -33,28 +33,49 @@ export const executeCommand = (
   return E.isRight(migrated) ? migrated.right : { ...app, failedSwitches: failedSwitches + 1 };
 };
 
+interface Overflow {
+  readonly digest: number;
+  readonly tag: string;
+  readonly thrown: RangeError;
+}
+
+const overflowsIn = (
+  service: Definition,
+  before: unknown,
+  operations: readonly Uint8Array[],
+  nowMs: number,
+): readonly Overflow[] => {
+  let state = before;
+  return operations.flatMap((operation) => {
+    const request = requestOf(service, operation);
+    if (E.isLeft(request)) return [];
+    const { state: next, thrown } = execute(service, state, request.right, { nowMs });
+    state = next;
+    return isStackOverflow(thrown) ? [{ digest: requestDigest(operation), tag: request.right.tag, thrown }] : [];
+  });
+};
+
+/** The share of the stack that a recursion must leave free. V8 compiles one function to frames of different sizes. */
+const recursionMargin = 1 / 3;
+
 /**
- * Tries `operations` on the caller's stack, and discards their effects. Returns the command that must precede them in the
- * log, so that exactly those fail that overflowed here.
+ * Tries `operations` on the remaining `stackSlots` words of stack, and discards their effects. Returns the command that
+ * must precede them in the log, so that exactly those fail that overflowed here.
  */
 export const overflowCommand = (
   latest: Definition,
   app: ManagedState,
   operations: readonly Uint8Array[],
   nowMs: number,
+  stackSlots: number,
 ): ServiceCommand | undefined => {
   const service = activeDefinition(latest, app);
-  const overflows = new Set<number>();
-  let { state } = app;
-  for (const operation of operations) {
-    const request = requestOf(service, operation);
-    if (E.isLeft(request)) continue;
-    const executed = execute(service, state, request.right, { nowMs });
-    state = executed.state;
-    if (!isStackOverflow(executed.thrown)) continue;
-    reportFailure(service.name, request.right.tag, executed);
-    overflows.add(requestDigest(operation));
-  }
+  const attempt = (): readonly Overflow[] => overflowsIn(service, app.state, operations, nowMs);
+  const tight = withLessStack(Math.floor(stackSlots * recursionMargin), attempt);
+  const recursions = tight.filter(({ thrown }) => isRecursion(thrown));
+  const found = recursions.length === tight.length ? tight : [...recursions, ...attempt()];
+  for (const { tag, thrown } of found) reportFailure(service.name, tag, { reply: overflowFailure(tag), thrown });
+  const overflows = new Set(found.map(({ digest }) => digest));
   if ([...overflows].some((digest) => !app.overflows.includes(digest)))
     return { command: 'fail', values: [...overflows].slice(0, commandValuesMax) };
   if (app.overflows.length === 0) return undefined;

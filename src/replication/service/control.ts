@@ -56,9 +56,9 @@ export const controlOf = (
     switchMistake: () => switchMistake(latest, managed(app, active), nowMs),
     switchInput: () => inputOf(switchCommand(latest.version, managed(app, active))),
     requestIdOf,
-    overflowInput: (m) => {
+    overflowInput: (m, stackSlots) => {
       if (!isManaged(app) || (m.tag !== 'request' && m.tag !== 'read')) return undefined;
-      const command = overflowCommand(latest, app, parted(m.value), nowMs);
+      const command = overflowCommand(latest, app, parted(m.value), nowMs, stackSlots);
       return command && inputOf(command);
     },
   };

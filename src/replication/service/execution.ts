@@ -88,7 +88,7 @@ export const applyOperation = (
   const executed: Executed =
     isManaged(app) && app.overflows.length > 0 && app.overflows.includes(requestDigest(operation))
       ? { state: app.state, reply: overflowFailure(tag) }
-      : execute(service, ownStateOf(app), request.right, { nowMs });
+      : execute(service, ownStateOf(app), request.right, { nowMs, isScreened: isManaged(app) });
   reportFailure(service.name, tag, executed);
   const isBare = !isManaged(app) && executed.timerChanges === undefined;
   const next = isBare ? executed.state : withEffects(managed(app, service.version), executed, nowMs);

@@ -63,6 +63,12 @@ export const definitionOf = (api: AnyService): Definition => {
 /** The text forms of a service's requests and replies. */
 export const languageOf = (api: AnyService): Language => definitionOf(api).language;
 
+interface Circumstances {
+  readonly nowMs?: number;
+  /** Whether a leader has found that the request fits the stack, so that an overflow is worth more attempts. */
+  readonly isScreened?: boolean;
+}
+
 export interface Executed {
   readonly state: unknown;
   readonly reply: unknown;
@@ -107,7 +113,7 @@ export const execute = (
   service: Definition,
   state: unknown,
   request: Request,
-  { nowMs = 0 }: { readonly nowMs?: number } = {},
+  { nowMs = 0, isScreened = false }: Circumstances = {},
 ): Executed => {
   const { requests, language } = service;
   const { tag } = request;
@@ -121,7 +127,7 @@ export const execute = (
     const returned = warmedUp(() => {
       timerChanges.length = 0;
       return isTimed ? apply(state, args, recordingContext(service, nowMs, timerChanges)) : apply(state, args);
-    });
+    }, isScreened);
     if (isRefusal(returned)) return { state, reply: refusal(returned.error) };
     const mistake = returnMistake(language, tag, returned);
     if (mistake !== undefined) return { state, reply: failure(mistake) };
