@@ -14,7 +14,6 @@ import {
   readJournalHeader,
 } from '../host/journal/index.js';
 import { BytePool } from '../network/codec/byte-pool.js';
-import { ImpureStep } from '../protocol/purity/pure.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import { actionIn } from '../refinement/host/action-text.js';
 import { refineStep } from '../refinement/host/macro-step.js';
@@ -22,6 +21,7 @@ import type { HostTypes } from '../refinement/system-types.js';
 import { baseVersion, currentVersion, migrated, versionProblem } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
+import { StopNode } from '../spec/stop-node.js';
 import { type Identity, otherVersion, type StoreOwner, snapshotTerm, startThat, versionsIn } from './identity.js';
 import type { Replay } from './replay.js';
 import { damagedSnapshot, readSnapshot } from './snapshot.js';
@@ -229,7 +229,7 @@ const runThrough = <T extends HostTypes>(
     try {
       verdict = refineStep(replay.refinement, me, state, record);
     } catch (error) {
-      if (!(error instanceof ImpureStep)) throw error;
+      if (!(error instanceof StopNode)) throw error;
       return E.left(
         `step ${record.step} in ${reader.path} cannot be replayed until the code is fixed: ${error.message}`,
       );
