@@ -3,7 +3,7 @@
  * memory quota, and a margin on the call stack (docs/memory.md).
  */
 
-import { stackSlots, withLessStack } from '../protocol/purity/call-stack.js';
+import { withLessStack } from '../protocol/purity/call-stack.js';
 import { bytesOfValue } from '../protocol/values/footprint.js';
 import type { Versions } from '../refinement/definition.js';
 import type { RunningService } from '../refinement/running-service.js';
@@ -48,5 +48,7 @@ export const drainingFactor = 1.125;
 
 export const outOfMemory = refusal('OOM the service has reached its memory quota: delete data, or raise --max-memory');
 
+const marginSlots = 4096;
+
 /** Calls `run` with less stack than any later execution of the same request has. */
-export const withStackMargin = <A>(run: () => A): A => withLessStack(Math.floor(stackSlots() / 8), run);
+export const withStackMargin = <A>(run: () => A): A => withLessStack(marginSlots, run);

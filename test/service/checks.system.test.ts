@@ -45,6 +45,18 @@ describe('a correct system', () => {
 });
 
 describe('a broken system', () => {
+  it('whose onInput throws is reported with the line', async () => {
+    const api = service({ name: 'one', init: 0, requests: { get: { returns: S.nat, read: (n) => n } } });
+    const onInput = (): never => {
+      throw new Error('unfinished');
+    };
+    const system = handlers({ name: 'one', nodes: [1, 1], api, init: () => 0, onInput });
+    expect((await firstFound(await system.simulated(), []))?.evidence).toMatchObject({
+      error: expect.stringContaining('unfinished'),
+      at: expect.stringContaining('checks.system.test.ts'),
+    });
+  });
+
   it('that drops jobs fails both checkers', async () => {
     const lossy = queueServer((jobs) => jobs.slice(0, 1));
     expect(await firstFound(await lossy.simulated(), [], short)).toMatchObject({ code: 'NOT_LINEARIZABLE' });

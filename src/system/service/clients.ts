@@ -6,9 +6,11 @@ import type { ClusterInvariant, Tagged } from '../../refinement/cluster/cluster.
 import { type Check, holds, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
+import { thrownAt } from '../../text/thrown-at.js';
 import { ModuleFault } from '../modules.js';
 import type { Request } from './api.js';
 import type { Definition } from './definition.js';
+import { stackOfFailure } from './failures.js';
 import { isFailure } from './language.js';
 import { modelOf } from './model.js';
 import { assertExercised, noFailureRule, trialOf } from './trial.js';
@@ -96,8 +98,9 @@ export const serviceInvariants = <S, M extends Tagged, G>(
   const over = (packets: Iterable<Packet<M>>, hosts: ReadonlyMap<EndPoint, S>): Check => {
     for (const { source, message } of packets) {
       const reply = replyIn(message);
-      if (isFailure(reply) && hosts.has(source))
-        return violated('INVARIANT', noFailureRule, { node: source, ...reply });
+      if (!isFailure(reply) || !hosts.has(source)) continue;
+      const at = thrownAt(stackOfFailure(reply.error));
+      return violated('INVARIANT', noFailureRule, { node: source, ...reply, ...(at && { at }) });
     }
     return holds;
   };

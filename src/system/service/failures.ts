@@ -14,10 +14,16 @@ export interface RequestFailure {
 /** A channel reaches the node even if the service's module has loaded another copy of this package. */
 const failures = channel('ironkeel.service.failure');
 
+let last: Pick<RequestFailure, 'error' | 'stack'> | undefined;
+
+/** The stack behind the internal error `error`, if that was the last one in this thread. */
+export const stackOfFailure = (error: string): string | undefined => (last?.error === error ? last.stack : undefined);
+
 /** Does nothing unless `executed` is an internal error. */
 export const reportFailure = (service: string, request: string, { reply, thrown }: Omit<Executed, 'state'>): void => {
   if (!isFailure(reply)) return;
   const stack = thrown instanceof Error ? thrown.stack : undefined;
+  last = { error: reply.error, stack };
   failures.publish({ service, request, error: reply.error, stack } satisfies RequestFailure);
 };
 

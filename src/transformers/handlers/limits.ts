@@ -68,6 +68,8 @@ export const inputGuard = (service: Definition, sendTo: SendTo | undefined): Inp
       next = warmedUp(onInput);
     } catch (thrown) {
       if (thrown instanceof StopNode || isWriteRefused(thrown)) throw thrown;
+      // A replay may have enough memory, and would then reach another state.
+      if (thrown instanceof RangeError && thrown.message.includes('allocation failed')) throw thrown;
       if (isStackOverflow(thrown)) return failed(overflowFailure(request.tag), thrown);
       return failed(failure(`onInput threw ${thrownText(thrown)} on ${request.tag}`), thrown);
     }

@@ -53,6 +53,29 @@ export interface MachineLimits<A> {
 /** Precedes the name of a request that failed its screening. No valid request starts with it. */
 const overflowMark = '!';
 
+const passedMax = 4096;
+
+const screenOf = (service: Definition): MachineLimits<unknown>['screen'] => {
+  // A slow request is retried while it executes, and trying every copy would slow it further.
+  const passed = new Map<string, number>();
+  return (state, packet) => {
+    if (packet.message.tag !== 'request') return undefined;
+    const { seqno, body } = packet.message as Tagged as MachineRequest;
+    if (passed.get(packet.source) === seqno) return undefined;
+    const request = requestIn(service.language, body);
+    if (E.isLeft(request)) return undefined;
+    // Any other exception recurs in the step itself, which reports it.
+    const tried = E.tryCatch(() => withStackMargin(() => execute(service, state, request.right)), String);
+    if (E.isLeft(tried) || !isStackOverflow(tried.right.thrown)) {
+      if (passed.size === passedMax) passed.clear();
+      passed.set(packet.source, seqno);
+      return undefined;
+    }
+    reportFailure(service.name, request.right.tag, tried.right);
+    return { ...packet, message: { ...packet.message, body: bytesOf(overflowMark + request.right.tag) } };
+  };
+};
+
 /** The limits of `service`, which `machine` executes. */
 export const machineLimits = <A>(service: Definition, machine: StateMachine<A>): MachineLimits<A> => ({
   configured,
@@ -67,16 +90,7 @@ export const machineLimits = <A>(service: Definition, machine: StateMachine<A>):
     if (bytes > 0 && usedBytes + bytes > limitBytes * (entries > 0 ? 1 : drainingFactor)) return refused(outOfMemory);
     return { state, reply, usage: { limitBytes, usedBytes: usedBytes + bytes } };
   },
-  screen: (state, packet) => {
-    if (packet.message.tag !== 'request') return undefined;
-    const request = requestIn(service.language, (packet.message as Tagged as MachineRequest).body);
-    if (E.isLeft(request)) return undefined;
-    // Any other exception recurs in the step itself, which reports it.
-    const tried = E.tryCatch(() => withStackMargin(() => execute(service, state, request.right)), String);
-    if (E.isLeft(tried) || !isStackOverflow(tried.right.thrown)) return undefined;
-    reportFailure(service.name, request.right.tag, tried.right);
-    return { ...packet, message: { ...packet.message, body: bytesOf(overflowMark + request.right.tag) } };
-  },
+  screen: screenOf(service),
   versions: (usageOf, runningService) =>
     limitVersions((seqno) => ({ tag: 'request' as const, seqno, body: new Uint8Array() }), usageOf, runningService),
   piece: pieceOf,

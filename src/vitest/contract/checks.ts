@@ -10,6 +10,7 @@ import type { NodeProcess } from '../../harness/processes/node-process.js';
 import type { ActionTypes } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
+import { surveyNodes } from '../../system/ask-conditions.js';
 import type { Capability } from '../../system/capabilities.js';
 import type { TypedSystem } from '../../system/define-system.js';
 import { type ContractCluster, patienceMs, quotaBytes } from './cluster.js';
@@ -201,6 +202,12 @@ const startSpare = async (
       .log()
       .slice(earlierLines)
       .some(({ event }) => event === 'returning' || event === 'waiting');
+  });
+  // A node also logs `waiting` if its application is slow to load, before it has opened its socket.
+  const { config } = await loadCluster(processes.configFile);
+  await eventually(`node ${node.id} answers`, async () => {
+    const survey = await surveyNodes(config, 250);
+    return E.isRight(survey) && survey.right.conditions[config.nodes.findIndex((one) => one.id === id)] !== undefined;
   });
   return node;
 };
