@@ -1,4 +1,4 @@
-/** Keeps a request to a service from stopping the node whose handlers implement it (docs/services.md, "Handlers"). */
+/** Keeps a request to a service from stopping the node whose handlers implement it (docs/pure-steps.md). */
 import type { Successor } from '../../protocol/protocol.js';
 import { isStackOverflow, warmedUp } from '../../protocol/purity/call-stack.js';
 import { isWriteRefused, unlessInMemory } from '../../protocol/purity/pure.js';
