@@ -1,5 +1,6 @@
 /** The simulation of a transformed system, given that of its inner system. */
 
+import { inheritedClocks } from '../checks/simulator/clock-bound.js';
 import { inheritedExceptions } from '../checks/simulator/exceptions.js';
 import type { ClientProgram, SimulatedCluster, SimulatedSystem } from '../checks/simulator/simulated-system.js';
 import { type PacketKey, packetKeyBy } from '../protocol/global-state.js';
@@ -116,7 +117,7 @@ export const liftedSimulation = <T extends SystemTypes, OS extends Wrapped<T['st
   return {
     draw: (random, options) => liftedDraw(draw(random, options), layer, retryKey),
     workloadVersion: inner.workloadVersion,
-    claims: layer.claims(claims),
+    claims: { ...layer.claims(claims), ...inheritedClocks(claims) },
     exceptions: inheritedExceptions([inner.exceptions, renamed, 'inner']),
     goals: [...goals.map(renamed), ...own],
     goalsOfFaults: Object.fromEntries(Object.entries(goalsOfFaults).map(([goal, fault]) => [renamed(goal), fault])),

@@ -1,5 +1,6 @@
 /** The short form of a system, which gives `nodes`, and the defaults for all that it leaves out (docs/services.md). */
 
+import type { ClockBound } from '../checks/simulator/clock-bound.js';
 import { tagsOf } from '../network/codec/join.js';
 import { guardOf, type Schema } from '../network/codec/schema.js';
 import { type NetworkName, type NetworkSemantics, networkNames, networks } from '../protocol/network.js';
@@ -36,6 +37,8 @@ export interface Promises<S> {
   readonly liveUnder?: Networks;
   /** The networks on which the system is safe. By default all. */
   readonly safeUnder?: Networks;
+  /** The bound on clock drift that the system assumes, as a lease does. By default, clocks may do anything but go back. */
+  readonly clocks?: ClockBound;
   /**
    * Where the clients of `api` send. By default, `'one node'`, a write and its retries go to the same node until it
    * redirects them. With `'any node'` they move on after a timeout, so the cluster must recognize duplicates.
@@ -43,7 +46,7 @@ export interface Promises<S> {
   readonly sendTo?: SendTo;
 }
 
-const promiseNames = ['invariants', 'eventually', 'liveUnder', 'safeUnder', 'sendTo'] as const;
+const promiseNames = ['invariants', 'eventually', 'liveUnder', 'safeUnder', 'clocks', 'sendTo'] as const;
 
 type Optional = 'parameters' | 'constants' | 'fixed';
 type Loosened = 'cluster' | 'simulation' | 'host';
@@ -85,11 +88,20 @@ const networksNamed = (names: Networks): readonly NetworkSemantics[] =>
     throw new ModuleFault(`there is no network ${JSON.stringify(name)}: choose from ${networkNames.join(', ')}`);
   });
 
+const assertClockBound = (clocks: ClockBound): void => {
+  if (!Number.isFinite(clocks?.driftMax) || clocks.driftMax < 0 || clocks.driftMax > 1)
+    throw new ModuleFault('"clocks" needs a "driftMax" from 0 to 1: write clocks: { driftMax: 0.01 } for 1%');
+  assertFields('"clocks"', clocks, ['driftMax']);
+};
+
 const simulationOf = <T extends Types>(given: Short<T>): SystemParts<T>['simulation'] => {
-  const { nodes, simulation = {}, eventually, liveUnder, safeUnder } = given;
+  const { nodes, simulation = {}, eventually, liveUnder, safeUnder, clocks } = given;
+  if (clocks !== undefined) assertClockBound(clocks);
   if (typeof simulation === 'function') {
-    if ((eventually ?? liveUnder ?? safeUnder) === undefined) return simulation;
-    throw new ModuleFault('a "simulation" function states its own claims: remove eventually, liveUnder and safeUnder');
+    if ((eventually ?? liveUnder ?? safeUnder ?? clocks) === undefined) return simulation;
+    throw new ModuleFault(
+      'a "simulation" function states its own claims: remove clocks, eventually, liveUnder and safeUnder',
+    );
   }
   if (eventually && simulation.progress) throw new ModuleFault('give only one of eventually and simulation.progress');
   const safe = safeUnder ? networksNamed(safeUnder) : (simulation.safeUnder ?? networks);
@@ -105,6 +117,7 @@ const simulationOf = <T extends Types>(given: Short<T>): SystemParts<T>['simulat
     parameters: () => ({}),
     ...(safeUnder && { safeUnder: safe }),
     liveUnder: liveUnder ? networksNamed(liveUnder) : safe.filter(({ crashes }) => !crashes),
+    ...(clocks && { clocks }),
     ...(eventually && { progress }),
     ...simulation,
   };
@@ -156,7 +169,18 @@ const assertShort = <T extends Types>({ nodes, protocol, schema, api, clients, c
 /** All parts of a system. `carrier` replaces the messages of `api.messages`. Throws a `ModuleFault` for a mistake. */
 export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier<T['message']>): SystemParts<T> => {
   assertShort(given);
-  const { nodes, invariants = {}, eventually, liveUnder, safeUnder, sendTo, host, parameters = {}, ...parts } = given;
+  const {
+    nodes,
+    invariants = {},
+    eventually,
+    liveUnder,
+    safeUnder,
+    clocks,
+    sendTo,
+    host,
+    parameters = {},
+    ...parts
+  } = given;
   const { name } = parts.protocol;
   const service = parts.api && definitionOf(parts.api);
   if (service) assertNeedsNoEngine(service, 'a protocol of your own');
@@ -176,12 +200,21 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
     ),
   ];
   const simulation = simulationOf(given);
-  const claimed = (typeof simulation === 'function' ? parts.claims : simulation)?.safeUnder;
-  const explored = { name, nodes, parameters, service, asks, clients, hosted: Boolean(host), safeUnder: claimed };
+  const claimed = typeof simulation === 'function' ? parts.claims : simulation;
+  const explored = {
+    name,
+    nodes,
+    parameters,
+    service,
+    asks,
+    clients,
+    hosted: Boolean(host),
+    safeUnder: claimed?.safeUnder,
+  };
   return {
     ...(membersOf(parameters, nodes) as Pick<SystemParts<T>, 'parameters' | 'constants' | 'plain'>),
     fixed: [],
-    explorations: defaultExplorations<T>(explored),
+    explorations: defaultExplorations<T>({ ...explored, trustsClocks: claimed?.clocks !== undefined }),
     ...(service && { agreed: () => ({ 'version of the service': String(service.version) }) }),
     ...(service && { userCode: { api: parts.api, requestSchema: parts.schema } }),
     ...parts,

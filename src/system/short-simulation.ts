@@ -1,5 +1,6 @@
 /** A simulation of which a system states little: its clients are those that it describes. */
 
+import type { ClockBound } from '../checks/simulator/clock-bound.js';
 import type { CheckExceptions } from '../checks/simulator/exceptions.js';
 import type { Trigger } from '../checks/simulator/faults/triggers.js';
 import type { Healed, Progress } from '../checks/simulator/progress.js';
@@ -30,6 +31,8 @@ export interface ShortSimulation<T extends SystemTypes> {
   readonly safeUnder?: readonly NetworkSemantics[];
   /** The networks under which the system claims to make progress once the faults heal. */
   readonly liveUnder: readonly NetworkSemantics[];
+  /** The bound on clock drift that the system assumes; by default none. */
+  readonly clocks?: ClockBound;
   /** What must happen after the faults heal, in addition to one more reply for every client. */
   readonly progress?: (constants: T['constants'], healed: Healed<T['state']>) => Progress;
   /** Steps of interest, such as winning an election, by name. A campaign must reach each, and a trigger can name it. */
@@ -69,11 +72,11 @@ export const shortSimulation = <T extends SystemTypes>(
   constantsOf: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>,
   service: Omit<SimulatedService<T['message']>, 'clients'>,
   clientsOf: ((constants: T['constants']) => ClientParts<T['message']>) | undefined,
-  { nodes: [least, most], parameters, safeUnder = networks, liveUnder, progress, roles }: ShortSimulation<T>,
+  { nodes: [least, most], parameters, safeUnder = networks, liveUnder, clocks, progress, roles }: ShortSimulation<T>,
   roleTable?: RoleTable,
 ): Pick<SimulatedSystem<T>, 'draw' | 'claims' | 'workloadVersion'> => ({
   ...(clientsOf && { workloadVersion: 3 }),
-  claims: { safeUnder, liveUnder },
+  claims: { safeUnder, liveUnder, ...(clocks && { clocks }) },
   draw: (random: Random, options: DrawOptions) => {
     const hosts = drawNodes(random, options, least, most);
     const assigned = roles?.(random, hosts.length);

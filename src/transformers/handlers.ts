@@ -149,6 +149,7 @@ const passedOn = [
   'health',
   'liveUnder',
   'safeUnder',
+  'clocks',
   'sendTo',
 ] as const;
 

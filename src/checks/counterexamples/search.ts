@@ -18,6 +18,8 @@ export interface Subject<K> {
   readonly hostsOf: (cluster: K) => readonly EndPoint[];
   /** The cluster without one of its hosts; none where the system cannot be built that way. */
   readonly without: (cluster: K, host: EndPoint) => K | undefined;
+  /** Whether the system bounds clock drift. A schedule with changed readings could then fail a correct system. */
+  readonly keepsClocks?: boolean;
   /** The kind of a message. */
   readonly tagOf: (message: Uint8Array) => string;
   /** Messages of the same kind that are simpler, the simplest first. */

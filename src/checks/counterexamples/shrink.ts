@@ -39,14 +39,14 @@ export const shrink = <K>(
     dropSteps(search);
     dropReceives(search);
     dropIdle(search);
-    joinSteps(search);
+    if (!subject.keepsClocks) joinSteps(search);
     fewerLives(search);
     fewerHosts(search);
     fewerClients(search);
     if (sizeOf(search) === size) dropPairs(search);
   }
   simplerRequests(search);
-  earlierClocks(search);
+  if (!subject.keepsClocks) earlierClocks(search);
   return { ...search.best, attempts: search.attempts, minimal: !search.spent };
 };
 

@@ -18,6 +18,7 @@ export const subjectOf = <T extends SystemTypes>(
   const { codec } = system.definition.refinement;
   return {
     run: (cluster, schedule, judged, clients) => execute(system, cluster, schedule, { judged, clients }),
+    keepsClocks: system.claims.clocks !== undefined,
     hostsOf: ({ hosts }) => hosts,
     without: (cluster, host) => plain && withoutHost(plain, cluster, host),
     tagOf: (bytes) => {

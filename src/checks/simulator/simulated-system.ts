@@ -17,6 +17,7 @@ import type { Packet } from '../../spec/packet.js';
 import type { RoleGroup } from '../../spec/roles.js';
 import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
+import type { ClockBound } from './clock-bound.js';
 import type { Conduct } from './conduct.js';
 import type { Detours } from './detours.js';
 import type { CheckExceptions } from './exceptions.js';
@@ -170,6 +171,8 @@ export interface Claims {
   readonly safeUnder: readonly NetworkSemantics[];
   /** Under the others no progress is demanded of it. */
   readonly liveUnder: readonly NetworkSemantics[];
+  /** Without it, the claims hold whatever the clocks do. */
+  readonly clocks?: ClockBound;
 }
 
 /** A system as the simulator takes it: what runs, how a seed draws a cluster, and what is stated of it. */

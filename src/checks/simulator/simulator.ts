@@ -19,6 +19,7 @@ import { versionSource } from '../../spec/version-source.js';
 import { actionNamesOf } from './action-names.js';
 import { Births, type LivingNode } from './births.js';
 import { blamed, tookWithoutRight } from './blame.js';
+import { boundedRate } from './clock-bound.js';
 import { ConductJudge } from './conduct.js';
 import { DefaultObligations } from './default-obligations.js';
 import { DetoursOfRun } from './detours.js';
@@ -248,6 +249,11 @@ class Run<T extends SystemTypes> {
     return this.#options.tier === 'light';
   }
 
+  /** How far the clocks may have drifted apart within the system's declared bound. */
+  get #driftMs(): number {
+    return (this.#system.claims.clocks?.driftMax ?? 0) * this.#time.nowMs;
+  }
+
   #networkOfRun(mayDrop: boolean): RunNetwork {
     const send = (datagram: SimulatedDatagram): void => {
       if (this.#triggers?.takes(datagram) !== true && this.#guided?.takes(datagram) !== true)
@@ -259,6 +265,7 @@ class Run<T extends SystemTypes> {
   #control(): FaultParts['control'] {
     return {
       ...controlOf(this.#nodes),
+      setClockRate: (host, rate) => this.#nodes.get(host)?.clock.setRate(boundedRate(rate, this.#system.claims.clocks)),
       crash: (host) => this.#crash(host),
       forget: (host) => this.#forget(host),
       restart: (host, losesPower, isClean) => this.#restart(host, losesPower, isClean),
@@ -338,7 +345,7 @@ class Run<T extends SystemTypes> {
       stateOf: (host) => this.#judge.cluster.hosts.get(host) as T['state'],
       isGone: (host) => this.#nodes.get(host)?.isGone === true,
       nowMs: () => this.#time.nowMs,
-      clockGainMs: () => this.#faults.clockGainMs,
+      clockGainMs: () => this.#faults.clockGainMs + this.#driftMs,
     });
   }
 
@@ -439,6 +446,9 @@ class Run<T extends SystemTypes> {
         onViolation: (host, violation, record) => this.#onViolation(host, violation, record),
       });
       this.#nodes.set(me, node);
+      // A margin that is too thin fails only while clocks run at opposite ends of the bound.
+      const { clocks } = this.#system.claims;
+      if (clocks !== undefined) node.clock.setRate(boundedRate(this.#random.pick([0, Infinity]), clocks));
     }
     for (const program of this.#cluster.clients) await this.#environment.openClient(program, this.#random.fork());
     await this.#openStranger();
@@ -589,7 +599,7 @@ class Run<T extends SystemTypes> {
 
   #judgeTiming(): void {
     if (this.#found !== undefined) return;
-    const timing = this.#cluster.judgeTiming?.(this.#faults.clockGainMs, this.#time.nowMs);
+    const timing = this.#cluster.judgeTiming?.(this.#faults.clockGainMs + this.#driftMs, this.#time.nowMs);
     for (const check of [this.#store?.judge() ?? holds, timing ?? holds])
       if (E.isLeft(check)) this.#onViolation(wholeCluster, check.left, undefined);
   }
@@ -597,7 +607,7 @@ class Run<T extends SystemTypes> {
   /** What clients were told, once nothing else is wrong. */
   #judgeHistory(): void {
     if (this.#found !== undefined) return;
-    const verdict = this.#cluster.history?.judge(this.#faults.fired.skew === 0);
+    const verdict = this.#cluster.history?.judge(this.#faults.fired.skew === 0 && this.#driftMs === 0);
     this.#activity.history = verdict;
     if (verdict?.answer === 'not') this.#onViolation(wholeCluster, { kind: 'LIN', ...verdict.violation }, undefined);
     if (verdict?.answer === 'unknown') this.#inconclusive = verdict.why;

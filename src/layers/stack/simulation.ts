@@ -1,6 +1,7 @@
 /** The simulation of a stack: the upper layer's clients and goals, on a lower layer that the same seed generates. */
 
 import type { PlainConstants } from '../../checks/counterexamples/plain-constants.js';
+import { inheritedClocks } from '../../checks/simulator/clock-bound.js';
 import { inheritedExceptions } from '../../checks/simulator/exceptions.js';
 import type { Random } from '../../checks/simulator/random.js';
 import type {
@@ -128,8 +129,9 @@ const drawStack = (
 
 /** A stack makes the claims that both layers make. */
 export const commonClaims = (upper: Claims, lower: Claims): Claims => {
-  const common = (claim: keyof Claims) => upper[claim].filter(({ name }) => lower[claim].some((n) => n.name === name));
-  return { safeUnder: common('safeUnder'), liveUnder: common('liveUnder') };
+  const common = (claim: 'safeUnder' | 'liveUnder') =>
+    upper[claim].filter(({ name }) => lower[claim].some((n) => n.name === name));
+  return { safeUnder: common('safeUnder'), liveUnder: common('liveUnder'), ...inheritedClocks(upper, lower) };
 };
 
 /** The lower layer's goals are counted but not demanded, because the upper layer may never use some of its calls. */

@@ -18,6 +18,8 @@ interface ExploredSystem<T extends SystemTypes> {
   readonly clients: ((constants: T['constants']) => ClientParts<T['message']>) | undefined;
   readonly hosted: boolean;
   readonly safeUnder: readonly NetworkSemantics[] | undefined;
+  /** Whether the system bounds clock drift, so that no timer may fire early. */
+  readonly trustsClocks?: boolean;
 }
 
 /** Set in the constants of the default model, whose clock stands still. `handlers` then makes every timer due. */
@@ -38,7 +40,11 @@ export const defaultExplorations =
     const network = networkOf(system.safeUnder);
     const values = Object.entries(defaultsIn(system.parameters));
     const parameters = Object.fromEntries(values.map(([key, value]) => [key, key.endsWith('Ms') ? 0 : value]));
-    const constantsOf = (count: number): T['constants'] => ({ nodes: nodesOf(count), parameters, timeless: true });
+    const constantsOf = (count: number): T['constants'] => ({
+      nodes: nodesOf(count),
+      parameters,
+      ...(!system.trustsClocks && { timeless: true }),
+    });
     const size = { what: 'nodes', min: least, max: most, default: Math.min(most, Math.max(least, 2)) };
     const model = (nodes: readonly unknown[]) => ({ constants: constantsOf(nodes.length) });
     const { hosts } = shortExploration(name, models, system.asks, clients, system.hosted, { size, model })[name] ?? {};

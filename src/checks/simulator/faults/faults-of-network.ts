@@ -38,5 +38,5 @@ export const claimsLiveness = ({ liveUnder }: Claims, fired: readonly AnyFaultNa
   coveredBy(liveUnder, fired);
 
 /** Those of `faults` under which a system claims to be safe. */
-export const safeFaults = <F extends AnyFaultName>({ safeUnder }: Claims, faults: readonly F[]): readonly F[] =>
-  faults.filter((fault) => coveredBy(safeUnder, [fault]));
+export const safeFaults = <F extends AnyFaultName>({ safeUnder, clocks }: Claims, faults: readonly F[]): readonly F[] =>
+  faults.filter((fault) => coveredBy(safeUnder, [fault]) && (fault !== 'jump' || clocks === undefined));

@@ -74,7 +74,8 @@ export const isGuided = ({ guidance, thorough, shard, mutations, tier }: Campaig
 export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): readonly AnyFaultName[] => {
   if (faults !== undefined && network !== undefined)
     throw new UsageError('--faults cannot be combined with --network, which also selects the faults.');
-  return faults ?? network ?? safeFaults(claims, allFaultNames);
+  const withinClockBound = network?.filter((fault) => fault !== 'jump' || claims.clocks === undefined);
+  return faults ?? withinClockBound ?? safeFaults(claims, allFaultNames);
 };
 
 /** The flags in which the unguided runs of a campaign differ. */
