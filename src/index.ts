@@ -9,6 +9,7 @@ export * from './client/index.js';
 export { CallError } from './connect/call-error.js';
 export { connect } from './connect/connect.js';
 export type { Connection, ConnectOptions } from './connect/connection.js';
+export { watch } from './connect/watch.js';
 export {
   configurationDigest,
   judgeRecorded,
@@ -18,6 +19,8 @@ export {
   seqNum,
   simulationOf,
 } from './deprecated.js';
+export type { EmbeddedNode } from './embedded/embedded-node.js';
+export { serve } from './embedded/serve.js';
 export type {
   KeysFound as KeyPage,
   RespStore,

@@ -13,6 +13,8 @@ import { UsageError } from '../system/tools/outcome.js';
 import { Caller } from './caller.js';
 import type { CallArgument, CallSettings, Connection, ConnectOptions, Opener } from './connection.js';
 import { positionalArguments, withService } from './service-calls.js';
+import { watchKey } from './watch.js';
+import { Watches } from './watches.js';
 
 const settingNames = ['timeoutMs', 'bytes'];
 
@@ -58,6 +60,7 @@ const status: ClientOperation = {
 
 /** What all results of `with` share. */
 interface Shared extends Pick<Connection, 'operations' | 'close'> {
+  readonly watches: Watches;
   readonly run: Caller['call'];
   readonly service: Definition | undefined;
 }
@@ -82,7 +85,8 @@ const connectionOf = (shared: Shared, settings: CallSettings): Connection => {
     assertOptions(changed, settingNames);
     return connectionOf(shared, { ...settings, ...changed });
   };
-  return { ...(service && methodsOf(service, call)), operations, call, tryCall, with: withSettings, close };
+  const methods = { ...(service && methodsOf(service, call)), [watchKey]: shared.watches.starter(call) };
+  return { ...methods, operations, call, tryCall, with: withSettings, close };
 };
 
 /** The given service must be the cluster's. Another one could send requests that mean something else there. */
@@ -110,8 +114,11 @@ export const open: Opener['open'] = async (path, options) => {
     .filter(([, { application = config.application }]) => application === config.application)
     .map(([name, { args = [] }]) => [name, args]);
   const problems = new Set<string>();
-  const caller = new Caller({ system, config: reportingTo(problems, config) }, operations, problems);
+  const cluster = { system, config: reportingTo(problems, config) };
+  const watches = new Watches(cluster, service);
+  const caller = new Caller(cluster, operations, problems);
   const call = caller.call.bind(caller);
   const run = service === undefined ? call : withService(service, call);
-  return connectionOf({ run, service, operations: Object.fromEntries(offered), close: () => caller.close() }, options);
+  const close = async (): Promise<void> => void (await Promise.all([watches.close(), caller.close()]));
+  return connectionOf({ run, service, watches, operations: Object.fromEntries(offered), close }, options);
 };

@@ -19,6 +19,14 @@ export const positionalArguments = ({ requests }: Definition, tag: string, named
   throw new CallError(badArgument(`call it as ${tag}(${names.length === 0 ? '' : `{ ${names.join(', ')} }`})`));
 };
 
+/** A service's refusal changes nothing. A bug, such as a result of the wrong type, gives no such guarantee. */
+export const refusalError = (message: string): CallError =>
+  new CallError(
+    isFailure({ error: message })
+      ? { tag: 'Failed', known: 'unknown', message }
+      : { tag: 'Refused', known: 'not executed', message },
+  );
+
 /** `call`, for which the requests of the service take and return typed values. */
 export const withService =
   ({ requests, language }: Definition, call: Call): Call =>
@@ -35,14 +43,5 @@ export const withService =
     if (E.isLeft(line) && !args.every((arg) => typeof arg === 'string')) return line;
     const outcome = await call(tag, E.isLeft(line) ? args : wordsOf(line.right).slice(1), settings);
     if (E.isRight(outcome)) return E.right(language.valueOf(tag, outcome.right as Result));
-    if (outcome.left.tag !== 'Refused') return outcome;
-    const { message } = outcome.left;
-    // A service's refusal changes nothing. A bug, such as a result of the wrong type, gives no such guarantee.
-    return E.left(
-      new CallError(
-        isFailure({ error: message })
-          ? { tag: 'Failed', known: 'unknown', message }
-          : { tag: 'Refused', known: 'not executed', message },
-      ),
-    );
+    return outcome.left.tag === 'Refused' ? E.left(refusalError(outcome.left.message)) : outcome;
   };

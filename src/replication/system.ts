@@ -1,4 +1,5 @@
 /** The parts of a system that every engine shares. */
+
 import { handOversOption } from '../checks/simulator/system-options.js';
 import type { SystemParts } from '../system/define-system.js';
 import { applications, etcdApplication } from './applications.js';
@@ -7,6 +8,7 @@ import type { EngineTypes, ServiceTypes } from './refinement/types.js';
 import { kv } from './shared/applications/kv.js';
 import { ballotSpan, configurationOf, serviceWireName } from './shared/messages.js';
 import { said } from './shared/said.js';
+import { watchedOn } from './watched.js';
 
 type SharedPart =
   | 'wireName'
@@ -68,6 +70,7 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
       ...(hasEtcd && {
         service: async (node) => (await import('./client/local-service.js')).openLocalService<T['host']>(node),
       }),
+      watched: watchedOn,
       problem: ({ application }) =>
         application === kv.name
           ? undefined

@@ -48,6 +48,13 @@ import { termsOf } from './terms.js';
  */
 const groupLingerMs = 3000;
 
+/** Answers some of the aside messages. */
+interface AsideServer {
+  /** `false` if the message is for another server. */
+  receive(source: EndPoint, bytes: Uint8Array): boolean;
+  close(): void;
+}
+
 /** A node that has recovered and is entering its cluster. */
 export interface RealNode<T extends HostTypes> {
   readonly node: Node<T>;
@@ -55,6 +62,8 @@ export interface RealNode<T extends HostTypes> {
   readonly constants: T['constants'];
   readonly transport: Transport<T['message']>;
   readonly access: NodeAccess<T>;
+  /** The caller may add servers, which are closed with the node. */
+  readonly servers: AsideServer[];
   /** Frees the address and the data directory. May be called again. */
   readonly close: () => Promise<void>;
 }
@@ -320,16 +329,16 @@ export const startRealNode = async <T extends HostTypes>(
   transport.inbox.crowdedBytes = memoryBudget().queueBytes;
   access.attach(transport);
   const reports = new ReportServer(transport, access.readers, options.report);
-  const copies = new CopyServer(transport, access.readers, options.dataDir);
+  const servers: AsideServer[] = [new CopyServer(transport, access.readers, options.dataDir), access];
   transport.onAside(
     (source, bytes) =>
-      [reports, copies, access, guard].some((server) => server?.receive(source, bytes)) ||
+      [reports, ...servers, guard].some((server) => server?.receive(source, bytes)) ||
       node?.receiveAside(source, bytes),
   );
   const lock = new FolderLock(options.onUnlocked);
   const close = async (): Promise<void> => {
     node?.close();
-    for (const server of [guard, copies, access]) server?.close();
+    for (const server of [guard, ...servers]) server?.close();
     watch?.stop();
     await transport.close();
     lock.release();
@@ -354,7 +363,7 @@ export const startRealNode = async <T extends HostTypes>(
     if (checked !== undefined && E.isLeft(checked)) return checked;
     if (dataDir !== undefined) access.store(dataDir);
     return new Promise((resolve, reject) => {
-      const started = () => E.right({ node: made, constants, transport, access, close });
+      const started = () => E.right({ node: made, constants, transport, access, servers, close });
       const refused = (why: string) => E.left(guard?.explain(why) ?? why);
       const outcome: Outcome = { resolve: (why) => resolve(why === undefined ? started() : refused(why)), reject };
       const setup = { definition, cluster: config, terms, judge, allowsUnderstudy: options.understudy === true };

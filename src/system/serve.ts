@@ -5,6 +5,7 @@ import type { Peer } from '../birth/peer-watch.js';
 import type { OpenDoor } from '../client/gateway-sessions.js';
 import type { LocalService } from '../client/local-service.js';
 import type { RespStore } from '../gateway/store.js';
+import { realTime } from '../host/real-time.js';
 import { type HostGuard, hostGuard } from '../node/host-guard.js';
 import type { JudgedSteps } from '../node/judged-steps.js';
 import type { QuotaStatus } from '../node/memory-quota.js';
@@ -17,8 +18,11 @@ import type { Check } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
+import { isModulePath } from './modules.js';
+import type { RealNode } from './real-node.js';
 import type { WithMembers } from './remembered.js';
 import type { ServeOptions } from './serve-options.js';
+import type { Watched } from './watch/watch-server.js';
 
 export type { RefusedStep, TakenPart } from '../node/node-events.js';
 export type { CheckLevel } from '../node/node-judge.js';
@@ -111,9 +115,29 @@ export interface GatewayParts<T extends HostTypes> {
   readonly open: (parts: RespStoreParts<T>) => Promise<E.Either<string, RespStore>>;
   /** Opens the replicated application for the etcd gateway; `Left`: one sentence. */
   readonly service?: (parts: RespStoreParts<T>) => Promise<E.Either<string, LocalService>>;
+  /** The application that clients can watch, as of the node's last step. */
+  readonly watched?: (parts: RespStoreParts<T>) => Watched;
   /** Why a cluster can have none all the same. */
   readonly problem?: (config: ClusterConfig) => string | undefined;
 }
+
+/** Returns the function that makes a node serve watches, if its application is a user's module. */
+const watchesFor = async <T extends HostTypes>(
+  { application = '' }: ClusterConfig,
+  { watched }: Partial<GatewayParts<T>> = {},
+): Promise<((real: RealNode<T>, parts: RespStoreParts<T>) => void) | undefined> => {
+  if (watched === undefined || !isModulePath(application)) return undefined;
+  const { WatchServer } = await import('./watch/watch-server.js');
+  return ({ node, transport, servers }, parts) => {
+    const server = new WatchServer({
+      timers: realTime,
+      watched: () => (!node.isStopped && node.health?.leader?.address === parts.me ? watched(parts) : undefined),
+      send: (target, bytes) => transport.sendAside(target, bytes),
+    });
+    servers.push(server);
+    node.judgedSteps.onStep(() => server.wake());
+  };
+};
 
 /** Starts a node, its types hidden. `Left`: one sentence. */
 export const serveNode = async <T extends HostTypes>(
@@ -125,6 +149,7 @@ export const serveNode = async <T extends HostTypes>(
 ): Promise<E.Either<string, ServedNode>> => {
   // Loaded here, because clients and checkers import this module with their system but never run a node.
   const { startRealNode } = await import('./real-node.js');
+  const serveWatches = await watchesFor(config, gateway);
   const started = await startRealNode(definition, shape, config, options);
   if (E.isLeft(started)) return started;
   const { node, constants, transport, access, close } = started.right;
@@ -143,6 +168,7 @@ export const serveNode = async <T extends HostTypes>(
     openDoor: (client, listener) => node.openDoor(client, listener),
     timeoutMs,
   });
+  serveWatches?.(started.right, gatewayParts(0));
   const openService = gateway?.service;
   let gatewayFigures: (() => NodeHealth['figures']) | undefined;
   return E.right({

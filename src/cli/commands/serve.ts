@@ -16,7 +16,7 @@ import { hasIdentity } from '../../storage/identity.js';
 import { groupWarnings } from '../../system/cluster-file/groups.js';
 import type { Runner } from '../../system/define-system.js';
 import { memoryBudget } from '../../system/memory-limit.js';
-import { type LogLevel, logLevels } from '../../system/monitoring/events.js';
+import { type Log, type LogLevel, logLevels, type NodeEvents } from '../../system/monitoring/events.js';
 import { NodeObserver } from '../../system/monitoring/node-observer.js';
 import {
   type CheckLevel,
@@ -52,7 +52,8 @@ import { trustedNetwork } from './serve/trust.js';
 
 type ClusterNode = LoadedCluster['config']['nodes'][number];
 
-interface ServeFlags extends GatewayFlags, EtcdFlags {
+/** The flags of `ironkeel serve`. */
+export interface ServeFlags extends GatewayFlags, EtcdFlags {
   readonly config: string;
   readonly node: string;
   readonly dataDir?: string;
@@ -98,10 +99,49 @@ const aboutOf = ({ config, system }: LoadedCluster, node: ClusterNode) => ({
   ...groupOf(node),
 });
 
+/** A node that has recovered its data. */
+interface StartedNode {
+  readonly node: ServedNode;
+  readonly config: LoadedCluster['config'];
+  /** Stops it once its requests are answered, or at once if called again. */
+  readonly drain: (why: string) => void;
+  readonly stop: (why: string) => void;
+}
+
+/** What runs a node: this command, which has the process to itself, or a program that embeds the node. */
+export interface NodeOwner {
+  readonly events: NodeEvents;
+  /** Comes before `onReady`, because a supervisor may stop a node as soon as it is ready. */
+  readonly onStarted: (started: StartedNode) => void;
+  readonly onReady: (node: ServedNode, place: ClusterNode) => void;
+  readonly onStopped: (stats: NodeStats | undefined) => Promise<void>;
+}
+
+const processOwner = (flags: ServeFlags): NodeOwner => {
+  const parent = new Parent();
+  return {
+    events: nodeEvents,
+    onStarted: ({ node, config, drain, stop }) => {
+      reloadOnHangUp(node, config, flags, nodeEvents.log);
+      onTerminate(() => drain('SIGTERM'));
+      onInterrupt(() => drain('SIGINT'));
+      parent.listen({ stats: () => node.stats(), stop: () => stop('parent gone') });
+    },
+    onReady: (_, { id, address }) => {
+      parent.ready(id, address);
+      reportStarted();
+      // Not earlier, because the code that only starts a node is not worth compiling.
+      tuneEngine();
+      collectGarbageNear(memoryBudget().residentBytes);
+    },
+    onStopped: (stats) => parent.farewell(stats),
+  };
+};
+
 /** A node's life, from its socket's opening to its exit code. */
 class NodeLife {
-  readonly #log = nodeEvents.log;
-  readonly #parent = new Parent();
+  readonly #log: Log;
+  readonly #owner: NodeOwner;
   readonly #flags: ServeFlags;
   readonly #check: CheckLevel;
   readonly #runner: Runner;
@@ -116,7 +156,9 @@ class NodeLife {
   #ending = false;
   #end: (code: ExitCode) => void = () => undefined;
 
-  constructor(flags: ServeFlags, check: CheckLevel, runner: Runner) {
+  constructor(flags: ServeFlags, check: CheckLevel, runner: Runner, owner: NodeOwner) {
+    this.#owner = owner;
+    this.#log = owner.events.log;
     this.#flags = flags;
     this.#check = check;
     this.#runner = runner;
@@ -189,15 +231,15 @@ class NodeLife {
       if (E.isLeft(started))
         throw new UsageError(`The node "${node.id}" cannot start: ${withPlaces(started.left, system)}.`);
       this.#node = started.right;
-      reloadOnHangUp(started.right, config, this.#flags, this.#log);
     } catch (error) {
       takingPart.end();
+      observer.stop();
       await Promise.all([port?.close(), this.#etcd?.close(), this.#metrics?.close()]);
       if (!(error instanceof InitViolation)) throw error;
       this.#tell(`Node ${node.id} did not start`, error.violation, 0);
       return exitCodes.violation;
     }
-    this.#listen();
+    this.#announce(this.#node, loaded);
     return ended;
   }
 
@@ -219,7 +261,7 @@ class NodeLife {
       me: node.address,
       release: packageVersion(),
       dataDir,
-      events: nodeEvents,
+      events: this.#owner.events,
       waitingFor: () => takingPart.waitingWords,
       gatewayLoading: () => this.#port?.whyLoading,
     });
@@ -287,7 +329,7 @@ class NodeLife {
     if (served !== undefined && E.isLeft(served)) throw new UsageError(`The gateway cannot start: ${served.left}.`);
     if (this.#ending || this.#stopping) return;
     if (this.#node !== undefined) this.#observer?.enter(this.#node);
-    const { id, address } = node;
+    const { address } = node;
     const { cluster, application } = config;
     this.#log('info', 'ready', {
       address,
@@ -302,11 +344,7 @@ class NodeLife {
       check: this.#check,
       pid: process.pid,
     });
-    this.#parent.ready(id, address);
-    reportStarted();
-    // Not before: what only starts a node is not worth compiling.
-    tuneEngine();
-    collectGarbageNear(memoryBudget().residentBytes);
+    if (this.#node !== undefined) this.#owner.onReady(this.#node, node);
   }
 
   /** The cluster's file says how it began; the nodes may have agreed on something else since. */
@@ -329,11 +367,10 @@ class NodeLife {
     );
   }
 
-  /** Before anybody is told that the node is ready: who knows may end it at once. */
-  #listen(): void {
-    onTerminate(() => this.#drain('SIGTERM'));
-    onInterrupt(() => this.#drain('SIGINT'));
-    this.#parent.listen({ stats: () => this.#stats(), stop: () => this.#stop('parent gone') });
+  #announce(node: ServedNode, { config }: LoadedCluster): void {
+    // A node can fail before `serve` has returned it, and `#finish` could not close it then.
+    if (this.#ending) void node.close();
+    this.#owner.onStarted({ node, config, drain: (why) => this.#drain(why), stop: (why) => this.#stop(why) });
   }
 
   async #openGateway(port: RespPort): Promise<void> {
@@ -341,10 +378,6 @@ class NodeLife {
     if (store === undefined) throw new Error('a gateway was requested for a system that has none');
     if (E.isLeft(store)) throw new UsageError(`The gateway cannot start: ${store.left}.`);
     this.#gateway = port.serve(store.right);
-  }
-
-  #stats(): NodeStats | undefined {
-    return this.#node?.stats();
   }
 
   #tell(what: string, violation: Violation, step: number, trace?: string): void {
@@ -437,7 +470,7 @@ class NodeLife {
       this.#node?.close(),
       this.#metrics?.close(),
     ]);
-    void closed.then(() => this.#parent.farewell(stats)).then(() => this.#end(code));
+    void closed.then(() => this.#owner.onStopped(stats)).then(() => this.#end(code));
   }
 }
 
@@ -458,8 +491,15 @@ const clusterToServe = async (path: string, isInMemory: boolean): Promise<Loaded
   );
 };
 
-const serve = async (flags: ServeFlags): Promise<void> => {
-  startLog(flags.node, logLevelOf(flags.logLevel));
+/** A node whose flags and configuration are valid. */
+interface PreparedNode {
+  readonly loaded: LoadedCluster;
+  /** Serves until the node stops. */
+  readonly run: (owner: NodeOwner) => Promise<ExitCode>;
+}
+
+/** Checks the flags, and loads the cluster's system. Throws a `UsageError`. */
+export const prepareNode = async (flags: ServeFlags): Promise<PreparedNode> => {
   const level = checkLevelOf(flags.check);
   if (!['stop', 'understudy'].includes(flags.onViolation))
     throw new UsageError(`--on-violation takes stop or understudy, not "${flags.onViolation}".`);
@@ -482,7 +522,13 @@ const serve = async (flags: ServeFlags): Promise<void> => {
     throw new UsageError(
       '--forget requires --in-memory. To start a new durable cluster, remove the data directories of all nodes.',
     );
-  process.exitCode = await new NodeLife(flags, check, runner).run(loaded).catch(resourceFaultAtStart);
+  return { loaded, run: (owner) => new NodeLife(flags, check, runner, owner).run(loaded) };
+};
+
+const serve = async (flags: ServeFlags): Promise<void> => {
+  startLog(flags.node, logLevelOf(flags.logLevel));
+  const { run } = await prepareNode(flags);
+  process.exitCode = await run(processOwner(flags)).catch(resourceFaultAtStart);
 };
 
 /** Adds `serve` to the command line. */

@@ -94,9 +94,10 @@ const upperParts = ({ constants, host, state, ...same }: RespStoreParts<AnyStack
   ...(state && { state: () => state()?.upper }),
 });
 
-const gatewayOf = ({ service, ...gateway }: GatewayParts<AnyLayer>): GatewayParts<AnyStack> => ({
+const gatewayOf = ({ service, watched, ...gateway }: GatewayParts<AnyLayer>): GatewayParts<AnyStack> => ({
   ...gateway,
   open: (parts) => gateway.open(upperParts(parts)),
+  ...(watched && { watched: (parts) => watched(upperParts(parts)) }),
   ...(service && { service: (parts) => service(upperParts(parts)) }),
 });
 

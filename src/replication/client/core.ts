@@ -79,6 +79,11 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.#reads = new Reads(options, this.clock, effects, this.#leader);
   }
 
+  /** The members, as far as this client knows. */
+  get replicas(): readonly EndPoint[] {
+    return this.#leader.replicas;
+  }
+
   /** The session, `undefined` while none is open. */
   get session(): ClientSession | undefined {
     const w = this.#window;

@@ -39,6 +39,7 @@ export const replicaSimulation = serviceSimulation<ReplicaTypes>({
     logLengthMax: defaultParameters.logLengthMax,
     transferTriesMax: defaultParameters.transferTriesMax,
   }),
+  leads: ({ raft }, host) => raft.leader === host,
   proposedIn: (m) =>
     m.tag === 'append' ? m.entries.map(({ data }, i) => ({ opn: m.prevIndex + i, batch: data })) : [],
   appendedIn: ({ raft: { log: before } }, { raft: { log, lead } }) =>

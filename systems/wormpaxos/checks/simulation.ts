@@ -61,6 +61,8 @@ const engine: SimulatedEngine<PaxosTypes> = {
   defaultParameters,
   drawParameters,
   changes: false,
+  leads: ({ control: { epoch, peers }, executor }, host) =>
+    executor.machine.membership.members[epoch % peers.length]?.address === host,
   proposedIn: (m) =>
     m.tag === 'registerCall' && m.call.op === 'write'
       ? [{ opn: positionAt(m.call.address, segmentBatches), batch: m.call.value }]

@@ -41,6 +41,7 @@ import { RsmScheduledClients } from './scheduled-clients.js';
 import { withServiceMonitor } from './service-monitor.js';
 import type { RsmSteering } from './steering.js';
 import { probed } from './ttl-probe.js';
+import { type Leads, watchableRequests, withWatchers } from './watchers.js';
 
 /** What a campaign fixes, where the seed would draw it otherwise. */
 export interface Scenario<P = ServiceParameters> extends Omit<RsmSteering, 'changes' | 'handOvers'> {
@@ -155,6 +156,8 @@ export interface SimulatedEngine<T extends EngineTypes>
    * and the guess would then miss its request.
    */
   readonly appendedIn?: AppendedIn<T['state']>;
+  /** Whether a replica's health names it as the leader, so that it serves watches. By default, all replicas do. */
+  readonly leads?: Leads<T['state']>;
   /** By default `serviceProgress`. */
   readonly progress?: (
     constants: T['constants'],
@@ -306,6 +309,7 @@ export const serviceSimulationOf = <T extends EngineTypes>(
     drawParameters,
     proposedIn,
     appendedIn,
+    leads,
     progress,
     changes,
     keepsDeadlines,
@@ -349,6 +353,24 @@ const etcdSimulation = async <T extends EngineTypes>(engine: SimulatedEngine<T>)
   return simulation as unknown as ServiceSimulation<T>;
 };
 
+/** The `workloadVersion` from which half of a service's runs have watchers. */
+const watchersWorkload = 5;
+
+const watching = <T extends EngineTypes>(
+  simulation: ServiceSimulation<T>,
+  application: AnyApplication,
+  { leads }: SimulatedEngine<T>,
+): ServiceSimulation<T> => {
+  const requests = watchableRequests(application);
+  if (requests.length === 0) return simulation;
+  const draw: ServiceSimulation<ServiceTypes>['draw'] = (random, options) => {
+    const cluster = simulation.draw(random, options) as unknown as Cluster;
+    if ((options.workloadVersion ?? watchersWorkload) < watchersWorkload || random.chance(0.5)) return cluster;
+    return withWatchers(cluster, [random.pick(requests), random.pick(requests)], leads);
+  };
+  return { ...simulation, draw, workloadVersion: watchersWorkload } as unknown as ServiceSimulation<T>;
+};
+
 /**
  * The `simulation` part of an engine. `place` is the path of an application of the user's; the function throws, in one
  * sentence, if that cannot be simulated.
@@ -366,7 +388,7 @@ export const serviceSimulation =
     // Few sessions, and none that nobody knows of: all requests are about one object, whose orders are many.
     const scenario = { application, sessions: 3, unknownMax: 2, wellBehaved: true };
     return {
-      ...serviceSimulationOf({ ...engine, detours: undefined, goals }, scenario),
+      ...watching(serviceSimulationOf({ ...engine, detours: undefined, goals }, scenario), application, engine),
       plain: servicePlain(engine.defaultParameters, { place, application }) as PlainConstants<T['constants']>,
     };
   };

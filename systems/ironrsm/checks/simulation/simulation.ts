@@ -8,6 +8,7 @@ import {
   serviceSimulationOf,
 } from '../../../../src/replication/checks/simulation/simulation.js';
 import { ironrsmCluster } from '../../refinement/cluster.js';
+import { replicaHealth } from '../../refinement/health.js';
 import { ironrsmDefinition } from '../../refinement/host.js';
 import type { RsmTypes } from '../../refinement/types.js';
 import { defaultParameters, type Parameters } from '../../shared/configuration.js';
@@ -34,6 +35,7 @@ const engine: SimulatedEngine<RsmTypes> = {
   defaultParameters,
   hasExactTtls: true,
   drawParameters,
+  leads: (state, host) => replicaHealth(state).leader?.address === host,
   proposedIn: (message) => (message.tag === '2a' ? [message] : []),
   progress: answersAndAgreement,
   conduct: ironrsmConduct,

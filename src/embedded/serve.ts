@@ -1,0 +1,19 @@
+/** `serve`: runs a node inside the caller's process (docs/guides/client-library.md). */
+import { fileURLToPath } from 'node:url';
+import type { EmbeddedNode, EmbeddedOptions, Starter } from './embedded-node.js';
+
+/** Not a literal specifier, for the same reason as in `connect`: this module reaches all built-in systems. */
+const starterModule = './start.js';
+
+/**
+ * Starts a node of the cluster that the configuration file describes, and resolves once it has read its data directory.
+ * Throws if it cannot start. It installs no signal handlers, and never exits the process.
+ */
+export const serve = async (configFile: string | URL, options: EmbeddedOptions): Promise<EmbeddedNode> => {
+  const path = configFile instanceof URL ? fileURLToPath(configFile) : configFile;
+  if (typeof path !== 'string' || typeof options?.node !== 'string')
+    throw new TypeError(
+      "serve takes a cluster configuration and a node's ID, as in serve('cluster.yaml', { node: 'a' })",
+    );
+  return ((await import(starterModule)) as Starter).start(path, options);
+};

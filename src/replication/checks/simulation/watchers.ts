@@ -1,0 +1,221 @@
+/**
+ * Adds watches to a simulated cluster: a node's `WatchServer` for each replica, and a `WatchClient`. The watchers' reads
+ * are part of the history. After the heal, each watcher must get the current result.
+ */
+
+import { DrivenClients } from '../../../checks/simulator/driven-clients.js';
+import { followedBy } from '../../../checks/simulator/progress.js';
+import type { ClientIo, ClientProgram, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
+import { answersTo } from '../../../checks/simulator/simulated-users.js';
+import type { Timers } from '../../../node/environment.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { Packet } from '../../../spec/packet.js';
+import { E } from '../../../spec/prelude.js';
+import { isService } from '../../../system/service/api.js';
+import { definitionOf, versionsOf } from '../../../system/service/definition.js';
+import { bytesOf, textOf } from '../../../system/service/machine.js';
+import { renewalMs, watchedBytesMax } from '../../../system/watch/messages.js';
+import { type Subscription, WatchClient } from '../../../system/watch/watch-client.js';
+import { WatchServer } from '../../../system/watch/watch-server.js';
+import { ClientCore } from '../../client/core.js';
+import type { Outcome } from '../../client/outcome.js';
+import type { ServiceTypes } from '../../refinement/types.js';
+import type { AnyApplication } from '../../shared/application.js';
+import { partHeaderBytes, type ServiceMessage } from '../../shared/messages.js';
+import { watchedIn } from '../../watched.js';
+import type { RsmClientHistory } from './history.js';
+
+type Cluster = SimulatedCluster<ServiceTypes>;
+type State = ServiceTypes['state'];
+type Io = ClientIo<ServiceMessage>;
+
+/** Whether the replica `host` believes that it leads. */
+export type Leads<S> = (state: S, host: EndPoint) => boolean;
+
+/** Runs are short, so the watches' clock runs faster. */
+const speedUp = 10;
+
+/** The generated requests of a service that a client can watch. */
+export const watchableRequests = (application: AnyApplication): readonly Uint8Array[] => {
+  const { api } = application as { readonly api?: unknown };
+  if (!isService(api)) return [];
+  const declared = versionsOf(definitionOf(api)).flatMap(({ requests }) => [...requests]);
+  return [...new Set(application.requests)].flatMap((line) => {
+    const meanings = declared.filter(([tag]) => tag === String(line).split(/[ @]/, 1)[0]);
+    const isWatchable = meanings.length > 0 && meanings.every(([, { isRead, isTimed }]) => isRead && !isTimed);
+    return isWatchable ? [bytesOf(String(line))] : [];
+  });
+};
+
+/** A read that breaks its contract is reported when a replica executes it. */
+const resultIn = (state: State, request: Uint8Array): string =>
+  E.toUnion(E.tryCatch(() => textOf(watchedIn(state).read(request)), String));
+
+const timersOf = (io: Io): Timers => ({
+  nowMs: () => io.nowMs() * speedUp,
+  at: (timeMs, callback) => {
+    let isCancelled = false;
+    io.after(Math.max(0, timeMs / speedUp - io.nowMs()), () => isCancelled || callback());
+    return () => {
+      isCancelled = true;
+    };
+  },
+});
+
+class Watchers implements ClientProgram<ServiceMessage> {
+  /** Set when the faults heal. */
+  running: readonly EndPoint[] | undefined;
+  changes = 0;
+  readonly #cluster: Cluster;
+  readonly #leads: Leads<State>;
+  readonly #states = new Map<EndPoint, State>();
+  readonly #servers = new Map<EndPoint, WatchServer>();
+  /** The last value of each watcher, by its request. */
+  readonly #values: Map<Uint8Array, string | undefined>;
+  #newest: State | undefined;
+  #driven: DrivenClients<ServiceMessage> | undefined;
+
+  constructor(cluster: Cluster, requests: readonly Uint8Array[], leads: Leads<State>) {
+    this.#cluster = cluster;
+    this.#leads = leads;
+    this.#values = new Map(requests.map((request) => [request, undefined]));
+  }
+
+  start(io: Io): void {
+    const { core, readOf } = this.#openReader(io);
+    const client = new WatchClient({
+      firstId: 1,
+      replicas: () => core.replicas,
+      send: (host, bytes) => this.#carry(io, host, () => this.#servers.get(host)?.receive(io.me, bytes)),
+    });
+    for (const host of this.#cluster.hosts) {
+      const server = new WatchServer({
+        timers: timersOf(io),
+        watched: () => {
+          const state = this.#states.get(host);
+          return state !== undefined && this.#leads(state, host) ? watchedIn(state) : undefined;
+        },
+        send: (_, bytes) => this.#carry(io, host, () => client.receive(host, bytes)),
+      });
+      this.#servers.set(host, server);
+    }
+    for (const request of this.#values.keys()) {
+      const onReply = (reply: Uint8Array): void => {
+        if (this.#values.get(request) !== undefined) this.changes++;
+        this.#values.set(request, textOf(reply));
+      };
+      client.add({ request, read: readOf(request), onReply, onFull: () => undefined });
+    }
+    const renew = (): void => {
+      // A node that restarts loses its watches.
+      if (this.running === undefined && io.random.chance(0.2)) io.random.pick([...this.#servers.values()]).close();
+      client.renew();
+      io.after(renewalMs / speedUp, renew);
+    };
+    renew();
+  }
+
+  receive(packet: Packet<ServiceMessage>): void {
+    this.#driven?.receive(packet);
+  }
+
+  stepped(host: EndPoint, state: State): void {
+    this.#states.set(host, state);
+    if (state.executor.opsComplete > (this.#newest?.executor.opsComplete ?? -1)) this.#newest = state;
+    this.#servers.get(host)?.wake();
+  }
+
+  /** Timers may keep changing a result, so each watcher only has to get one that is current now or later. */
+  catchingUp(): () => readonly string[] {
+    const late = new Map([...this.#values.keys()].map((request) => [request, new Set<string | undefined>()]));
+    let evaluated: State | undefined;
+    return () => {
+      const state = this.#newest;
+      for (const [request, results] of late) {
+        if (state !== undefined && state !== evaluated) results.add(resultIn(state, request));
+        if (results.has(this.#values.get(request))) late.delete(request);
+      }
+      evaluated = state;
+      return [...late].map(
+        ([request, results]) =>
+          `the watch of "${textOf(request)}" to get from ${this.#values.get(request)} to ${[...results].at(-1)}`,
+      );
+    };
+  }
+
+  /** Simulated clients have no aside channel. This one loses, duplicates and reorders messages until the heal. */
+  #carry({ random, after }: Io, host: EndPoint, deliver: () => void): void {
+    if (this.running !== undefined) {
+      if (this.running.includes(host)) after(1, deliver);
+    } else
+      for (let copies = random.pick([0, 1, 1, 1, 2]); copies > 0; copies--) after(random.pick([1, 2, 30]), deliver);
+  }
+
+  #openReader(io: Io): { readonly core: ClientCore; readonly readOf: (request: Uint8Array) => Subscription['read'] } {
+    const { hosts: replicas, constants, history } = this.#cluster;
+    const { requestBytesMax, sessionWindow: window } = constants.parameters;
+    const waiting = new Map<number, (outcome: Outcome) => void>();
+    // The tokens of unauthorized senders are odd.
+    const drawn = { random: () => io.random.next(), token: () => 2 * io.random.int(0, 2 ** 50) };
+    const core: ClientCore = new ClientCore(
+      { replicas, ordered: false, requestBytesMax, window, retryMs: 60, retryMsMax: 200, membersMs: 100, ...drawn },
+      {
+        send: (targets, message) => targets.map((target) => io.send(target, message)).every(Boolean),
+        defer: () =>
+          io.after(0, () => {
+            core.flush(io.nowMs());
+            this.#driven?.wake(core);
+          }),
+        settled: (id, outcome) => io.after(0, () => waiting.get(id)?.(outcome)),
+      },
+    );
+    this.#driven = new DrivenClients(io, () => [core]);
+    return {
+      core,
+      readOf: (request) => (done) => {
+        const asked = (history as RsmClientHistory).asked(io.me, request, io.nowMs());
+        waiting.set(core.request(io.nowMs(), { reads: request }, Infinity), (outcome) => {
+          asked.settled(outcome, io.nowMs());
+          done(outcome.tag === 'reply' ? outcome.value : undefined);
+        });
+        this.#driven?.wake(core);
+      },
+    };
+  }
+}
+
+/** `cluster` with a watcher for each of `requests`. */
+export const withWatchers = (
+  cluster: Cluster,
+  requests: readonly Uint8Array[],
+  leads: Leads<State> = () => true,
+): Cluster => {
+  const bytesMax = Math.min(watchedBytesMax, cluster.constants.parameters.requestBytesMax - partHeaderBytes);
+  const watchers = new Watchers(
+    cluster,
+    requests.filter(({ length }) => length <= bytesMax),
+    leads,
+  );
+  const caughtUp = (): ReturnType<typeof answersTo> => {
+    const waitingFor = watchers.catchingUp();
+    return answersTo([], { reached: () => waitingFor().length === 0, waitingFor });
+  };
+  return {
+    ...cluster,
+    clients: [...cluster.clients, watchers],
+    tally: {
+      observe: (transition, isPartitioned) => {
+        cluster.tally?.observe(transition, isPartitioned);
+        watchers.stepped(transition.host, transition.after);
+      },
+      counts: () => ({
+        ...cluster.tally?.counts(),
+        ...(watchers.changes > 0 && { 'watcher woken': watchers.changes }),
+      }),
+    },
+    progress: (healed) => {
+      watchers.running = healed.running;
+      return cluster.progress ? followedBy(cluster.progress(healed), caughtUp) : caughtUp();
+    },
+  };
+};

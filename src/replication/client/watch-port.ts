@@ -1,0 +1,43 @@
+/** The socket of a connection's watches. */
+import { randomInt } from 'node:crypto';
+import { E } from '../../spec/prelude.js';
+import { renewalMs } from '../../system/watch/messages.js';
+import { WatchClient } from '../../system/watch/watch-client.js';
+import { RsmClient } from './client.js';
+import { type ClientOptions, ClientPort, membersMs, openClientTransport } from './port.js';
+
+/** Watches, and the client for their reads. */
+export interface WatchPort {
+  readonly watches: WatchClient;
+  readonly reader: RsmClient;
+  close(): Promise<void>;
+}
+
+class MemberPort extends ClientPort {
+  readonly replicas = (): ClientOptions['replicas'] => this.core.replicas;
+}
+
+/** `Left`: one sentence. */
+export const openWatchPort = async (options: ClientOptions): Promise<E.Either<string, WatchPort>> => {
+  const opened = await openClientTransport(options);
+  if (E.isLeft(opened)) return opened;
+  const transport = opened.right;
+  // An idle watcher must know a new member before that one leads.
+  const port = new MemberPort(transport, { ...options, lookMs: membersMs });
+  const reader = new RsmClient(port, options.requestBytesMax);
+  const watches = new WatchClient({
+    firstId: randomInt(2 ** 47),
+    replicas: port.replicas,
+    send: (target, bytes) => transport.sendAside(target, bytes),
+  });
+  transport.onAside((source, bytes) => watches.receive(source, bytes));
+  const timer = setInterval(() => watches.renew(), renewalMs);
+  return E.right({
+    watches,
+    reader,
+    close: () => {
+      clearInterval(timer);
+      return reader.close();
+    },
+  });
+};

@@ -1,0 +1,28 @@
+/** What watches read on a replica. */
+import type { RespStoreParts } from '../system/serve.js';
+import type { Watched } from '../system/watch/watch-server.js';
+import type { ServiceRoles } from './host/service-host.js';
+import type { ServiceTypes } from './refinement/types.js';
+import type { AnyApplication } from './shared/application.js';
+import { applicationTime } from './shared/messages.js';
+
+const watchedOf = (application: AnyApplication, state: unknown, timeMs: number): Watched => ({
+  state,
+  read: (request) => application.apply(state, request, timeMs).reply,
+});
+
+/** The application in a protocol state. */
+export const watchedIn = ({ constants, executor }: ServiceTypes['state']): Watched =>
+  watchedOf(constants.configuration.app, executor.machine.app, applicationTime(executor.machine));
+
+/** The application of a running node. Only with `--check off` is there no protocol state. */
+export const watchedOn = ({
+  state,
+  constants,
+  host,
+}: RespStoreParts<ServiceTypes & { readonly host: ServiceRoles }>): Watched => {
+  const judged = state?.();
+  return judged === undefined
+    ? watchedOf(constants.app, host.executor.app, host.executor.applicationTime)
+    : watchedIn(judged);
+};
