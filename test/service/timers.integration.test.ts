@@ -9,7 +9,7 @@ import { firstFound, goodRuns } from '../transformers/runs.js';
 
 const short = { steps: 200, nodes: 3 };
 const jobs = fileURLToPath(new URL('../../examples/jobs/jobs-v2.ts', import.meta.url));
-const system = await ironrsm.simulated(jobs);
+const system = await ironrsm.simulated(fileURLToPath(new URL('alarms.mjs', import.meta.url)));
 
 /** Host, protocol and spec share the faulty application, so only the reference service can notice it. */
 const withApplication = (change) => ({
@@ -25,9 +25,11 @@ const withSweep = (sweep) =>
   withApplication(({ expiry }) => ({ expiry: { ...expiry, sweep: (app, nowMs) => sweep(expiry.sweep, app, nowMs) } }));
 
 it('the job queue fires timers and switches its version', async () => {
-  expect(Object.keys(await goodRuns(system, sized(1, 60), sized([], faultNames), { steps: sized(200, 1000) }))).toEqual(
-    expect.arrayContaining(['timer fired', 'switch to version 2 of the service']),
-  );
+  expect(
+    Object.keys(
+      await goodRuns(await ironrsm.simulated(jobs), sized(1, 60), sized([], faultNames), { steps: sized(200, 1000) }),
+    ),
+  ).toEqual(expect.arrayContaining(['timer fired', 'switch to version 2 of the service']));
 });
 
 it.each([
@@ -56,7 +58,7 @@ it('a log whose time outruns real time is reported', async () => {
     const cluster = system.draw(random, options);
     return { ...cluster, judgeTiming: (_, runMs) => cluster.judgeTiming(0, runMs) };
   };
-  expect((await firstFound({ ...system, draw }, ['jump'], { ...short, steps: 600 }))?.rule).toBe(
+  expect((await firstFound({ ...system, draw }, ['jump'], { ...short, steps: 1500, strengths: 1 }))?.rule).toBe(
     'no timer fires early',
   );
 });

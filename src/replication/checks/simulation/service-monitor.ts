@@ -11,7 +11,7 @@ import { equalValues, showValue } from '../../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import { E } from '../../../spec/prelude.js';
 import { type Definition, type Executed, versionsOf } from '../../../system/service/definition.js';
-import { type PendingTimer, ReferenceService } from '../../../system/service/reference.js';
+import { ReferenceService } from '../../../system/service/reference.js';
 import { violationUnder } from '../../../system/service/trial.js';
 import { batchIn } from '../../protocol/machine.js';
 import type { ServiceReplica } from '../../protocol/state.js';
@@ -78,17 +78,18 @@ class ServiceMonitor {
     return violated('INVARIANT', 'no timer fires early', { ...this.#earliest, clockGainMs });
   }
 
-  timersFire(): Progress {
-    const hasTicks = versionOf(this.#fold.membership) >= 2;
-    const untilMs = hasTicks ? applicationTime(this.#fold) + awaitedMs : 0;
-    const awaited = new Set(this.#reference.timers.filter(({ dueMs }) => dueMs < untilMs));
-    const pending = (): readonly PendingTimer[] => this.#reference.timers.filter((timer) => awaited.has(timer));
-    return {
-      withinSteps: Infinity,
-      withinMs: 20_000,
-      reached: () => E.isLeft(this.#verdict) || pending().length === 0,
-      waitingFor: () => pending().map(({ key }) => `the timer ${JSON.stringify(key)} to fire`),
-    };
+  /** The timers that are due soon fire, and the service reaches its latest version. */
+  settled(): Progress {
+    const reference = this.#reference;
+    const protocolVersion = versionOf(this.#fold.membership);
+    const untilMs = protocolVersion >= 2 ? applicationTime(this.#fold) + awaitedMs : 0;
+    const awaited = new Set(reference.timers.filter(({ dueMs }) => dueMs < untilMs));
+    const waitingFor = (): readonly string[] => [
+      ...reference.timers.filter((timer) => awaited.has(timer)).map(({ key }) => `the timer "${key}" to fire`),
+      ...(protocolVersion >= managedVersion && reference.service !== this.#latest ? ['the service to switch'] : []),
+    ];
+    const reached = (): boolean => E.isLeft(this.#verdict) || waitingFor().length === 0;
+    return { withinSteps: Infinity, withinMs: 20_000, reached, waitingFor };
   }
 
   #follow({ step, app }: Taken, nowMs: number): void {
@@ -153,7 +154,11 @@ type Cluster = SimulatedCluster<ServiceTypes>;
 export const withServiceMonitor = (cluster: Cluster, latest: Definition, random: Random): Cluster => {
   const { constants, clients, tally, progress, judgeTiming } = cluster;
   const monitor = new ServiceMonitor(constants, latest);
-  const offerChance = random.pick([0.005, 0.02, 0.1]);
+  let offerChance = random.pick([0.005, 0.02, 0.1]);
+  const settled = (): Progress => {
+    offerChance = 0.2;
+    return monitor.settled();
+  };
   return {
     ...cluster,
     clients: clients.map((client) => (client.bind === undefined ? monitor.watched(client) : client)),
@@ -173,6 +178,6 @@ export const withServiceMonitor = (cluster: Cluster, latest: Definition, random:
       const verdict = monitor.judge(clockGainMs);
       return E.isLeft(verdict) ? verdict : (judgeTiming?.(clockGainMs, runMs) ?? holds);
     },
-    ...(progress && { progress: (healed) => followedBy(progress(healed), () => monitor.timersFire()) }),
+    ...(progress && { progress: (healed) => followedBy(progress(healed), settled) }),
   };
 };
