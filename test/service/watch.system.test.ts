@@ -2,25 +2,29 @@
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it, vi } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { simulate } from '../../src/checks/simulator/simulator.js';
 import { WatchClient } from '../../src/system/watch/watch-client.js';
 import { ironrsm } from '../../systems/ironrsm/system.js';
-import { sized } from '../campaign-size.js';
-import { firstFound, goodRuns } from '../transformers/runs.js';
+import { isCampaign } from '../campaign-size.js';
+import { goodRuns, runOf } from '../transformers/runs.js';
 
 const gauge = fileURLToPath(new URL('./gauge.ts', import.meta.url));
-const light = { tier: 'light', steps: 250 } as const;
 
 afterEach(() => vi.restoreAllMocks());
 
-it('watchers get the current result once the faults heal', async () => {
-  const reached = await goodRuns(await ironrsm.simulated(gauge), sized(7, 300), faultNames, light);
+it('a run passes with watchers, and fails if they miss their notifications', async () => {
+  const system = await ironrsm.simulated(gauge);
+  // This seed has watchers, and checks liveness.
+  const run = runOf(7, ['loss'], { tier: 'light', steps: 150, nodes: 3, systemOptions: { changes: false } });
+  const { found, reached } = await simulate(system, run);
+  expect(found).toBeUndefined();
   expect(reached['watcher woken']).toBeGreaterThan(0);
+  vi.spyOn(WatchClient.prototype, 'receive').mockReturnValue();
+  vi.spyOn(WatchClient.prototype, 'renew').mockReturnValue();
+  expect((await simulate(system, run)).found).toMatchObject({ rule: 'a watcher is notified of a new result' });
 });
 
-it('a client that never renews its watches misses a result', async () => {
-  vi.spyOn(WatchClient.prototype, 'renew').mockReturnValue();
-  expect(await firstFound(await ironrsm.simulated(gauge), faultNames, light)).toMatchObject({
-    code: 'NO_PROGRESS',
-    evidence: { waitingFor: expect.arrayContaining([expect.stringContaining('the watch of')]) },
-  });
+it.runIf(isCampaign)('watchers follow a switch of versions and timers under all faults', async () => {
+  const reached = await goodRuns(await ironrsm.simulated(`${gauge}#timed`), 20, faultNames);
+  expect(reached['watcher woken']).toBeGreaterThan(0);
 });

@@ -8,6 +8,7 @@ import { followedBy } from '../../../checks/simulator/progress.js';
 import type { ClientIo, ClientProgram, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
 import { answersTo } from '../../../checks/simulator/simulated-users.js';
 import type { Timers } from '../../../node/environment.js';
+import { holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
@@ -34,6 +35,9 @@ export type Leads<S> = (state: S, host: EndPoint) => boolean;
 
 /** Runs are short, so the watches' clock runs faster. */
 const speedUp = 10;
+
+/** After the heal, a watcher with an outdated value must start a read within this many renewals. */
+const idleRenewalsMax = 10;
 
 /** The generated requests of a service that a client can watch. */
 export const watchableRequests = (application: AnyApplication): readonly Uint8Array[] => {
@@ -66,6 +70,9 @@ class Watchers implements ClientProgram<ServiceMessage> {
   /** Set when the faults heal. */
   running: readonly EndPoint[] | undefined;
   changes = 0;
+  /** Renewals since a read was last in flight. */
+  idleRenewals = 0;
+  #readsInFlight = 0;
   readonly #cluster: Cluster;
   readonly #leads: Leads<State>;
   readonly #states = new Map<EndPoint, State>();
@@ -110,6 +117,7 @@ class Watchers implements ClientProgram<ServiceMessage> {
       // A node that restarts loses its watches.
       if (this.running === undefined && io.random.chance(0.2)) io.random.pick([...this.#servers.values()]).close();
       client.renew();
+      if (this.#readsInFlight === 0) this.idleRenewals++;
       io.after(renewalMs / speedUp, renew);
     };
     renew();
@@ -129,6 +137,7 @@ class Watchers implements ClientProgram<ServiceMessage> {
   catchingUp(): () => readonly string[] {
     const late = new Map([...this.#values.keys()].map((request) => [request, new Set<string | undefined>()]));
     let evaluated: State | undefined;
+    this.idleRenewals = 0;
     return () => {
       const state = this.#newest;
       for (const [request, results] of late) {
@@ -174,7 +183,10 @@ class Watchers implements ClientProgram<ServiceMessage> {
       core,
       readOf: (request) => (done) => {
         const asked = (history as RsmClientHistory).asked(io.me, request, io.nowMs());
+        this.idleRenewals = 0;
+        this.#readsInFlight++;
         waiting.set(core.request(io.nowMs(), { reads: request }, Infinity), (outcome) => {
+          this.#readsInFlight--;
           asked.settled(outcome, io.nowMs());
           done(outcome.tag === 'reply' ? outcome.value : undefined);
         });
@@ -198,7 +210,14 @@ export const withWatchers = (
   );
   const caughtUp = (): ReturnType<typeof answersTo> => {
     const waitingFor = watchers.catchingUp();
-    return answersTo([], { reached: () => waitingFor().length === 0, waitingFor });
+    return answersTo([], {
+      reached: () => waitingFor().length === 0 || watchers.idleRenewals > idleRenewalsMax,
+      waitingFor,
+      check: () =>
+        waitingFor().length === 0
+          ? holds
+          : violated('NO_PROGRESS', 'a watcher is notified of a new result', { waitingFor: waitingFor() }),
+    });
   };
   return {
     ...cluster,
