@@ -125,8 +125,16 @@ export class NodeAccess<T extends HostTypes> {
   watch(node: Node<T>): void {
     this.#node = node;
     const removals = this.#removals;
-    if (removals === undefined) return;
-    this.#timer = setInterval(() => removals.look(), periodMs).unref();
+    const look = removals === undefined ? () => this.#learnNames() : () => removals.look();
+    this.#timer = setInterval(look, periodMs).unref();
+  }
+
+  /**
+   * The transport learns a new member's host name with its key. Without keys it would drop that member's datagrams
+   * until a reload, and the member would never catch up.
+   */
+  #learnNames(): void {
+    for (const address of nodesIn(this.#node?.recoveredHealth)) this.#transport?.knowName(address);
   }
 
   /** Applies the keys and administrators of `next`. `Left`: one sentence, and nothing has changed. */
