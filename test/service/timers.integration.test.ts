@@ -54,11 +54,14 @@ it('a leader that never ticks is reported', async () => {
 });
 
 it('a log whose time outruns real time is reported', async () => {
+  const atHalfSpeed = (client) => ({
+    ...client,
+    start: (io) =>
+      client.start({ ...io, nowMs: () => Math.floor(io.nowMs() / 2), after: (ms, run) => io.after(2 * ms, run) }),
+  });
   const draw = (random, options) => {
     const cluster = system.draw(random, options);
-    return { ...cluster, judgeTiming: (_, runMs) => cluster.judgeTiming(0, runMs) };
+    return { ...cluster, clients: cluster.clients.map((client) => (client.bind ? client : atHalfSpeed(client))) };
   };
-  expect((await firstFound({ ...system, draw }, ['jump'], { ...short, steps: 1500, strengths: 1 }))?.rule).toBe(
-    'no timer fires early',
-  );
+  expect((await firstFound({ ...system, draw }, [], short))?.rule).toBe('no timer fires early');
 });
