@@ -75,6 +75,18 @@ export const handWrittenUpgrade: Edit = [
   ...depositing('add(s, who, amount - (s.fee ?? 0))'),
 ];
 
+/** Version 2, with reordered arguments and a new one. */
+export const secondVersion = (fee: number): Edit => [
+  [
+    'export default api;',
+    `export default service({ name: 'bank', version: 2, init: api.init, upgrade: { from: api, migrate: (s) => s }, requests: {
+  deposit: { args: { amount, who: name, times: S.optional(S.int(1, 9), 1) },
+    apply: (s, { who, amount, times }) => [add(s, who, times * amount - ${fee}), 'ok'] },
+  balance: { args: { who: name }, returns: S.int(-1e12, 1e12), read: (s, { who }) => of(s, who) },
+} });`,
+  ],
+];
+
 export class Project {
   readonly nodes = new Map<string, Running>();
   readonly #bench: Bench;

@@ -5,7 +5,17 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
-import { type Edit, edits, type Form, forms, handWrittenUpgrade, Project, rareEdit, refactoring } from './bank.js';
+import {
+  type Edit,
+  edits,
+  type Form,
+  forms,
+  handWrittenUpgrade,
+  Project,
+  rareEdit,
+  refactoring,
+  secondVersion,
+} from './bank.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -159,3 +169,21 @@ withOldRelease.each(formsOr('raft'))(
       expect([child.exitCode, stderr]).toEqual([null, expect.not.stringMatching(/"event":"(violation|codeChanged)"/)]);
   },
 );
+
+withOldRelease('calls keep their meaning across a switch, after which the new version is checked too', async () => {
+  const { bin } = earlierBuild(releases['0.3.0']);
+  const [project, first] = await running('ironrsm', 'a', [], bin);
+  const second = project.deploy(secondVersion(1));
+  expect(await project.ask(second, 'deposit 5 Ann')).toBe('ok');
+  expect(await project.ask(second, 'deposit 5 Ann 2')).toContain('needs version 2 of bank');
+  await project.stop('a', 'SIGKILL');
+  await project.start('a', second);
+  await expect.poll(() => project.ask(second, 'deposit 5 Ann 2'), { timeout: 60_000 }).toBe('ok');
+  expect(await project.ask(first, 'deposit Ann 11', bin)).toBe('ok');
+  await project.stop('a', 'SIGKILL');
+  await project.start('a', second);
+  await project.stop('a');
+  await project.start('a', project.deploy(secondVersion(2)));
+  await project.node('a').printed('in version 2, the request');
+  expect(await project.ask(first, 'balance Ann')).toBe('469');
+});
