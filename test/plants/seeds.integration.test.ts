@@ -43,9 +43,10 @@ it('records seeds, replays them, and replays again only the plants whose files c
   expect(replayed.json).toMatchObject({ ok: true, caught: 1, replayed: 1, missed: 0 });
   expect(replayed.json.rows).toMatchObject([{ replay: 'caught', searched: false, seed: recorded.both?.seed, runs: 1 }]);
   expect((await plants('--only', 'both', '--seed', '1')).json.rows).toMatchObject([{ replay: 'none', searched: true }]);
+  appendFileSync(join(bench.folder, 'protocol.ts'), '// A comment changes no plant.\n');
   expect((await plants('--changed')).json).toMatchObject({ ok: true, rows: [] });
 
-  appendFileSync(join(bench.folder, 'protocol.ts'), '// changed\n');
+  appendFileSync(join(bench.folder, 'protocol.ts'), 'export const changed = true;\n');
   expect((await plants('--record', '--changed')).json.rows).toMatchObject([{ id: 'both', replay: 'caught' }]);
   expect(seeds().host).toEqual(recorded.host);
   expect(seeds().both?.seed).toBe(recorded.both?.seed);

@@ -88,16 +88,30 @@ export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed
 export const recordedSeedOf = ({ plant, seedsFile }: LocatedPlant): RecordedSeed | undefined =>
   readSeeds(seedsFile).get(plant.id);
 
-/**
- * A digest of the plant's definition and of the files that it patches. It leaves out paths and ignores whitespace, so
- * that it is the same in every checkout.
- */
-export const digestOf = ({ plant, bug, patches, patchedFiles }: LocatedPlant): string => {
+const digestWith = (
+  { plant, bug, patches, patchedFiles }: LocatedPlant,
+  reduce: (source: string) => string,
+): string => {
   const definition = [plant.checks, bug.hunt, patches.map(({ find, replace }) => [find, replace])];
   const hash = createHash('sha256').update(JSON.stringify(definition));
-  for (const file of patchedFiles) hash.update(existsSync(file) ? readFileSync(file, 'utf8').replace(/\s+/g, ' ') : '');
+  for (const file of patchedFiles)
+    hash.update(existsSync(file) ? reduce(readFileSync(file, 'utf8')).replace(/\s+/g, ' ') : '');
   return hash.digest('hex').slice(0, 12);
 };
 
+/** Only comments that start a line: elsewhere, the same characters may be part of a string. */
+const commentsAndImports = /^[ \t]*(?:\/\/.*|\/\*[\s\S]*?\*\/)|^import [^;'"]*['"].*['"];?/gm;
+
+/**
+ * A digest of the plant's definition and of the files that it patches. It ignores paths, whitespace, comments and
+ * imports, so it is the same in every checkout and survives the move of a file.
+ */
+export const digestOf = (located: LocatedPlant): string =>
+  digestWith(located, (source) => source.replace(commentsAndImports, '').trim());
+
 /** Whether the plant has no seed, or it or a file that it patches has changed since its seed last caught it. */
-export const hasChanged = (located: LocatedPlant): boolean => recordedSeedOf(located)?.digest !== digestOf(located);
+export const hasChanged = (located: LocatedPlant): boolean => {
+  const recorded = recordedSeedOf(located)?.digest;
+  // Releases up to 0.3.0 digested the whole source.
+  return recorded !== digestOf(located) && recorded !== digestWith(located, (source) => source);
+};
