@@ -116,9 +116,13 @@ const watch = async (args: Args, at: StoreAt, { transaction }: ConnectionState):
     at.store,
   );
   if (refused !== undefined) return refused;
-  const watched = await watchKeys(at, keys);
-  if (watched.tag === 'failed') return storeError(watched);
-  for (const condition of watched.conditions) transaction.watch(condition);
+  // A sharded store makes one request for each key, which takes far more memory than the key.
+  const step = at.store.apart === true ? keysAtOnce : keys.length;
+  for (let from = 0; from < keys.length; from += step) {
+    const watched = await watchKeys(at, keys.slice(from, from + step));
+    if (watched.tag === 'failed') return storeError(watched);
+    for (const condition of watched.conditions) transaction.watch(condition);
+  }
   return ok;
 };
 

@@ -1,6 +1,7 @@
 /**
  * The inbox of a node: packets that arrived and wait for a step. Bounded, so that a flood costs packets and not memory.
  */
+import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 
 /** A packet together with the bytes of its message as they were on the wire. */
@@ -44,7 +45,7 @@ export class Inbox<M> {
   #size = 0;
   #bytes = 0;
   #dropped = 0;
-  #accepts: ((message: M) => boolean) | undefined;
+  readonly #filters: ((message: M, source: EndPoint) => boolean)[] = [];
 
   /** Holds at most `capacity` packets, of at most `bytesMax` bytes together (but one packet of any size). */
   constructor(capacity: number, bytesMax: number = 64 * 1024 * 1024) {
@@ -64,8 +65,8 @@ export class Inbox<M> {
   }
 
   /** From now on, `push` discards the messages that `accepts` rejects, as if the network had lost them. */
-  filter(accepts: (message: M) => boolean): void {
-    this.#accepts = accepts;
+  filter(accepts: (message: M, source: EndPoint) => boolean): void {
+    this.#filters.push(accepts);
   }
 
   /** Adds a packet at the end; `false` (and counted) where the inbox is full. */
@@ -77,7 +78,7 @@ export class Inbox<M> {
       this.#dropped++;
       return false;
     }
-    if (this.#accepts?.(datum.packet.message) === false) return true;
+    for (const accepts of this.#filters) if (!accepts(datum.packet.message, datum.packet.source)) return true;
     if (this.#size === this.#slots.length) this.#grow();
     this.#slots[(this.#head + this.#size) & (this.#slots.length - 1)] = datum;
     this.#size++;

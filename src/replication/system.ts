@@ -5,6 +5,7 @@ import type { SystemParts } from '../system/define-system.js';
 import { applications, etcdApplication } from './applications.js';
 import type { ServiceRoles } from './host/service-host.js';
 import type { EngineTypes, ServiceTypes } from './refinement/types.js';
+import { replyAdmission } from './reply-admission.js';
 import { kv } from './shared/applications/kv.js';
 import { ballotSpan, configurationOf, serviceWireName } from './shared/messages.js';
 import { said } from './shared/said.js';
@@ -71,6 +72,13 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
         service: async (node) => (await import('./client/local-service.js')).openLocalService<T['host']>(node),
       }),
       watched: watchedOn,
+      admission: ({ config, host: { executor }, state }, queueBytes) => {
+        if (config.application !== kv.name) return undefined;
+        return replyAdmission(() => {
+          const { app, sessions } = state?.()?.executor.machine ?? executor;
+          return { app, replyBytes: sessions.replyBytes };
+        }, queueBytes);
+      },
       problem: ({ application }) =>
         application === kv.name
           ? undefined

@@ -6,6 +6,7 @@ import type { OpenDoor } from '../client/gateway-sessions.js';
 import type { LocalService } from '../client/local-service.js';
 import type { RespStore } from '../gateway/store.js';
 import { realTime } from '../host/real-time.js';
+import type { Inbox } from '../network/inbox.js';
 import { type HostGuard, hostGuard } from '../node/host-guard.js';
 import type { JudgedSteps } from '../node/judged-steps.js';
 import type { QuotaStatus } from '../node/memory-quota.js';
@@ -117,6 +118,11 @@ export interface GatewayParts<T extends HostTypes> {
   readonly service?: (parts: RespStoreParts<T>) => Promise<E.Either<string, LocalService>>;
   /** The application that clients can watch, as of the node's last step. */
   readonly watched?: (parts: RespStoreParts<T>) => Watched;
+  /** Tests whether a message from the network may enter queues of this size now. */
+  readonly admission?: (
+    parts: RespStoreParts<T>,
+    queueBytes: number,
+  ) => ((message: T['message']) => boolean) | undefined;
   /** Why a cluster can have none all the same. */
   readonly problem?: (config: ClusterConfig) => string | undefined;
 }
@@ -139,6 +145,18 @@ const watchesFor = async <T extends HostTypes>(
   };
 };
 
+/** The node's own gateway, whose addresses are `doors`, is exempt, because it paces its requests itself. */
+const filterInbox = <T extends HostTypes>(
+  inbox: Inbox<T['message']>,
+  gateway: GatewayParts<T> | undefined,
+  parts: RespStoreParts<T>,
+  doors: ReadonlySet<EndPoint>,
+): void => {
+  const { crowdedBytes } = inbox;
+  const admits = crowdedBytes === undefined ? undefined : gateway?.admission?.(parts, crowdedBytes);
+  if (admits !== undefined) inbox.filter((message, source) => doors.has(source) || admits(message));
+};
+
 /** Starts a node, its types hidden. `Left`: one sentence. */
 export const serveNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
@@ -156,6 +174,7 @@ export const serveNode = async <T extends HostTypes>(
   const { judge } = node;
   const guard = hostGuard(options.onHostThrew);
   const counters = guard(() => definition.counters?.(judge.host) ?? {}, {});
+  const doors = new Set<EndPoint>();
   const gatewayParts = (timeoutMs: number): RespStoreParts<T> => ({
     config: { ...config, ...(config.keys && { keys: { ...config.keys, ...access.memberKeys?.forClients } }) },
     constants,
@@ -165,10 +184,14 @@ export const serveNode = async <T extends HostTypes>(
     activeVersion: () => node.versions?.active ?? 1,
     guard,
     me: options.me,
-    openDoor: (client, listener) => node.openDoor(client, listener),
+    openDoor: (client, listener) => {
+      doors.add(client);
+      return node.openDoor(client, listener);
+    },
     timeoutMs,
   });
   serveWatches?.(started.right, gatewayParts(0));
+  filterInbox(transport.inbox, gateway, gatewayParts(0), doors);
   const openService = gateway?.service;
   let gatewayFigures: (() => NodeHealth['figures']) | undefined;
   return E.right({

@@ -43,6 +43,13 @@ const started = (size: number, switched: readonly number[]) => {
   return { cluster, ask, versionOf, move };
 };
 
+it('a host keeps fewer versions of long keys', () => {
+  const { versionOf } = started(1, [0]);
+  const keyAt = (i: number): string => `${i}`.padEnd(4096);
+  const versions = Array.from({ length: 2100 }, (_, i) => versionOf(keyAt(i)));
+  expect([100, 0].map((i) => versionOf(keyAt(i)) === versions[i])).toEqual([true, false]);
+});
+
 describe('a host that has not switched', () => {
   it('ignores commands on versions, and an upgrade from anyone but its own node', () => {
     const { cluster, ask } = started(2, []);

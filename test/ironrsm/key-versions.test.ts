@@ -189,6 +189,17 @@ describe('a key version', () => {
     expect(keys.filter((key, i) => store.state.watched?.versions.get(key) !== versions[i])).toEqual([]);
     expect(store.state.watched?.versions.size).toBeLessThanOrEqual(1.5 * versionsKept);
   });
+
+  it('is dropped sooner if its key is long, unless an earlier release logged the request', () => {
+    const keys = Array.from({ length: 3000 }, (_, i) => bytes(`${i}`.padEnd(4096)));
+    const [earlier, store] = [new Store(), new Store()];
+    const short = store.versionOf('short');
+    earlier.ask({ tag: 'versions', keys });
+    store.ask({ tag: 'versions', keys, weighted: true });
+    expect(earlier.state.watched?.versions.size).toBe(3000);
+    expect(store.state.watched?.versions.size).toBeLessThan(2200);
+    expect(store.isCurrent('short', short)).toBe(true);
+  });
 });
 
 describe('a state with versions', () => {

@@ -60,6 +60,9 @@ export interface JournalWriterOptions<W> {
 
 const fileBytesDefault = 64 * 1024 * 1024;
 
+/** Otherwise one step with large messages would occupy twice their size for the rest of the process. */
+const keptBufferBytesMax = 16 * 1024 * 1024;
+
 const heldBytesDefault = 256 * 1024;
 
 export const preallocatedBytesDefault = 256 * 1024;
@@ -198,6 +201,7 @@ export class JournalWriter<W> {
     this.#fileBytes += this.#end - digestBytes;
     this.#buffer.copyWithin(0, this.#end - digestBytes, this.#end);
     this.#end = digestBytes;
+    if (this.#buffer.length > keptBufferBytesMax) this.#buffer = Buffer.concat([this.#buffer], initialBufferBytes);
   }
 
   /**

@@ -8,12 +8,15 @@ export interface ClientShare {
   readonly peers: () => readonly EndPoint[];
 }
 
+/** A client that has been silent for this long no longer keeps others waiting. */
+export const stalledMsMin = 2000;
+
 /** Shorter messages of a client that holds little always pass. */
 export const smallBytesMax = 64 * 1024;
 
 /**
  * Whether a message of `bytes` for `party` may join those in `held`. The second half of the share is for clients that
- * hold nothing, so that a busy client waits before the others do.
+ * ask for little, so that a busy client waits before the others do.
  */
 export const fitsShare = (
   share: ClientShare,
@@ -23,10 +26,14 @@ export const fitsShare = (
 ): boolean => {
   const peers = share.peers();
   if (peers.includes(party)) return true;
-  let [all, own] = [0, 0];
+  let [all, own, largest] = [0, 0, 0];
   for (const [other, { heldBytes }] of held) {
+    if (heldBytes === 0 || peers.includes(other)) continue;
     if (other === party) own += heldBytes;
-    if (heldBytes > 0 && !peers.includes(other)) all += heldBytes;
+    all += heldBytes;
+    largest = Math.max(largest, heldBytes);
   }
-  return own + bytes <= smallBytesMax || all < share.bytesMax / (own > 0 ? 2 : 1);
+  if (own + bytes <= smallBytesMax || all < share.bytesMax / 2) return true;
+  // One message of the largest size must not block all others.
+  return own + bytes <= share.bytesMax / 8 && all - largest < share.bytesMax;
 };

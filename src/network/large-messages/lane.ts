@@ -179,6 +179,12 @@ export class Lane {
     this.#parts.onEnd(flight, how);
   }
 
+  /** Gives up the messages of a destination that has acknowledged nothing since `timeMs`. */
+  dropIfSilentSince(timeMs: number): void {
+    if (this.#progressMs >= timeMs) return;
+    for (const flight of this.#flights) if (flight.startedMs < timeMs) this.end(flight, 'chunkedPushedOut');
+  }
+
   /** Forgets all messages. */
   abandon(): void {
     for (const flight of this.#flights) this.end(flight, 'chunkedAbandoned');

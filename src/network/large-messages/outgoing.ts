@@ -6,7 +6,7 @@ import { type Ack, messageIdSpan } from '../frame.js';
 import { type TransportSizes, transportSizes } from '../sizes.js';
 import type { TransportTime } from '../transport-time.js';
 import { cut } from './chunk.js';
-import { fitsShare } from './client-share.js';
+import { fitsShare, stalledMsMin } from './client-share.js';
 import { Flight, type Sent } from './flight.js';
 import { type FlightEnd, Lane, type PacingLimits } from './lane.js';
 
@@ -115,6 +115,8 @@ export class Outgoing {
   #fitsShare({ target, heldBytes }: Flight): boolean {
     const { clients } = this.#parts.limits;
     if (clients === undefined || 2 * this.#heldBytes < clients.bytesMax) return true;
+    const [peers, silentMs] = [clients.peers(), this.#parts.time.nowMs() - stalledMsMin];
+    for (const [other, lane] of this.#lanes) if (!lane.idle && !peers.includes(other)) lane.dropIfSilentSince(silentMs);
     return fitsShare(clients, target, heldBytes, this.#lanes);
   }
 

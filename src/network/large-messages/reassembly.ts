@@ -9,7 +9,7 @@ import type { Ack, Chunk } from '../frame.js';
 import { type TransportSizes, transportSizes } from '../sizes.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 import { Assembly, assemblyBytesMax } from './assembly.js';
-import { type ClientShare, fitsShare, smallBytesMax } from './client-share.js';
+import { type ClientShare, fitsShare, smallBytesMax, stalledMsMin } from './client-share.js';
 
 /** What a reassembler may hold. */
 export interface ReassemblyLimits {
@@ -25,9 +25,6 @@ export interface ReassemblyLimits {
   readonly ageMsMax: number;
   readonly clients?: ClientShare;
 }
-
-/** A message that has stalled for this long no longer reserves memory for its missing chunks. */
-const reservedMsMax = 1000;
 
 /** What one sender has under way here. */
 interface Share {
@@ -145,7 +142,7 @@ export class Reassembler {
     if (clients === undefined) return true;
     if (length > 2 * clients.bytesMax) return clients.peers().includes(source);
     if (this.#heldBytes === 0 || (length <= smallBytesMax && 2 * this.#heldBytes < clients.bytesMax)) return true;
-    const stalledMs = this.#time.nowMs() - reservedMsMax;
+    const stalledMs = this.#time.nowMs() - stalledMsMin;
     const reserved = Array.from(
       this.#byProgress,
       (one) => [one.source, { heldBytes: one.progressMs < stalledMs ? one.heldBytes : one.length }] as const,

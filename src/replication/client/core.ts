@@ -39,7 +39,8 @@ import { Reads } from './reads.js';
 /** Bytes that share a request: more gain little, and are executed, or lost, together. */
 const sharedBytesMax = 65_536;
 
-const keptBytesMax = 128 * 1024;
+/** An idle session with more bytes of replies is closed. A gateway has thousands of sessions. */
+const [libraryKeptBytesMax, gatewayKeptBytesMax] = [2 * 2 ** 20, 128 * 1024];
 
 /** The same end for all that requests carry. */
 const endedAll = (requests: readonly Pending[], outcome: Outcome): readonly Ended<Outcome>[] =>
@@ -270,12 +271,13 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.advance(nowMs);
   }
 
-  /** The replicas keep a session's last replies until its next request. A gateway has thousands of idle sessions. */
+  /** The replicas keep a session's last replies until its next request, or until it is closed. */
   #releaseReplies(bytes: number): void {
     const window = this.#window;
-    if (this.#options.idleMsMax === undefined || window === undefined) return;
+    if (this.#options.paced !== true || window === undefined) return;
     this.#keptBytes += bytes;
     if (window.size > 0) return;
+    const keptBytesMax = this.#options.idleMsMax === undefined ? libraryKeptBytesMax : gatewayKeptBytesMax;
     if (this.#keptBytes > keptBytesMax && this.waiting.empty && this.#idleSinceMs < Infinity)
       this.#closeSession(window);
     this.#keptBytes = 0;

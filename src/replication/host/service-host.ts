@@ -26,6 +26,8 @@ import { Members } from './members.js';
 import { StepScope } from './step-scope.js';
 import { Transfer } from './transfer.js';
 
+const answeredBytesMax = 4 * 2 ** 20;
+
 /** A question that waits. */
 export interface WaitingRead {
   readonly client: EndPoint;
@@ -132,10 +134,16 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
     });
   }
 
+  /** Whether further reads must wait for the next step. A step keeps several copies of all that it sends. */
+  get hasAnsweredEnough(): boolean {
+    return this.scope.answeredBytes >= answeredBytesMax;
+  }
+
   /** Answers a read from the executed state, and returns the answer's length. Throws `ApplicationFailure`. */
   answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, 'round' | 'opn'>): number {
     const value = this.#read(client, asked);
     this.executor.readsAnswered++;
+    this.scope.answeredBytes += value?.length ?? 0;
     this.scope.send(client, { tag: 'answer', reader, number, value });
     return value === null ? 0 : value.length;
   }

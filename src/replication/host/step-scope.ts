@@ -22,6 +22,8 @@ export interface ServiceScope {
 export class StepScope<M, A> {
   /** The one clock reading of the step, in milliseconds. */
   now = 0;
+  /** The bytes of this step's answers to reads. */
+  answeredBytes = 0;
   readonly #cluster: Cluster;
   #io: StepIo<M, A> | undefined;
   // Two arrays with one cursor, so that a packet to oneself costs no object.
@@ -37,6 +39,7 @@ export class StepScope<M, A> {
   begin(io: StepIo<M, A>, now: number): void {
     this.#io = io;
     this.now = now;
+    this.answeredBytes = 0;
   }
 
   /** Sends to every replica. Its own copy waits for `nextToSelf` in this very step. */

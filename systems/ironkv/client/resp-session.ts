@@ -208,6 +208,8 @@ export class KvRespSession implements StoreSession {
     const { versions: watched, expected } = splitConditions(conditions);
     const read = byText([...expected, ...commands]);
     const keys = byText([...conditions, ...commands]);
+    // Reading them first would take memory for a request that cannot be sent.
+    if (keys.size > wireMax.together) return tooMuch;
     for (let tries = 0; tries < triesMax; tries++) {
       // The session keeps this order, so a write that the reads see has already made its key's version stale.
       const [found, held] = await Promise.all([this.#versionsOf([...keys.values()]), this.#held(read)]);

@@ -112,6 +112,8 @@ export class Reads {
     if (this.queue.length === 0 || !this.#roles.proposer.leading()) return false;
     const confirmed = this.#confirmedRound();
     if (!this.#isFirstReady(confirmed)) return false;
+    // The step ends as unfinished, so the next one follows at once.
+    if (this.#service.hasAnsweredEnough) return true;
     this.#scope.record(actions.answerReads);
     this.#scope.touch('reads');
     for (let bytes = 0; bytes < this.#cluster.parameters.batchBytesMax && this.#isFirstReady(confirmed); ) {

@@ -39,7 +39,7 @@ export class Reads {
     return this.queue.take(this.queue.length);
   }
 
-  /** Action `answerReads` or `abandonReads`; returns whether it took one. */
+  /** Action `answerReads` or `abandonReads`; returns whether it took one, or left one for the next step. */
   act(): boolean {
     const oldest = this.queue.at(this.queue.first);
     if (oldest === undefined) return false;
@@ -54,6 +54,8 @@ export class Reads {
     const isReady = (read: WaitingRead | undefined): boolean =>
       read !== undefined && read.round <= confirmedRound && read.opn <= server.applied;
     if (!isReady(oldest)) return false;
+    // The step ends as unfinished, so the next one follows at once.
+    if (this.#service.hasAnsweredEnough) return true;
     scope.record(answering);
     for (let bytes = 0; bytes < cluster.parameters.batchBytesMax && isReady(this.queue.at(this.queue.first)); ) {
       scope.touch('reads.queue', this.queue.first);

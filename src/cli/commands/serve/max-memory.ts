@@ -17,5 +17,5 @@ const bytesIn = (text: string): number => {
 export const maxMemoryOption = (): Option =>
   new Option(
     '--max-memory <size>',
-    'memory quota of a key-value store, such as 2GiB (default: about a fifth of the heap limit)',
+    'memory quota of a key-value store, such as 2GiB (default: about a fifth of the heap limit or a tenth of the container, whichever is less)',
   ).argParser(bytesIn);

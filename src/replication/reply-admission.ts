@@ -1,0 +1,60 @@
+/**
+ * Paces the key-value requests of UDP clients by the size of their replies. A batch executes in one step, so twenty
+ * short requests could otherwise build a gigabyte of replies and copies at once. A dropped request is retried.
+ */
+import { BytesMap } from '../protocol/maps/bytes-map.js';
+import { E } from '../spec/prelude.js';
+import { type KvState, operationCodec, stateKey } from './shared/applications/kv.js';
+import { parted, type ServiceMessage, wireMax } from './shared/messages.js';
+
+const smallBytesMax = 16 * 1024;
+
+/** The estimate decodes each request once more. A node with queues of this size has the memory to do without it. */
+const ampleQueueBytes = 64 * 2 ** 20;
+
+/** One queue's worth of replies is admitted in each period. */
+const periodMs = 100;
+
+/** The rate falls by this factor while the sessions keep more than four queues' worth of replies for retries. */
+const crowdedFactor = 8;
+
+const replyBytesOf = ({ values }: KvState, request: Uint8Array): number => {
+  let bytes = 0;
+  for (const encoded of parted(request)) {
+    const operation = operationCodec.decode(encoded);
+    if (E.isLeft(operation)) continue;
+    for (const command of 'commands' in operation.right ? operation.right.commands : [operation.right])
+      if (command.tag === 'get') bytes += BytesMap.sizeAt(values, stateKey(command.key))?.length ?? 0;
+  }
+  return Math.min(bytes, wireMax.valueBytes);
+};
+
+/** Admits bytes while it is below its limit. It drains by a timer, which does not advance during a long step. */
+const leakyBucket = (bytesMax: number, drained: () => number): ((bytes: number) => boolean) => {
+  let level = 0;
+  const drain = (): void => {
+    level = Math.max(0, level - drained());
+    if (level > 0) setTimeout(drain, periodMs).unref();
+  };
+  return (bytes) => {
+    if (level >= bytesMax) return false;
+    if (level === 0) setTimeout(drain, periodMs).unref();
+    level += bytes;
+    return true;
+  };
+};
+
+/** Returns the test of whether a message may enter the inbox. `executed` reads the replica's latest state. */
+export const replyAdmission = (
+  executed: () => { readonly app: unknown; readonly replyBytes: number },
+  queueBytes: number,
+): ((message: ServiceMessage) => boolean) => {
+  const drained = (): number => queueBytes / (executed().replyBytes > 4 * queueBytes ? crowdedFactor : 1);
+  // Requests for one value still pass while a reply of the largest size drains.
+  const [medium, large] = [leakyBucket(queueBytes, drained), leakyBucket(queueBytes / 2, drained)];
+  return (message) => {
+    if (message.tag !== 'request' || queueBytes >= ampleQueueBytes) return true;
+    const bytes = replyBytesOf(executed().app as KvState, message.value);
+    return bytes <= smallBytesMax || (4 * bytes > queueBytes ? large : medium)(bytes);
+  };
+};
