@@ -1,8 +1,12 @@
 /** Key versions at the hosts of IronKV, and the switch to protocol version 2 (README.md, "Key versions"). */
+
 import { describe, expect, it } from 'vitest';
 import { versionsKept } from '../../src/key-value/versions.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { versionSource } from '../../src/spec/version-source.js';
+import { Cluster } from '../../systems/ironkv/host/cluster.js';
+import { KeyVersions } from '../../systems/ironkv/host/key-versions.js';
+import { StepScope } from '../../systems/ironkv/host/step-scope.js';
 import { initHost } from '../../systems/ironkv/protocol/state.js';
 import { oldVersions, versionsDropped } from '../../systems/ironkv/protocol/versions.js';
 import type { Command } from '../../systems/ironkv/shared/commands.js';
@@ -44,10 +48,13 @@ const started = (size: number, switched: readonly number[]) => {
 };
 
 it('a host keeps fewer versions of long keys', () => {
-  const { versionOf } = started(1, [0]);
+  const scope = new StepScope();
+  scope.begin({ send: () => undefined, record: () => undefined, touch: () => undefined }, 0);
+  const versions = new KeyVersions(new Cluster(new HostCluster().configuration, hostAt(0)), scope);
   const keyAt = (i: number): string => `${i}`.padEnd(4096);
-  const versions = Array.from({ length: 2100 }, (_, i) => versionOf(keyAt(i)));
-  expect([100, 0].map((i) => versionOf(keyAt(i)) === versions[i])).toEqual([true, false]);
+  for (let i = 0; i < 2100; i++) versions.of(keyAt(i));
+  versions.dropOldest();
+  expect([versions.entries.size, versions.entries.has(keyAt(0)), versions.excess]).toEqual([2048, false, 0]);
 });
 
 describe('a host that has not switched', () => {

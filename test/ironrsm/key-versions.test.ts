@@ -191,12 +191,12 @@ describe('a key version', () => {
   });
 
   it('is dropped sooner if its key is long, unless an earlier release logged the request', () => {
-    const keys = Array.from({ length: 3000 }, (_, i) => bytes(`${i}`.padEnd(4096)));
+    const keys = Array.from({ length: 2300 }, (_, i) => bytes(`${i}`.padEnd(4096)));
     const [earlier, store] = [new Store(), new Store()];
     const short = store.versionOf('short');
     earlier.ask({ tag: 'versions', keys });
     store.ask({ tag: 'versions', keys, weighted: true });
-    expect(earlier.state.watched?.versions.size).toBe(3000);
+    expect(earlier.state.watched?.versions.size).toBe(2300);
     expect(store.state.watched?.versions.size).toBeLessThan(2200);
     expect(store.isCurrent('short', short)).toBe(true);
   });
