@@ -1,4 +1,4 @@
-/** Messages about who takes part, on a transport beside those of its system: what a main loop or a client needs. */
+/** Adapts a transport's control channel (`aside`), which carries bootstrap messages, for a main loop or a client. */
 import type { NetworkCounters } from '../network/counters.js';
 import { Inbox } from '../network/inbox.js';
 import type { Standing } from '../network/membership.js';
@@ -6,7 +6,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { type BirthMessage, birthCodec } from './messages.js';
 
-/** The part of a transport that a lane needs. */
+/** The part of a transport that the bootstrap needs. */
 export interface AsideTransport {
   readonly me: EndPoint;
   readonly counters: NetworkCounters;
@@ -17,7 +17,7 @@ export interface AsideTransport {
 
 const inboxMessagesMax = 1024;
 
-/** Takes over the asides of a transport. Each message leaves at once, in a datagram of its own. */
+/** Takes over a transport's control channel. Each message is sent immediately, in its own datagram. */
 export class AsideLane {
   readonly inbox = new Inbox<BirthMessage>(inboxMessagesMax);
   readonly #transport: AsideTransport;
@@ -27,7 +27,7 @@ export class AsideLane {
     const { me, counters } = transport;
     this.#transport = transport;
     transport.onAside((source, bytes) => {
-      // From bytes of its own: the judge reads the journal's, which must not change with the host's message.
+      // Decode a copy: the judge reads the journaled bytes, which must not change if the host mutates the message.
       const message = birthCodec.decode(new Uint8Array(bytes));
       if (E.isLeft(message)) counters.droppedInvalidMessage++;
       else if (this.inbox.push({ packet: { source, target: me, message: message.right }, bytes })) this.#onMessages();
@@ -35,7 +35,7 @@ export class AsideLane {
     });
   }
 
-  /** Packets that wait. */
+  /** The number of packets in the inbox. */
   get pending(): number {
     return this.inbox.size;
   }
@@ -48,6 +48,6 @@ export class AsideLane {
     this.#transport.sendAside(target, bytes);
   }
 
-  /** Nothing waits to be sent. */
+  /** Does nothing, because `send` does not buffer. */
   flush(): void {}
 }

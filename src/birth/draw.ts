@@ -1,6 +1,6 @@
-/** Numbers that are never drawn again: lives, births, questions. */
+/** Generates incarnation IDs, cluster IDs and question numbers, which are assumed never to repeat. */
 
-/** A random number from 1 to 2^53 - 1, from the system's source for secrets. */
+/** A cryptographically secure random number from 1 to 2^53 - 1. */
 export const drawNumber = (): number => {
   const [high = 0, low = 0] = crypto.getRandomValues(new Uint32Array(2));
   const drawn = (high & 0x1f_ffff) * 2 ** 32 + low;

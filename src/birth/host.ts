@@ -1,6 +1,6 @@
 /**
- * A member of a cluster as it finds out what it takes part in: imperative, in step with the clock (IronFleet, SOSP
- * 2015, section 3.4). It is written from README.md alone.
+ * The imperative host of the bootstrap (IronFleet, SOSP 2015, section 3.4). It is written from README.md, independently
+ * of the protocol.
  */
 import type { Host } from '../host/host.js';
 import type { StepIo } from '../host/step/step-io.js';
@@ -11,11 +11,11 @@ import type { Packet } from '../spec/packet.js';
 import { type BirthConstants, differingTerms, digestOfTerms } from './constants.js';
 import type { Birth, BirthMessage, Message, Understudy } from './messages.js';
 
-/** What a member did, for the judge. */
+/** An action that the host reports to the judge. */
 export type BirthAction =
   /**
-   * `index` says which packet of the step it consumed, from 0; `drawn` is null where no number was drawn for it, and
-   * `understudy` what it told of the node, if it was asked.
+   * `index` is the consumed packet's position in the step, from 0. `drawn` is the random number generated for it, or
+   * null. `understudy` is the status reported in reply to an `inquire`.
    */
   | {
       readonly action: 'process';
@@ -27,14 +27,14 @@ export type BirthAction =
   | { readonly action: 'begin' }
   | { readonly action: 'ask' };
 
-/** A member that answered "nothing": its life, and the versions of the wire that it can speak. */
+/** The content of an empty answer: the sender's incarnation ID and supported wire versions. */
 export interface Heard {
   readonly life: number;
   readonly oldest: number;
   readonly newest: number;
 }
 
-/** Why a member cannot take part, and the index of who told it. */
+/** Why a member cannot join. `by` is the index of the member that caused the refusal. */
 export interface Refusal {
   readonly reason: 'FORGOTTEN' | 'DIFFERENT_TERMS' | 'OTHER_WIRE';
   readonly by: number;
@@ -62,12 +62,12 @@ const receiveMax = 64;
 const founder = 0;
 
 /**
- * The host of one member. Others may look at its state, and must not change it. Lists are replaced and never written
- * into, so that who keeps one keeps what it was. In a list by index, this member's own place stays as it was at first.
+ * The host of one member. Callers may read its state, but must not change it. Lists are replaced instead of mutated, so
+ * a saved reference is a snapshot. A member's own entry in the per-peer lists never changes.
  */
 export class BirthHost implements Host<BirthMessage, BirthAction> {
   readonly life: number;
-  /** Told to who asks how the node is; nothing else rests on it. */
+  /** Used only in status replies. */
   understudy: Understudy | null = null;
   question: number;
   answered = 0;
@@ -91,8 +91,8 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
   readonly #draw: () => number;
 
   /**
-   * The member at `me` as it starts without state. `draw` returns a random number from 1 to 2^53 - 1 that it never
-   * returned before. Throws where `me` is no member, or a member is named twice.
+   * `draw` must return a fresh random number from 1 to 2^53 - 1. Throws if `me` is not a member, or if a member is
+   * listed twice.
    */
   constructor(constants: BirthConstants, me: EndPoint, draw: () => number) {
     const { members } = constants;
@@ -115,19 +115,19 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
     this.different = members.map(() => []);
   }
 
-  /** The other members that this one waits for: indices, ascending. Empty once it has begun. */
+  /** The indices of the members that this member is waiting for, ascending. Empty once `begun` is set. */
   get missing(): readonly number[] {
     if (this.begun) return [];
     const isMissing = (i: number): boolean => (this.birth === null ? this.heard[i] === null : this.joined[i] === false);
     return [...this.heard.keys()].filter((i) => i !== this.#me && isMissing(i));
   }
 
-  /** One macro step: takes what came, then does what is due. */
+  /** One macro step: processes the received packets, then runs the actions that are due. */
   next(io: Io): void {
     const packets = io.receiveAll(receiveMax);
     const now = io.clock();
     for (const [index, packet] of packets.entries()) this.#process(io, packet, index);
-    // A founder without other members has heard them all at once, and goes through both rounds here.
+    // The founder of a single-node cluster needs no answers, so it completes both rounds here.
     for (let wire = this.#foundable(); wire !== null; wire = this.#foundable()) this.#found(io, wire);
     if (this.birth !== null && !this.begun && this.#isQuorum()) {
       io.record({ action: 'begin' });
@@ -136,7 +136,7 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
     if (this.#isAsking() && now >= this.nextAskMs) this.#ask(io, now);
   }
 
-  /** A member that has begun, or cannot, sleeps until a packet comes. */
+  /** A member that has started or been refused sleeps until a packet arrives. */
   wakeAtMs(): number {
     return this.#isAsking() ? this.nextAskMs : Number.POSITIVE_INFINITY;
   }
@@ -145,7 +145,7 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
     return !this.begun && this.refused === null;
   }
 
-  /** Whether more than half of all members are known to take part, this one among them. */
+  /** Whether a majority, including this member, is known to hold the bootstrap record. */
   #isQuorum(): boolean {
     return 1 + this.joined.filter((has) => has).length > this.joined.length / 2;
   }
@@ -166,7 +166,7 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
     else if (message.tag === 'differ') this.#onDiffer(io, source, i, message);
   }
 
-  /** Whether this question of the founder is the first of its number to which this member answers "nothing". */
+  /** Whether this member is about to give its first empty answer to this question from the founder. */
   #mustAskAnew({ question, terms }: Message<'ask'>): boolean {
     const hasNothing = this.#isUndecided() && !this.#constants.forgotten;
     const answersNothing = this.#me !== founder && hasNothing && equalBytes(terms, this.#digest);
@@ -179,13 +179,13 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
       return;
     }
     if (this.different[i]?.length !== 0) this.#change(io, { different: this.different.with(i, []) });
-    // The founder would count a life that can never take part.
+    // Stay silent, or the founder would count an incarnation that can never join.
     if (this.refused !== null) return;
-    // Nor has it nothing to remember.
+    // An empty answer would hide the lost state, and could let the founder bootstrap a second cluster.
     if (this.birth === null && this.#constants.forgotten) return;
     if (drawn !== null) {
       this.#change(io, { answered: question });
-      // An answer on its way, with a birth from before the founder's question, must not count after this "nothing".
+      // The founder relies on this empty answer, so a delayed answer with an older record must no longer count.
       this.#askAnew(io, drawn);
     }
     this.#change(io, { asked: this.asked.with(i, question) });
@@ -232,7 +232,7 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
     });
   }
 
-  /** The version of the wire for a birth that the founder can bring about now; null where it cannot. */
+  /** The wire version to bootstrap with, or null if `found` is not enabled. */
   #foundable(): number | null {
     if (this.#me !== founder || !this.#isUndecided() || this.#constants.forgotten) return null;
     if (this.missing.length > 0) return null;
@@ -244,7 +244,8 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
     io.record({ action: 'found', drawn });
     const lives = this.heard.map((heard) => heard?.life ?? this.life);
     if (this.found === null || lives.some((life, i) => life !== this.found?.[i])) {
-      // Only in a round that begins after every one of these lives did does "nothing" rule out an older birth.
+      // Bootstrap only after two rounds in a row report the same incarnation IDs. All of them then existed before the
+      // second round began, so a surviving member of an older cluster would have reported it.
       this.#change(io, { found: lives });
       this.#askAnew(io, drawn);
       return;
@@ -275,14 +276,14 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
     io.send(target, { tag: 'differ', terms: this.#constants.terms, binding, returned });
   }
 
-  /** Takes over what changed, and declares it. */
+  /** Applies the changes, and declares them to the judge. */
   #change(io: Io, changes: Partial<Pick<BirthHost, Component>>): void {
     Object.assign(this, changes);
     for (const component in changes) io.touch(component);
   }
 }
 
-/** The greatest version of the wire that all can speak; null where there is none. */
+/** The highest wire version that all support, or null. */
 const newestCommon = (all: readonly Pick<Heard, 'oldest' | 'newest'>[]): number | null => {
   const newest = Math.min(...all.map((one) => one.newest));
   return all.every(({ oldest }) => oldest <= newest) ? newest : null;

@@ -1,7 +1,6 @@
 /**
- * A node that joins a cluster after its birth (README.md, "Nodes that join later"): it asks who takes part, and
- * begins as soon as somebody does. It promises nothing by that, so that nothing rests on what it does here,
- * and no judge follows it.
+ * A node that joins after the bootstrap (README.md, "Nodes that join later"). It polls its contacts, and starts as soon
+ * as any of them reports a cluster ID. It makes no promises in this exchange, so no judge checks it.
  */
 import type { LoopTime } from '../host/main-loop.js';
 import { firstConfiguration } from '../network/membership.js';
@@ -12,39 +11,39 @@ import { digestOfTerms } from './constants.js';
 import type { Refusal } from './host.js';
 import { type Birth, type BirthMessage, birthCodec, type Message, type Term, type Understudy } from './messages.js';
 
-/** What a `Newcomer` is made of. */
+/** The dependencies of a `Newcomer`. */
 export interface NewcomerParts {
-  /** Who may know the cluster, the members of its birth first; itself is none of them for it. */
+  /** The nodes to ask, initial members first. The node skips its own address. */
   readonly contacts: readonly EndPoint[];
   readonly terms: readonly Term[];
-  /** The version of the wire that it speaks. */
+  /** This node's wire version. */
   readonly wire: number;
   readonly askPeriodMs: number;
   readonly life: number;
-  /** What this life took part in before its process ended; null where it did not. */
+  /** The bootstrap record that this incarnation stored before a restart, or null. */
   readonly birth: Birth | null;
-  /** Whether it hears the others in any life; else those of the birth in the lives that they have there. */
+  /** Whether to accept datagrams from any incarnation of a peer, instead of only those in the bootstrap record. */
   readonly hearsAllLives: boolean;
   readonly transport: AsideTransport;
   readonly time: LoopTime;
   /** A random number from 1 to 2^53 - 1, never the same twice. */
   readonly draw: () => number;
-  /** It has found a birth: called once, before anything leaves that says so. */
+  /** Called once when the node adopts a cluster ID, before it sends any message with that ID. */
   readonly onTake: (birth: Birth) => void;
   /** The system's host may run. */
   readonly onBegin: (birth: Birth) => void;
-  /** It cannot take part: its terms are not those of a contact, or it speaks otherwise. `by`: whose, by index. */
+  /** Called if a contact has different cluster-wide settings. `by` is that contact's index. */
   readonly onRefused: (refusal: Refusal) => void;
 }
 
-/** A restarted node waits so many periods for a peer to confirm its cluster ID. All peers may be down or removed. */
+/** How many periods a restarted node waits for a peer to confirm its cluster ID. All peers may be down or removed. */
 const confirmationPeriods = 10;
 
-/** Asks, and answers who asks how it is. */
+/** Discovers the cluster ID, and answers status requests. */
 export class Newcomer {
-  /** It takes part without a part in anything: its system lets it in. */
+  /** Without stored state, the node starts as a non-voter until its system admits it. */
   readonly returns = true;
-  /** Told to who asks how the node is. */
+  /** Reported in status replies. */
   understudy: Understudy | null = null;
   readonly #parts: NewcomerParts;
   readonly #lane: AsideLane;
@@ -54,7 +53,7 @@ export class Newcomer {
   #cancel: () => void = () => undefined;
   #stopped = false;
 
-  /** Takes over the asides of the transport. */
+  /** Takes over the transport's control channel. */
   constructor(parts: NewcomerParts) {
     this.#parts = parts;
     this.#digest = digestOfTerms(parts.terms);
@@ -72,7 +71,7 @@ export class Newcomer {
     return this.#birth !== undefined;
   }
 
-  /** Begins to ask. One that remembers a birth goes on in it, but first leaves time to find out that it is another. */
+  /** Starts polling. A node with a stored cluster ID waits briefly before it resumes, so a mismatch can be detected. */
   start(): void {
     const { contacts, transport, time, askPeriodMs } = this.#parts;
     const isAlone = contacts.every((contact) => contact === transport.me);
@@ -80,7 +79,7 @@ export class Newcomer {
     time.soon(() => this.#ask(untilMs));
   }
 
-  /** Asks and answers no more. */
+  /** Stops polling and answering. */
   stop(): void {
     this.#stopped = true;
     this.#cancel();
@@ -114,7 +113,7 @@ export class Newcomer {
     this.#send(source, { tag: 'condition', question, birth, terms: this.#digest, missing: [], understudy });
   }
 
-  /** A member of the birth that it remembers finds out by that whether it has forgotten. */
+  /** Sends the stored record to an initial member, which can then detect whether it lost its state. */
   #tellBirth(source: EndPoint, { question, terms }: Message<'ask'>): void {
     const { birth, contacts, life, wire } = this.#parts;
     if (birth?.lives[contacts.indexOf(source)] === undefined || !equalBytes(terms, this.#digest)) return;

@@ -1,6 +1,6 @@
 /**
- * A member's birth as it runs: host, judge and main loop on the socket that its system will use, and word of what came
- * out (README.md). Written once for real nodes and simulated ones.
+ * Runs a member's bootstrap host, judge and main loop on its system's socket, and reports the outcome (README.md). Real
+ * and simulated nodes share this code.
  */
 import { Journal } from '../host/journal/journal.js';
 import { type LoopTime, MainLoop } from '../host/main-loop.js';
@@ -17,13 +17,13 @@ import { birthRefinement } from './refinement.js';
 
 const journalSteps = 32;
 
-/** What a member waits for: indices of members, ascending; and in which terms others differ, by index. */
+/** The ascending indices of the members still awaited, and for each member the names of the settings that differ. */
 export interface Waiting {
   readonly missing: readonly number[];
   readonly different: readonly (readonly string[])[];
 }
 
-/** What a `Participation` is made of. */
+/** The dependencies of a `Participation`. */
 export interface ParticipationParts {
   readonly constants: BirthConstants;
   readonly transport: AsideTransport;
@@ -31,26 +31,26 @@ export interface ParticipationParts {
   /** A random number from 1 to 2^53 - 1, never the same twice. */
   readonly draw: () => number;
   readonly thoroughness: Thoroughness;
-  /** Whether the system knows by itself which lives of the others count, so that all are heard. */
+  /** Whether to accept datagrams from any incarnation of a peer, because the system checks incarnations itself. */
   readonly hearsAllLives: boolean;
-  /** The member has a birth: called once, before anything leaves that says so. Throwing stops the node. */
+  /** Called once when the member adopts a bootstrap record, before any message reveals it. Throwing stops the node. */
   readonly onTake?: ((birth: Birth) => void) | undefined;
   /**
-   * The member begins: called once, before anything leaves that says so. What must outlive the process is recorded
-   * here; the system's host may run. Throwing stops the node.
+   * Called once when the system's host may run, before any message reveals that. Persist here any state that must
+   * survive a restart. Throwing stops the node.
    */
   readonly onBegin: (birth: Birth) => void;
-  /** The member cannot take part in this life: called once, after what it had to say to others has left. */
+  /** Called once if this incarnation cannot join, after its pending replies have been sent. */
   readonly onRefused: (refusal: Refusal) => void;
-  /** Something changed in what it waits for, or, later, in who differs. */
+  /** Called when the missing members or the differing settings change. */
   readonly onWaiting: (waiting: Waiting) => void;
-  /** The judge refused a step: nothing of it left. */
+  /** Called if the judge rejects a step. None of that step's packets were sent. */
   readonly onViolation: (violation: Violation) => void;
 }
 
 type Seen = Waiting & { readonly begun: boolean; readonly refused: Refusal | null };
 
-/** Runs the birth of one member. It goes on answering once the member has begun. */
+/** Runs the bootstrap of one member, and keeps answering peers after the member has started. */
 export class Participation {
   readonly #parts: ParticipationParts;
   readonly #host: BirthHost;
@@ -58,7 +58,7 @@ export class Participation {
   #seen: Seen;
   #taken: Birth | null;
 
-  /** Takes over the asides of `transport`. Throws where it is no member's. */
+  /** Takes over the control channel of `transport`. Throws if its address is not a member's. */
   constructor(parts: ParticipationParts) {
     const { constants, transport, time, draw, thoroughness, onViolation } = parts;
     const { me } = transport;
@@ -90,7 +90,7 @@ export class Participation {
     lane.onMessages(this.#loop.wake);
   }
 
-  /** Begins to ask. */
+  /** Starts querying the other members. */
   start(): void {
     this.#loop.wake();
   }
@@ -100,13 +100,13 @@ export class Participation {
     this.#loop.stop();
   }
 
-  /** Whether it takes part without remembering what it promised in a life before. */
+  /** Whether the member is rejoining: the bootstrap record lists an earlier incarnation, whose promises are lost. */
   get returns(): boolean {
     const { constants, transport } = this.#parts;
     return this.birth !== null && this.birth.lives[constants.members.indexOf(transport.me)] !== this.life;
   }
 
-  /** What it takes part in; null before. */
+  /** The bootstrap record, or null until the member has adopted it. */
   get birth(): Birth | null {
     return this.#host.birth;
   }
@@ -120,12 +120,12 @@ export class Participation {
     return this.#host.life;
   }
 
-  /** The protocol acts in the place of the node's host code: to be told to who asks. */
+  /** Records, for status replies, that the protocol has taken over from the node's host code. */
   set understudy(understudy: Understudy) {
     this.#host.understudy = understudy;
   }
 
-  /** Steps that were judged. */
+  /** The number of steps that the judge has checked. */
   get steps(): number {
     return this.#loop.steps;
   }
@@ -135,7 +135,7 @@ export class Participation {
     return { missing, different, begun, refused };
   }
 
-  /** Between a step and the leaving of its packets. */
+  /** Runs after a step, before its packets are sent. */
   #observe(): void {
     const [before, after] = [this.#seen, this.#now()];
     this.#seen = after;
@@ -149,7 +149,7 @@ export class Participation {
     const { refused } = after;
     const isSame = String(after.missing) === String(before.missing) && after.different === before.different;
     if (!isSame) time.soon(() => onWaiting(after));
-    // Last: who hears of a refusal asks in what the others differ.
+    // Schedule this last: the refusal handler needs the differing settings that `onWaiting` delivers.
     if (refused !== null && before.refused === null) time.soon(() => onRefused(refused));
   }
 

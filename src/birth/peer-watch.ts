@@ -1,38 +1,38 @@
 /**
- * Whether the other members answer, for who operates a node: it asks each of them how it is, as `status` does, and
- * nothing of the system rests on the answers. So a node also finds out that its folder is of another birth.
+ * Polls the other members, as `status` does, to show operators which are reachable. The system's protocol does not use
+ * the answers. They also reveal if this node's data directory belongs to another cluster.
  */
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { AsideTransport } from './aside-lane.js';
 import { birthCodec, type Message } from './messages.js';
 
-/** What is known of a member. */
+/** The last known status of a member. */
 export interface Peer {
   readonly address: EndPoint;
-  /** Whether it answered one of the last questions, and not from another birth. */
+  /** Whether it answered a recent poll, and did not report another cluster ID. */
   readonly answers: boolean;
-  /** Whether its protocol acts in the place of its host code, as it said last. */
+  /** Whether it last reported that its protocol has taken over from its host code. */
   readonly isUnderstudy: boolean;
   /** Set if it answers, but still waits to join or rejoin the cluster. */
   readonly isWaiting?: true;
 }
 
 interface Heard {
-  /** Questions that it has not answered, since its last answer. */
+  /** The number of polls since its last answer. */
   missed: number;
   /** Whether it ever answered. */
   answered: boolean;
   isUnderstudy: boolean;
   isWaiting?: boolean;
-  /** The birth in which it said last that it takes part, if that is another than this node's. */
+  /** The cluster ID that it last reported, if that differs from this node's. */
   otherBirth: number | undefined;
 }
 
-/** After so many questions without an answer a member counts as lost. */
+/** A member counts as unreachable once it has missed more than this many polls. */
 const missedMax = 3;
 
-/** Asks the other members, on the transport of a node. */
+/** Polls the other members over the node's control channel. */
 export class PeerWatch {
   readonly #transport: Pick<AsideTransport, 'sendAside'>;
   readonly #heard = new Map<EndPoint, Heard>();
@@ -41,8 +41,8 @@ export class PeerWatch {
   #onOtherBirth: ((members: readonly EndPoint[]) => void) | undefined;
 
   /**
-   * `question`: the number of its first question, drawn by chance. `birth`: the
-   * id of that which the node remembers. `onOtherBirth` is called once, where a majority takes part in another.
+   * `question` is a random starting point for question numbers, and `birth` is the node's stored cluster ID.
+   * `onOtherBirth` is called once if a majority belongs to another cluster.
    */
   constructor(
     transport: Pick<AsideTransport, 'sendAside'>,
@@ -63,7 +63,7 @@ export class PeerWatch {
     for (const heard of this.#heard.values()) if (heard.otherBirth === undefined) heard.missed = 0;
   }
 
-  /** Asks each of `peers`. What is known of others is forgotten. */
+  /** Polls each of `peers`, and drops the status of all other nodes. */
   ask(peers: readonly EndPoint[]): void {
     for (const known of this.#heard.keys()) if (!peers.includes(known)) this.#heard.delete(known);
     this.#question++;
@@ -76,7 +76,7 @@ export class PeerWatch {
     }
   }
 
-  /** Those that were asked last. One that has not answered yet, and was asked a moment ago, is not among them. */
+  /** The peers of the last poll. A new peer is left out until it answers or counts as unreachable. */
   get peers(): readonly Peer[] {
     const known: Peer[] = [];
     for (const [address, { missed, answered, isUnderstudy, isWaiting, otherBirth }] of this.#heard) {
@@ -92,7 +92,7 @@ export class PeerWatch {
     return known;
   }
 
-  /** Takes an aside message; `false` if it is not an answer to this watch. */
+  /** Handles a control channel message. Returns `false` if it is not an answer to this watch. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const heard = this.#heard.get(source);
     if (heard === undefined) return false;
@@ -109,7 +109,7 @@ export class PeerWatch {
     return true;
   }
 
-  /** Of one birth, and at one time: two starts on wrong folders are no majority. */
+  /** The majority must report the same ID at the same time. Separate starts on wrong directories must not add up. */
   #countThoseOf(birth: number): void {
     const apart = [...this.#heard].flatMap(([address, { otherBirth, missed }]) =>
       otherBirth === birth && missed <= missedMax ? [address] : [],
@@ -119,7 +119,7 @@ export class PeerWatch {
     this.#onOtherBirth = undefined;
   }
 
-  /** Late answers count too: the member runs. */
+  /** A late answer counts too, because it shows that the member is running. */
   #isOurs({ question }: Message<'condition'>): boolean {
     return question <= this.#question && question > this.#question - 2 * missedMax;
   }

@@ -1,4 +1,4 @@
-/** The protocol that judges every member's birth (README.md): a function for each action; `undefined`: not enabled. */
+/** The bootstrap protocol (README.md). Each action is a function that returns `undefined` if it is not enabled. */
 import type { ProtocolHost, Successor } from '../protocol/protocol.js';
 import { equalBytes } from '../spec/bytes.js';
 import type { EndPoint } from '../spec/endpoint.js';
@@ -8,14 +8,14 @@ import { O } from '../spec/prelude.js';
 import { type BirthConstants, differingTerms, digestOfTerms } from './constants.js';
 import type { Birth, BirthMessage, Message, Understudy } from './messages.js';
 
-/** What a member without a birth said of itself. */
+/** The content of an empty answer. */
 export interface Heard {
   readonly life: number;
   readonly oldest: number;
   readonly newest: number;
 }
 
-/** Why a member cannot take part, and the index of who told it. */
+/** Why a member cannot join. `by` is the index of the member that caused the refusal. */
 export interface Refusal {
   readonly reason: 'FORGOTTEN' | 'DIFFERENT_TERMS' | 'OTHER_WIRE';
   readonly by: number;
@@ -40,8 +40,8 @@ export interface Member {
 }
 
 /**
- * Every way in which a member may act. `drawn` is a number drawn for this action alone; `understudy` is an observation,
- * and may be anything.
+ * A member's actions. `drawn` is a fresh random number. `understudy` is an observation that the protocol does not
+ * constrain.
  */
 export type MemberStep =
   | {
@@ -95,7 +95,7 @@ const processAsk = (s: Member, i: number, m: Message<'ask'>, drawn: number | nul
   const isSilent = s.refused !== null || (s.constants.forgotten && s.birth === null);
   if (isSilent) return drawn === null ? nothing(alike) : undefined;
   const known: Member = { ...alike, asked: put(s.asked, i, m.question) };
-  // Whoever says "nothing" to the founder's new question must not take up what it was told before.
+  // After an empty answer to the founder's new question, a member must not adopt a record from a delayed answer.
   const isNew = s.birth === null && i === 0 && m.question !== s.answered;
   if (isNew !== (drawn !== null)) return undefined;
   const state = drawn === null ? known : askingAnew({ ...known, answered: m.question }, drawn);
@@ -198,7 +198,7 @@ const effect = (s: Member, step: MemberStep): Effect | undefined => {
   return step.tag === 'begin' ? begin(s) : ask(s, step.timeMs);
 };
 
-/** A member before its first step. Throws where `me` is none. */
+/** A member's initial state. Throws if `me` is not a member. */
 const init = (constants: BirthConstants, me: EndPoint): Member => {
   const index = constants.members.indexOf(me);
   if (index < 0) throw new Error(`${me} is not a member of this cluster`);

@@ -1,4 +1,4 @@
-/** How the host of a member's birth and its protocol meet. The only file that knows both. */
+/** Maps the bootstrap host to its protocol. No other file depends on both. */
 import type { Component, HostRefinement, StepContext } from '../refinement/host/host-refinement.js';
 
 import type { HostTypes } from '../refinement/system-types.js';
@@ -8,7 +8,7 @@ import type { BirthAction, BirthHost } from './host.js';
 import { type BirthMessage, birthCodec } from './messages.js';
 import { birthProtocol, type Member, type MemberStep } from './protocol.js';
 
-/** The types of a member's birth. */
+/** The types of the bootstrap's host and protocol. */
 export interface BirthTypes extends HostTypes {
   readonly constants: BirthConstants;
   readonly host: BirthHost;
@@ -26,7 +26,7 @@ const witness = (action: BirthAction, { received, timeMs }: StepContext<BirthMes
   return packet === undefined ? undefined : { ...action, tag: 'process', packet };
 };
 
-/** What both sides call alike. */
+/** The state fields, which have the same names in the host and the protocol. */
 const names = [
   'life',
   'question',
@@ -46,7 +46,7 @@ const components = names.map(
   (name): Component<BirthHost, Member> => ({ kind: 'whole', name, host: (h) => h[name], protocol: (s) => s[name] }),
 );
 
-/** What the judge of a member's birth knows. */
+/** The refinement that the bootstrap's judge checks. */
 export const birthRefinement: HostRefinement<BirthTypes> = {
   protocol: birthProtocol,
   codec: birthCodec,
@@ -69,7 +69,7 @@ export const birthRefinement: HostRefinement<BirthTypes> = {
     },
   ],
   trace: {
-    // Each of the three is given with the constants, and no step changes it.
+    // These three fields never change, so they can be restored from the initial state.
     strip: ({ constants: _, me: _me, index: _index, ...state }) => state,
     restore: (initial, stripped) => ({ ...initial, ...(stripped as Partial<Member>) }),
   },

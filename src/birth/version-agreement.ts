@@ -59,7 +59,7 @@ export interface AgreementParts {
   /** The members as the system knows them now. */
   readonly members: () => readonly EndPoint[];
   readonly send: (target: EndPoint, message: Uint8Array) => void;
-  /** Makes the versions durable, before any peer hears of them. `false`: the disk failed. */
+  /** Makes the versions durable before they are advertised. Returns `false` if the disk failed. */
   readonly store: (versions: AgreedVersions) => boolean;
   readonly onAgreed: (version: number) => void;
   /** `peer` reports that the cluster uses a version above `current`. Called once; the agreement has stopped. */
@@ -68,10 +68,10 @@ export interface AgreementParts {
   readonly onOutdatedPeer: (peer: EndPoint, version: number) => void;
 }
 
-/** An advertisement counts for so many ticks: its sender may have been replaced by another build since. */
+/** An advertisement expires after this many ticks, because its sender may have been replaced by another build. */
 const freshTicks = 3;
 
-/** A peer that merely missed the agreement catches up well within so many ticks. */
+/** A peer that merely missed the agreement catches up well within this many ticks. */
 const outdatedTicks = 3;
 
 /** Bounds the memory, and the replies per tick, that senders of outdated datagrams can cause. */
@@ -126,7 +126,7 @@ export class VersionAgreement {
     this.#broadcast();
   }
 
-  /** Takes a message of the bootstrap's channel; `false` if it is no advertisement. */
+  /** Handles a control channel message. Returns `false` if it is not an advertisement. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const decoded = advertisementCodec.decode(bytes);
     if (E.isLeft(decoded) || decoded.right.magic !== magic) return false;
@@ -158,7 +158,7 @@ export class VersionAgreement {
     if (ticks === outdatedTicks) this.#parts.onOutdatedPeer(source, version);
   }
 
-  /** Raises the versions as far as the advertisements allow, and at least to `reported`. Whether they changed. */
+  /** Raises the versions as far as the advertisements allow, and at least to `reported`. Returns `true` on a change. */
   #advance(reported: number): boolean {
     if (this.#birth === undefined) return false;
     const { me, proposed, store, onAgreed } = this.#parts;

@@ -12,9 +12,9 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { AsideTransport } from './aside-lane.js';
 
-/** A place in the WAL of one incarnation. */
+/** A position in the WAL of an incarnation. */
 export interface WalPosition {
-  /** How often a process has begun to write the WAL, from 1. */
+  /** Counts the processes that have written to the WAL, from 1. */
   readonly start: number;
   /** The last step of that process; 0 before its first. */
   readonly step: number;
@@ -30,7 +30,7 @@ export interface ProgressMark extends WalPosition {
   readonly run: number;
 }
 
-/** What a process with a data directory says about itself. */
+/** The progress that a durable node reports about itself. */
 export interface OwnProgress {
   readonly life: number;
   readonly run: number;
@@ -56,7 +56,7 @@ export interface WitnessMessage {
 
 const magic = 'witness';
 
-/** The description of the message. */
+/** The wire schema of the message. */
 export const witnessSchema = schema<WitnessMessage>((S) => {
   const mark = S.nullable(S.struct<ProgressMark>({ birth: S.nat, life: S.nat, run: S.nat, start: S.nat, step: S.nat }));
   const recovered = S.struct<WalPosition>({ start: S.nat, step: S.nat });
@@ -109,10 +109,10 @@ export interface WitnessParts {
 
 const periodMsDefault = 100;
 
-/** A check waits so many periods for silent peers. Counting periods keeps a stalled process from giving up unheard. */
+/** How long a check waits for silent peers. It counts periods, so a stalled process still gets to read replies. */
 const checkPeriods = 20;
 
-/** Every so many periods all peers get a report, because the last one may have been lost. */
+/** All peers get a report at this interval, because the last report may have been lost. */
 const repeatPeriods = 10;
 
 /** One node's part: it answers for its peers, and it checks and reports its own progress. */
@@ -136,7 +136,7 @@ export class Witness {
     this.#parts = parts;
   }
 
-  /** Answers from now on. */
+  /** Starts answering peers. */
   start(memory: WitnessMemory): void {
     this.#memory = memory;
   }
@@ -166,7 +166,7 @@ export class Witness {
     if (this.#own !== undefined) for (const peer of this.#peers) this.#send(peer, null);
   }
 
-  /** Takes a message of the bootstrap's channel; `false` if it is not a witness message. */
+  /** Handles a control channel message. Returns `false` if it is not a witness message. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = witnessMessageIn(bytes);
     if (message === undefined) return false;

@@ -1,45 +1,44 @@
-/** The states of the model of a cluster's birth, and how they are told apart. */
+/** The states of the bootstrap model, and the keys that identify them. */
 import type { Message } from '../messages.js';
 import type { Member } from '../protocol.js';
 
-/** An answer on its way: it may be taken never, once or often, and before or after any other. Members by index. */
+/** An answer in flight, which may be lost, duplicated or reordered. `from` and `to` are member indices. */
 export interface AnswerSent {
   readonly from: number;
   readonly to: number;
   readonly message: Message<'answer'>;
 }
 
-/** A state of the cluster. */
 export interface Cluster {
   readonly members: readonly Member[];
-  /** Every answer that its receiver would still take up; in the order of `textOfAnswer`. */
+  /** The answers that could still affect their receivers, sorted by `textOfAnswer`. */
   readonly answers: readonly AnswerSent[];
-  /** Ghost: `BIRTH:INDEX` of each member that ever took part, ascending. Its packets may still be under way. */
+  /** Ghost state: a sorted `BIRTH:INDEX` entry for each member that ever joined. Its packets may still be in flight. */
   readonly acted: readonly string[];
-  /** How often a member lost its memory. */
+  /** How many times members have lost their state. */
   readonly losses: number;
 }
 
-/** What may happen. Members by index. */
+/** The model's actions. Members are identified by index. */
 export type ClusterStep =
   /** The process ends, and another starts without state. */
   | { readonly tag: 'forget'; readonly member: number }
   /** `member` asks `other`, which answers. */
   | { readonly tag: 'ask'; readonly member: number; readonly other: number }
-  /** `member` takes an answer of `other` with a birth, and begins if it can. */
+  /** `member` receives a bootstrap record from `other`, and starts its system if it has a quorum. */
   | { readonly tag: 'hear'; readonly member: number; readonly other: number; readonly birth: string }
-  /** The founder takes an answer "nothing" from each other member, by its life (0: none), and ends its round. */
+  /** The founder receives the empty answers of these incarnations (0 means no answer), and ends its round. */
   | { readonly tag: 'found'; readonly lives: readonly number[] };
 
 /** The index of the founder. */
 export const founder = 0;
 
-/** A birth is told by the lives that belong to it; empty where there is none. */
+/** Names a bootstrap record by its incarnation IDs. The name is empty if there is no record. */
 export const nameOf = ({ birth }: Pick<Member, 'birth'>): string => birth?.lives.join('.') ?? '';
 
 const texts = new WeakMap<Member, string>();
 
-/** What tells a member from another with its index: all that steps change, but for `asked` and `different`. */
+/** A member's part of the state key. It leaves out `asked`, `different` and the timer. */
 export const textOfMember = (m: Member): string => {
   const known = texts.get(m);
   if (known !== undefined) return known;
@@ -51,19 +50,19 @@ export const textOfMember = (m: Member): string => {
   return text;
 };
 
-/** What tells an answer from others. */
+/** An answer's part of the state key. */
 export const textOfAnswer = ({ from, to, message }: AnswerSent): string =>
   `${to} ${from} ${message.question} ${message.life} ${nameOf(message)}`;
 
-/** What tells a state from others. */
+/** The key by which the model checker deduplicates states. */
 export const keyOf = ({ members, answers, acted, losses }: Cluster): string =>
   [losses, ...members.map(textOfMember), ...answers.map(textOfAnswer), ...acted].join('|');
 
-/** The births that somebody takes part in. */
+/** The bootstrap records that at least one member still holds. */
 export const remembered = ({ members }: Cluster): ReadonlySet<string> =>
   new Set(members.map(nameOf).filter((name) => name !== ''));
 
-/** The births in which a quorum took part at some time: what it did may have been answered to a client. */
+/** The bootstrap records that a quorum has ever adopted. Such a cluster may have replied to clients. */
 export const served = ({ members, acted }: Cluster): readonly string[] => {
   const births = acted.map((one) => one.slice(0, one.indexOf(':')));
   return [...new Set(births)].filter((birth) => 2 * births.filter((one) => one === birth).length > members.length);

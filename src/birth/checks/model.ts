@@ -1,7 +1,6 @@
 /**
- * A cluster's birth as a model for the explorer: members ask each other what they take part in, and lose their memory
- * at any time. Every step is taken by the protocol itself. What is joined to one step and left out, and why no behavior
- * is lost by it, is in docs/exploration.md.
+ * A model of cluster bootstrap in which members can lose their state at any time. The real protocol takes every step.
+ * docs/exploration.md explains which steps are merged or omitted, and why that loses no behavior.
  */
 
 import type { ActionModel } from '../../checks/explorer/index.js';
@@ -23,14 +22,14 @@ import {
 } from './cluster.js';
 import { propertiesOf } from './properties.js';
 
-/** Stand for drawn numbers: the question that a member asks now, whoever it is; and what is drawn in a step. */
+/** Placeholders for random numbers: every member's current question, and the number generated in a step. */
 const [asking, drawn] = [1_000, 2_000];
 
 type Taken = Successor<Member, BirthMessage>;
 
 const take = (member: Member, step: MemberStep): Taken | undefined => O.toUndefined(birthProtocol.step(member, step));
 
-/** A member without what no step will read, and with the name of its question. */
+/** Clears the fields that no later step reads, and normalizes the question number, so equivalent states merge. */
 const normal = (m: Member): Member => {
   const isUndecided = m.birth === null && m.refused === null;
   return {
@@ -80,7 +79,7 @@ class BirthModel {
     return this.#after({ ...s, losses: s.losses + 1 }, step.member, { state, sends: [] });
   }
 
-  /** Lives are counted, so that none comes again. */
+  /** Incarnation IDs come from a counter per member, so a member never repeats an ID. */
   #started(index: number, life: number): Member {
     const versions = { oldest: 1, newest: 1 };
     const constants = {
@@ -121,13 +120,13 @@ class BirthModel {
     let member = s.members[founder] as Member;
     for (const [i, life] of lives.entries()) {
       if (i === founder) continue;
-      // Whoever still asks may have asked just before: the founder then tells it of the birth at once.
+      // A member that is still asking may have just asked the founder, which then sends it the record at once.
       const packet = this.#question(s, i, founder);
       if (packet !== undefined) member = take(member, { tag: 'process', packet, drawn: null })?.state ?? member;
       const sent = s.answers.find(({ from, message }) => from === i && message.birth === null && message.life === life);
       if (sent !== undefined) member = this.#answered(member, sent)?.state ?? member;
     }
-    // Nobody founds twice in a life, so that this is the number of one birth.
+    // An incarnation of the founder bootstraps at most once, so this cluster ID is unique.
     const taken = take(member, { tag: 'found', drawn: drawn + member.life });
     return taken === undefined ? undefined : this.#after(s, founder, taken);
   }
@@ -164,7 +163,7 @@ class BirthModel {
     return { ...s, members, answers: answers.map(([, one]) => one), acted };
   }
 
-  /** A member that takes part, once it took every answer to it, and began if it could. */
+  /** Delivers all its answers to a member that has a bootstrap record, then starts it if it has a quorum. */
   #joined(member: Member, answers: readonly AnswerSent[]): Member {
     let state = member;
     for (const sent of answers) if (sent.to === member.index) state = this.#answered(state, sent)?.state ?? state;
@@ -172,8 +171,8 @@ class BirthModel {
   }
 
   /**
-   * Whether an answer is kept for `to`, which may take it up later. The protocol is asked, so that a bug in what it
-   * takes up is not hidden.
+   * Whether an answer could still affect `to`, and so must be kept. This runs the protocol, so that the model does not
+   * hide a bug in the rules for accepting answers.
    */
   #counts(to: Member, sent: AnswerSent): boolean {
     if (to.birth !== null || (sent.message.birth === null && to.index !== founder)) return false;
@@ -196,7 +195,7 @@ const shownStep = (step: ClusterStep): string => {
   return `${founder} ends its round, having heard nothing from lives ${step.lives.slice(1).join(', ')}`;
 };
 
-/** A cluster of `size` members that lose their memory up to `lossesMax` times. */
+/** A cluster of `size` members, with up to `lossesMax` state losses in total. */
 export const birthModel = (size: number, lossesMax: number): ActionModel<Cluster, ClusterStep> => {
   const model = new BirthModel(size);
   return {

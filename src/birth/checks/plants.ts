@@ -1,12 +1,9 @@
-/**
- * Bugs that one could make in the birth of a cluster, planted in its protocol alone, for the explorer: each with the
- * smallest bounds that show it.
- */
+/** Bugs injected into the bootstrap protocol for the model checker, each with the smallest bounds that expose it. */
 import type { ExplorationPlant, Patch } from '../../checks/plants/plant.js';
 
 const protocol = (find: string, replace: string): Patch => ({ file: 'src/birth/protocol.js', find, replace });
 
-/** The founder founds as soon as a majority answered; the life of anybody else is 0 in the birth. */
+/** The founder bootstraps as soon as a majority has answered, and records incarnation ID 0 for the rest. */
 const majoritySuffices: readonly Patch[] = [
   protocol(
     'if (s.index !== 0 || !isUndecided(s) || all.includes(null)) return undefined;',

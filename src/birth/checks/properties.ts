@@ -1,4 +1,4 @@
-/** What is stated of every state and step of a cluster's birth (../README.md, "Claim" and "Why"). */
+/** The safety and liveness properties of cluster bootstrap (../README.md, "Why"). */
 import { always, alwaysStep, leadsTo, type Property, sometimes } from '../../checks/explorer/index.js';
 import { type Cluster, type ClusterStep, nameOf, remembered, served } from './cluster.js';
 
@@ -24,8 +24,8 @@ const safety: readonly Property<Cluster, ClusterStep>[] = [
 ];
 
 /**
- * Nothing is left to wait for: everyone has begun or knows that it cannot; or only another start helps, since the birth
- * has lost its quorum, or since nobody remembers one and who ended is needed for the next.
+ * Whether waiting is over: every member has started or been refused, or only a restart can help. That is the case if
+ * the cluster has lost its quorum, or if no member holds a record and a refused member blocks the next bootstrap.
  */
 const isSettled = ({ members }: Cluster): boolean => {
   const birth = members.find((m) => m.birth !== null)?.birth ?? null;
@@ -36,7 +36,7 @@ const isSettled = ({ members }: Cluster): boolean => {
 
 const haveAllBegun = ({ members }: Cluster): boolean => members.every(({ begun }) => begun);
 
-/** Those of `size` members that lose their memory up to `lossesMax` times, which decides what can be reached. */
+/** The properties to check. `size` and `lossesMax` determine which goals are reachable. */
 export const propertiesOf = (size: number, lossesMax: number): readonly Property<Cluster, ClusterStep>[] => [
   ...safety,
   sometimes<Cluster>('all have begun', haveAllBegun),
