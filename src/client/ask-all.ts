@@ -1,30 +1,28 @@
-/**
- * Asks end points one question each, again and again until they answer or time is up. For clients; nodes never wait.
- */
+/** Sends a request to several endpoints, and retries until all reply or time runs out. For clients only. */
 import type { Codec } from '../network/codec/codec.js';
 import type { Transport } from '../network/transport.js';
 import type { EndPoint } from '../spec/endpoint.js';
 
-/** A question to several, and how to know an answer. */
+/** A request to several nodes, and how to recognize a reply. */
 export interface Question<M, A> {
   readonly targets: readonly EndPoint[];
   readonly message: M;
-  /** The answer in a message; `undefined` for a message that is none. */
+  /** Extracts the answer. Returns `undefined` for any other message. */
   readonly answerIn: (message: M) => A | undefined;
-  /** Those of whom an answer says that they are gone: they are not waited for. */
+  /** The nodes that have left, according to an answer. They are no longer awaited. */
   readonly goneBy?: (answer: A) => readonly EndPoint[];
   readonly timeoutMs: number;
 }
 
-/** A datagram may be lost: the question goes out again this often. */
+/** The retransmission interval. */
 const askAgainMs = 200;
 
-/** The part of a transport that asking needs. */
+/** The part of a transport that `askAll` needs. */
 export type AskingTransport<M> = Pick<Transport<M>, 'inbox' | 'send' | 'flush' | 'onMessages'>;
 
 /**
- * The answers by end point, of those who answered in time. Takes every packet that arrives at `transport` meanwhile;
- * the caller closes it.
+ * Returns the answers that arrived in time, by endpoint. Consumes every packet that reaches `transport` meanwhile. The
+ * caller closes the transport.
  */
 export const askAll = async <M, A>(
   transport: AskingTransport<M>,

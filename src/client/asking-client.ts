@@ -1,4 +1,4 @@
-/** A client of a system without sessions for programs: on a socket of its own, with promises. */
+/** A promise-based client, with its own socket, for a system without sessions. */
 import type { Codec } from '../network/codec/codec.js';
 import { E } from '../spec/prelude.js';
 import { AskingCore, type AskingOutcome, type ClientWords } from './asking.js';
@@ -7,13 +7,13 @@ import type { RetryOptions } from './retry-clock.js';
 import { type ClientSocketOptions, openClientSocket, SessionPort } from './session-port.js';
 import { TimedClient } from './timed-client.js';
 
-/** How a client reaches a cluster. Waits for an answer begin at 100 ms and grow up to a second by default. */
+/** How a client reaches a cluster. By default, the retry delay starts at 100 ms and grows to one second. */
 export interface AskingClientOptions extends ClientSocketOptions, Partial<RetryOptions> {
-  /** How long a request may take where the caller does not say. Default 5000. */
+  /** The timeout for requests that do not specify their own. Default 5000. */
   readonly timeoutMs?: number;
 }
 
-/** One client. What it is asked while it waits for an answer is asked afterwards, in order. */
+/** A client with one request in flight at a time. Further requests are queued in order. */
 export class AskingClient<Asked, Answer> {
   readonly #client: TimedClient<Asked, AskingOutcome<Answer>>;
   readonly #timeoutMs: number;
@@ -23,7 +23,7 @@ export class AskingClient<Asked, Answer> {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Opens a client of a cluster of `system`, whose messages `codec` reads. `Left`: why not, in one sentence. */
+  /** Opens a client for a cluster of `system`. On failure, returns a `Left` with a one-sentence reason. */
   static async open<M, Asked, Answer>(
     system: string,
     codec: Codec<M>,
@@ -32,7 +32,7 @@ export class AskingClient<Asked, Answer> {
   ): Promise<E.Either<string, AskingClient<Asked, Answer>>> {
     const transport = await openClientSocket(system, codec, socket);
     if (E.isLeft(transport)) return transport;
-    // The clock in microseconds: a later client that is given the same port begins above.
+    // Start from the time in microseconds, so a later client that reuses the port gets higher sequence numbers.
     const seqno = Date.now() * 1000;
     const retries = { retryMs, retryMsMax, random };
     const port = new SessionPort<M, Asked, AskingOutcome<Answer>, AskingCore<M, Asked, Answer>>(
@@ -43,7 +43,7 @@ export class AskingClient<Asked, Answer> {
     return E.right(new AskingClient(new TimedClient(port), timeoutMs));
   }
 
-  /** Asks until an answer comes, or the time is over. */
+  /** Sends a request, and retries until a reply arrives or the timeout expires. */
   ask(asked: Asked, timeoutMs = this.#timeoutMs): Promise<E.Either<Timeout | Closed | BadArgument, Answer>> {
     if (this.#client.closed) return Promise.resolve(E.left(closedError(false)));
     const problem = timeoutProblem(timeoutMs);
@@ -51,7 +51,7 @@ export class AskingClient<Asked, Answer> {
     return new Promise((resolve) => this.#client.ask(asked, timeoutMs, resolve));
   }
 
-  /** Closes the socket; what is unanswered fails as `Closed`. May be called again. */
+  /** Closes the socket. Pending requests fail with `Closed`. Idempotent. */
   close(): Promise<void> {
     return this.#client.close();
   }

@@ -1,6 +1,6 @@
 /**
- * A client of a system without sessions: one request at a time, asked again until it is answered or late. After the
- * clients of Viewstamped Replication (Liskov and Cowling, 2012, section 4): a number in each request, one outstanding.
+ * A client for a system without sessions. As in Viewstamped Replication (Liskov and Cowling, 2012, section 4), it
+ * numbers its requests and keeps one in flight, which it retries until a reply arrives or the timeout expires.
  */
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
@@ -39,7 +39,7 @@ export interface ClientWords<M, Asked, Answer> {
   readonly stamp?: (message: M, transmission: number) => M;
 }
 
-/** How a request ends: with its answer, or why there is none and what is known then. */
+/** A request's answer, or an error that says whether the request may have executed. */
 export type AskingOutcome<Answer> = E.Either<Timeout | Closed, Answer>;
 
 interface Question<Asked> extends Request<Asked>, Retry {
@@ -58,14 +58,14 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
   readonly #route: Route | undefined;
   readonly #givesUp: GivesUp | undefined;
   #outstanding: Question<Asked> | undefined;
-  /** The index of the target that is asked. */
+  /** The index of the current target. */
   #target = 0;
   #transmission: number;
   /** Hints followed since the request or its last timed retry was sent. */
   #redirects = 0;
   protected readonly failed = E.left;
 
-  /** `seqno`: that of the first request, above all that were used from this end point before; they are the ids. */
+  /** `seqno` is the first request's sequence number and ID. It must exceed all that this endpoint has used before. */
   constructor(
     words: ClientWords<M, Asked, Answer>,
     seqno: number,

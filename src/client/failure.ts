@@ -1,11 +1,9 @@
-/**
- * Why a request of a client has no answer, where the reason is the same in every system, and what is known of it then.
- */
+/** The client errors that all systems share. Each says whether the request may have executed. */
 
-/** What is known of a request without an answer: whether it was executed, or will be. */
+/** Whether a failed request was executed. With `unknown`, it may have executed, or may still execute. */
 export type Known = 'unknown' | 'not executed' | 'executed';
 
-/** No answer in time. `message` says in a sentence what `known` says to a program. */
+/** No reply arrived in time. `message` explains `known` in words. */
 export interface Timeout {
   readonly tag: 'Timeout';
   readonly message: string;
@@ -27,28 +25,28 @@ export interface Closed {
   readonly known: Known;
 }
 
-/** What was asked is nothing that could be asked: an error of the program. */
+/** The request is invalid, which indicates a bug in the caller. */
 export interface BadArgument {
   readonly tag: 'BadArgument';
   readonly message: string;
   readonly known: 'not executed';
 }
 
-/** The key is longer than the cluster takes. */
+/** The key exceeds the cluster's size limit. */
 export interface KeyTooLong {
   readonly tag: 'KeyTooLong';
   readonly message: string;
   readonly known: 'not executed';
 }
 
-/** A value is longer than the cluster takes. */
+/** A value exceeds the cluster's size limit. */
 export interface ValueTooLarge {
   readonly tag: 'ValueTooLarge';
   readonly message: string;
   readonly known: 'not executed';
 }
 
-/** What every client of sessions must expect. */
+/** The errors that any session client can return. */
 export type SessionFailure = Timeout | SessionExpired | Closed;
 
 const whatIsKnown = (sent: boolean): { readonly known: Known; readonly words: string } =>
@@ -56,13 +54,13 @@ const whatIsKnown = (sent: boolean): { readonly known: Known; readonly words: st
     ? { known: 'unknown', words: 'whether the request was executed is unknown' }
     : { known: 'not executed', words: 'the request was not sent, and will not be executed' };
 
-/** No answer in time; `sent`: whether anybody was asked. */
+/** Creates a `Timeout`. `sent` says whether the request was sent to any node. */
 export const timedOut = (timeoutMs: number, sent: boolean): Timeout => {
   const { known, words } = whatIsKnown(sent);
   return { tag: 'Timeout', known, message: `no answer within ${timeoutMs} ms; ${words}`, timeoutMs };
 };
 
-/** The service is asked for more than it can do, and the request would not have been answered in time. */
+/** Creates the `Timeout` for a request that was not sent because the service is too busy to reply in time. */
 export const overloaded = (timeoutMs: number): Timeout => ({
   tag: 'Timeout',
   known: 'not executed',
@@ -70,40 +68,40 @@ export const overloaded = (timeoutMs: number): Timeout => ({
   timeoutMs,
 });
 
-/** The client was closed; `sent`: whether anybody was asked. */
+/** Creates a `Closed` error. `sent` says whether the request was sent to any node. */
 export const closedError = (sent: boolean): Closed => {
   const { known, words } = whatIsKnown(sent);
   return { tag: 'Closed', known, message: `the client was closed before a reply arrived; ${words}` };
 };
 
-/** `what` is no argument for a request; in words, without a full stop. */
+/** Creates a `BadArgument` error. `what` describes the problem, without a full stop. */
 export const badArgument = (what: string): BadArgument => ({
   tag: 'BadArgument',
   known: 'not executed',
   message: `BAD_ARGUMENT: ${what}; nothing was executed`,
 });
 
-/** A key of so many bytes is longer than the cluster takes. */
+/** Creates the error for an oversized key of length `bytes`. */
 export const keyTooLong = (bytes: number): KeyTooLong => ({
   tag: 'KeyTooLong',
   known: 'not executed',
   message: `KEY_TOO_LONG: the key has ${bytes} bytes, which exceeds the cluster's limit; nothing was executed`,
 });
 
-/** A value of so many bytes is longer than the cluster takes. */
+/** Creates the error for an oversized value of length `bytes`. */
 export const valueTooLarge = (bytes: number): ValueTooLarge => ({
   tag: 'ValueTooLarge',
   known: 'not executed',
   message: `VALUE_TOO_LARGE: the value has ${bytes} bytes, which exceeds the cluster's limit; nothing was executed`,
 });
 
-/** Why `timeoutMs` is no time that a request may take, if so. It may be `Infinity`. */
+/** Returns why `timeoutMs` is invalid, or `undefined` if it is valid. `Infinity` is allowed. */
 export const timeoutProblem = (timeoutMs: number): string | undefined =>
   typeof timeoutMs === 'number' && timeoutMs >= 0
     ? undefined
     : 'the timeout must be a number of milliseconds, at least 0';
 
-/** The session ended. */
+/** The error for a request whose session expired before a reply arrived. */
 export const sessionExpired: SessionExpired = {
   tag: 'SessionExpired',
   known: 'unknown',

@@ -1,7 +1,6 @@
 /**
- * The sessions of a gateway in a node's process, and how they reach the cluster: the node of
- * the process through its door, where nothing is lost and what is sent enters the inbox like any other packet, the
- * others through a socket of the gateway.
+ * The client sessions of a gateway that runs in a node's process. They reach the local node through an in-process
+ * connection, whose messages enter the inbox like any other packet, and other nodes through the gateway's socket.
  */
 import type { LocalDoor } from '../host/node.js';
 import { monotonicNowMs } from '../host/real-time.js';
@@ -13,30 +12,30 @@ import type { ClientEffects, ClientMachine } from './session-port.js';
 import { type Naming, type Seat, SharedSocket } from './shared-socket.js';
 import { UnderWay } from './under-way.js';
 
-/** Opens the door of a node (`RunningNode.openDoor`). */
+/** Opens an in-process connection to a node (`RunningNode.openDoor`). */
 export type OpenDoor<M> = (client: EndPoint, listener: (messages: readonly Uint8Array[]) => void) => LocalDoor<M>;
 
-/** Where a gateway is. */
+/** A gateway's local node and request timeout. */
 export interface GatewayPlace<M> {
   /** The node of this process. */
   readonly me: EndPoint;
   readonly openDoor: OpenDoor<M>;
-  /** After which a request without an answer is given up. */
+  /** How long a request may wait for its reply. */
   readonly timeoutMs: number;
 }
 
-/** What a system's gateway says. `A` what is asked, `O` how that ends. */
+/** The system-specific parts of a gateway. `A` is the request type, and `O` the outcome type. */
 export interface GatewayWords<M, A, O> extends Naming<M> {
   readonly codec: Codec<M>;
-  /** The client of a session whose requests are executed in the order in which they were made. */
+  /** Creates the client core for a session that executes requests in submission order. */
   readonly core: (effects: ClientEffects<M, O>) => ClientMachine<M, A>;
 }
 
-/** Requests of one connection: executed in the order in which they were made, each at most once. */
+/** A connection's session. Its requests execute in submission order, each at most once. */
 export interface GatewaySession<A, O> {
-  /** Calls `settled` once, later than this call. What is asked must not change until then. */
+  /** Calls `settled` once, asynchronously. Do not modify `asked` until then. */
   request(asked: A, settled: (outcome: O) => void): void;
-  /** Ends it. What is outstanding is given up without a word; whether it is executed is unknown. */
+  /** Releases the session. Pending requests get no callback, and may or may not execute. */
   close(): void;
 }
 
@@ -45,7 +44,7 @@ const spareMax = 1024;
 
 const tickMs = 10;
 
-/** One session and who waits in it. */
+/** A session and the callbacks of its pending requests. */
 interface Lane<M, A, O> {
   readonly core: ClientMachine<M, A>;
   readonly waiting: UnderWay<(outcome: O) => void>;
@@ -89,7 +88,7 @@ export class GatewaySessions<M, A, O> {
     };
   }
 
-  /** Ends every session and closes the socket and the door. May be called again. */
+  /** Ends every session, and closes the socket and the in-process connection. Idempotent. */
   async close(): Promise<void> {
     if (this.#closed) return;
     for (const { core, waiting } of this.#lanes) {
@@ -119,7 +118,7 @@ export class GatewaySessions<M, A, O> {
     return lane;
   }
 
-  /** Keeps an idle session for another connection, and gives up one that has something outstanding. */
+  /** Keeps an idle session for reuse. Closes the session if it has pending requests or the pool is full. */
   #release(lane: Lane<M, A, O>): void {
     lane.waiting.clear();
     if (this.#closed) return;

@@ -10,7 +10,7 @@ import { isAnnouncedSize } from '../spec/large-requests.js';
 /** Some members of each group, by the group's name. A client learns the others from them. */
 export type GroupMembers = Readonly<Record<string, readonly EndPoint[]>>;
 
-/** What a router does to the world. `T` is a message in any form. */
+/** A router's side effects. `T` is a message in any form. */
 export interface GroupRouterEffects<T> {
   send(member: EndPoint, message: T): void;
   /** Sends a `groupRequest`. */
@@ -45,7 +45,7 @@ class Group<T> {
   term = -1;
   /** The leader, or a guess while `term` is -1; `undefined` once that node has denied that it leads. */
   target: EndPoint | undefined;
-  /** What the client has sent since the group's last reply. */
+  /** The messages sent since the group's last reply. */
   readonly unanswered: T[] = [];
   unansweredBytes = 0;
   sentAtMs = 0;
@@ -130,7 +130,7 @@ export class GroupRouter<T> {
     return address;
   }
 
-  /** Takes a member's status. That of an unknown node is ignored. */
+  /** Handles a member's status. A status from an unknown node is ignored. */
   onStatus(source: EndPoint, status: GroupStatus, nowMs: number): void {
     if (!this.#groupOf.has(source) || !isGroupName(status.group)) return;
     const address = groupAddress(status.group);

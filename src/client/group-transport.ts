@@ -94,7 +94,7 @@ class GroupTransport<M> extends Transport<M> {
   };
 }
 
-/** Why no client can use `groups`, in one sentence; `undefined` if one can. */
+/** Returns why `groups` is invalid, in one sentence, or `undefined` if it is valid. */
 const groupsProblem = (groups: GroupMembers): string | undefined => {
   const entries = Object.entries(groups);
   if (entries.length === 0) return '"groups" is empty: list the members of at least one group';

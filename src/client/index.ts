@@ -1,4 +1,4 @@
-/** `ironkeel/client`: parts of clients, with sessions and without. */
+/** `ironkeel/client`: building blocks for clients, with or without sessions. */
 export * from '../spec/index.js';
 export { AskingCore, type AskingOutcome, type ClientWords } from './asking.js';
 export { AskingClient, type AskingClientOptions } from './asking-client.js';

@@ -1,22 +1,22 @@
-/** How a client that asks for little, or nothing, hears of other servers before the last one that it knows has left. */
+/** Member discovery: lets a mostly idle client learn of new servers before all those that it knows have left. */
 import type { EndPoint } from '../spec/endpoint.js';
 
-/** The time between two looks, where the caller does not say. */
+/** The default interval between membership polls. */
 export const lookMsDefault = 10_000;
 
-/** Whom to ask who the servers are: one after the other, so that many clients burden none of them much. */
+/** Chooses the server for each membership poll, round-robin to spread the load. */
 export class Lookout {
   #turn = 0;
   #isAnswered = true;
 
-  /** One of `serving`; all of `known` where the last look had no answer. */
+  /** Returns the next server of `serving`, or all of `known` if the last poll got no reply. */
   next(serving: readonly EndPoint[], known: readonly EndPoint[]): readonly EndPoint[] {
     const one = this.#isAnswered ? serving[this.#turn++ % serving.length] : undefined;
     this.#isAnswered = false;
     return one === undefined ? known : [one];
   }
 
-  /** A server said who they are. */
+  /** Records a reply to the last poll. */
   answered(): void {
     this.#isAnswered = true;
   }

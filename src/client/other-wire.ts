@@ -3,7 +3,7 @@ import { wireVersion } from '../network/frame.js';
 import type { OtherWire } from '../network/transport.js';
 import type { Timeout } from './failure.js';
 
-/** What was found and what to do, as one sentence without a full stop. */
+/** Describes the version mismatch and its fix, in one sentence without a full stop. */
 export const otherWireWords = ({ source, version }: OtherWire): string => {
   const advice =
     version < wireVersion

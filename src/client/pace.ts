@@ -1,73 +1,73 @@
 /**
- * How many requests a client has under way at a time. A service that is asked for more than it can do has its queues
- * full of what clients have given up by the time it is answered, and answers nobody. So a client that waits long has
- * fewer under way, and more again while answers come soon (additive increase, multiplicative decrease: Chiu and Jain,
- * 1989). What has to wait meanwhile is not asked again, and costs the service nothing.
+ * Client congestion control. An overloaded service fills its queues with requests that time out before it gets to them,
+ * and so does no useful work. A client therefore lowers its limit on requests in flight when replies are slow, and
+ * raises it while they are fast (additive increase, multiplicative decrease: Chiu and Jain, 1989). Requests over the
+ * limit wait in the client, and cost the service nothing.
  */
 
-/** The share of the last answer in `#expectedMs`: who expects too little asks again in vain, so that rises soon. */
+/** The weight of the latest sample in `#expectedMs`. It rises fast, because a low estimate causes needless retries. */
 const smoothing = { up: 1 / 2, down: 1 / 8 };
 
-/** So many times what an answer usually takes, most answers take less. */
+/** Most replies arrive within this multiple of the expected latency. */
 const hopelessFactor = 3;
 
-/** The pace of one client. */
+/** One client's congestion control state. */
 export class Pace {
   readonly #slowMs: number;
   readonly #waitMsMax: number;
-  /** One at first, since one may be a megabyte; twice as many with each round of answers that come soon. */
+  /** The congestion window. It starts at 1, because a request may be a megabyte, and at first doubles every round. */
   #limit = 1;
-  /** The most that were under way lately. A limit that was never tried is not raised (as in RFC 7661). */
+  /** The recent peak of requests in flight. An underused limit is not raised (as in RFC 7661). */
   #tried = 0;
-  /** Up to here the limit rises with every answer, and above it with every round of them. */
+  /** The slow-start threshold: the limit grows by 1 per reply below it, and by 1 per round above it. */
   #soon = Infinity;
   #quickestMs = Infinity;
   #expectedMs = 0;
-  /** The longest wait in vain since the last answer. */
+  /** The longest wait that has expired since the last reply. */
   #silentMs = 0;
-  /** When the first and the last of a row of answers came that took longer than any is waited for. */
+  /** The arrival times of the first and last in a series of replies slower than `#waitMsMax`. */
   #stalledAtMs = Infinity;
   #lateAtMs = Number.NEGATIVE_INFINITY;
   #slowedAtMs = Number.NEGATIVE_INFINITY;
-  /** Until when requests count that were given up: the service has them still. In order. */
+  /** When each abandoned request stops counting against the limit, ascending. The service may still have it queued. */
   #givenUp: number[] = [];
   #holdsBack = false;
 
-  /** No answer that comes within `slowMs` is slow; none is waited for longer than `waitMsMax`. */
+  /** A reply within `slowMs` never counts as slow. `waitMsMax` caps the retry delay. */
   constructor(slowMs: number, waitMsMax: number) {
     this.#slowMs = slowMs;
     this.#waitMsMax = waitMsMax;
   }
 
-  /** Whether requests wait for the service, and not for a session or for room in its window. */
+  /** Whether congestion control is delaying requests, as opposed to a missing session or a full session window. */
   get holdsBack(): boolean {
     return this.#holdsBack;
   }
 
-  /** How long an answer takes, by all that is known. */
+  /** The estimated reply latency. */
   get expectedMs(): number {
     return Math.max(this.#expectedMs, this.#silentMs);
   }
 
-  /** How long an answer is waited for before the client asks again. */
+  /** The delay before the first retry. */
   get waitMs(): number {
     return Math.min(Math.max(2 * this.expectedMs, this.#slowMs), this.#waitMsMax);
   }
 
   /**
-   * What is held back, and has so long left of `timeoutMs`, would be answered too late, and others because of it. It
-   * may wait a quarter of its time at least.
+   * How long before its deadline a delayed request is dropped. Sent any later, it would probably time out and only slow
+   * other requests. A request may always wait for a quarter of `timeoutMs`.
    */
   hopelessMs(timeoutMs: number): number {
     return this.#holdsBack ? Math.min(hopelessFactor * this.expectedMs, 0.75 * timeoutMs) : 0;
   }
 
-  /** When one that was given up counts no more; `Infinity` where there is none. */
+  /** When the next abandoned request stops counting, or `Infinity` if there is none. */
   get roomAtMs(): number {
     return this.#givenUp[0] ?? Infinity;
   }
 
-  /** Whether one more may be sent where `underWay` are. */
+  /** Whether another request may be sent while `underWay` requests are in flight. */
   allows(underWay: number, nowMs: number): boolean {
     while (this.roomAtMs <= nowMs) this.#givenUp.shift();
     this.#holdsBack = underWay + this.#givenUp.length >= this.#limit;
@@ -75,7 +75,7 @@ export class Pace {
     return !this.#holdsBack;
   }
 
-  /** An answer took `ms`. */
+  /** Records a reply with a latency of `ms`. */
   answeredAfter(ms: number, nowMs: number): void {
     this.#quickestMs = Math.min(this.#quickestMs, ms);
     const offMs = this.#telling(ms, nowMs) - this.#expectedMs;
@@ -85,22 +85,22 @@ export class Pace {
     else if (this.#limit < 2 * (this.#tried + 1)) this.#limit += this.#limit < this.#soon ? 1 : 1 / this.#limit;
   }
 
-  /** There was no answer for `ms`. */
+  /** Records a wait of `ms` without a reply. */
   silentFor(ms: number, nowMs: number): void {
     this.#silentMs = Math.max(this.#silentMs, ms);
-    // Before the first answer the way may just be long.
+    // Before the first reply, silence may only mean a long round trip.
     if (this.#quickestMs < Infinity) this.#slowDown(ms, nowMs);
   }
 
-  /** So many that were sent have no answer, and nobody waits for one any more. */
+  /** Records that `count` requests in flight were abandoned. */
   gaveUp(count: number, nowMs: number): void {
     const untilMs = Math.max(nowMs + this.waitMs, this.#givenUp.at(-1) ?? 0);
     for (let i = 0; i < count; i++) this.#givenUp.push(untilMs);
   }
 
   /**
-   * What an answer that took `ms` says of those to come. All that was under way through an election, a partition or the
-   * move of a range has waited that out, once. The service is that slow only if what is asked afterwards waits as well.
+   * The latency sample for a reply that took `ms`. An election, a partition or a range move delays all requests in
+   * flight once, so the sample is capped. It counts in full only if requests sent after the stall are slow too.
    */
   #telling(ms: number, nowMs: number): number {
     const askedAtMs = nowMs - ms;
@@ -114,7 +114,7 @@ export class Pace {
   }
 
   #slowDown(ms: number, nowMs: number): void {
-    // What was sent before the client slowed down says nothing about the pace of now.
+    // A request sent before the last decrease says nothing about the current limit.
     if (nowMs - ms < this.#slowedAtMs) return;
     this.#slowedAtMs = nowMs;
     this.#limit = Math.max(this.#limit / 2, 1);

@@ -1,7 +1,4 @@
-/**
- * What the core of every client does with what it is asked, whatever its system: an id for each request, a queue before
- * it is sent, a deadline, one outcome, and the times at which there is something to do.
- */
+/** The base of every client core: request IDs, the send queue, deadlines, timers, and one outcome per request. */
 import type { EndPoint } from '../spec/endpoint.js';
 import { successor } from '../spec/nat.js';
 import { type Closed, closedError, overloaded, type Timeout, timedOut } from './failure.js';
@@ -9,7 +6,7 @@ import { RetryClock, type RetryOptions } from './retry-clock.js';
 import type { ClientEffects, ClientMachine } from './session-port.js';
 import { WaitingQueue } from './waiting-queue.js';
 
-/** What a client was asked. */
+/** A submitted request, with its ID and deadline. */
 export interface Request<A> {
   readonly id: number;
   readonly asked: A;
@@ -17,14 +14,14 @@ export interface Request<A> {
   readonly deadlineMs: number;
 }
 
-/** A request by its id, and how it ended. */
+/** A request's ID and outcome. */
 export type Ended<O> = readonly [id: number, outcome: O];
 
-/** A client as a deterministic state machine. `M` its messages, `A` what it is asked, `O` how that ends. */
+/** A client as a deterministic state machine, with messages `M`, requests `A` and outcomes `O`. */
 export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   protected readonly effects: ClientEffects<M, O>;
   protected readonly clock: RetryClock;
-  /** What is to be sent, or to be sent anew. */
+  /** Requests waiting to be sent or resubmitted. */
   protected readonly waiting = new WaitingQueue<Request<A>>();
   #nextId: number;
   #unsettled = 0;
@@ -36,28 +33,28 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
     this.#nextId = firstId;
   }
 
-  /** An outcome without an answer. */
+  /** Wraps an error as an outcome. */
   protected abstract readonly failed: (error: Timeout | Closed) => O;
-  /** Whether `source` is one of those that are asked. */
+  /** Whether `source` is a server of this client. */
   protected abstract isServer(source: EndPoint): boolean;
-  /** Sends what waits, as far as there is room. */
+  /** Sends as many queued requests as the limits allow. */
   protected abstract advance(nowMs: number): void;
-  /** Gives up what was sent and is overdue. */
+  /** Removes the requests in flight that are past their deadlines, and returns their outcomes. */
   protected abstract takeOverdue(nowMs: number): readonly Ended<O>[];
-  /** Asks again where the wait for an answer is over; for nothing once the client is no longer `busy`. */
+  /** Sends the retries that are due. It must send nothing if the client is no longer `busy`. */
   protected abstract askAgain(nowMs: number): void;
-  /** The next deadline, or end of a wait, of what was sent. */
+  /** The earliest deadline or retry time of the requests in flight. */
   protected abstract nextWakeMs(nowMs: number): number;
-  /** Ends the sessions and gives up all that was sent. */
+  /** Ends the sessions, abandons all requests in flight, and returns their outcomes. */
   protected abstract leaveAll(): readonly Ended<O>[];
   abstract onPacket(source: EndPoint, message: M, nowMs: number): void;
 
-  /** Whether some request waits for its outcome. */
+  /** Whether any request is pending. */
   get busy(): boolean {
     return this.#unsettled > 0;
   }
 
-  /** When `onTime` wants to be called; `Infinity` while no request waits for its outcome. */
+  /** When to call `onTime` next, or `Infinity` if no request is pending. */
   get wakeAtMs(): number {
     return this.busy ? this.clock.wakeAtMs : Infinity;
   }
@@ -68,8 +65,8 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   }
 
   /**
-   * Has `asked`, which must not change until then, done at most once; the request's id. It settles by `timeoutMs` from
-   * now, and not during this call.
+   * Queues a request and returns its ID. It settles within `timeoutMs`, but never during this call. Do not modify
+   * `asked` until then. It executes at most once if the servers deduplicate retries.
    */
   request(nowMs: number, asked: A, timeoutMs: number): number {
     const id = this.#nextId;
@@ -82,7 +79,7 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
     return id;
   }
 
-  /** Reports what was not answered in time, and asks again where the wait for an answer is over. */
+  /** Fails the requests that have timed out, and sends the retries that are due. */
   onTime(nowMs: number): void {
     if (nowMs < this.clock.wakeAtMs) return;
     const overdue = this.takeOverdue(nowMs);
@@ -95,7 +92,7 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
     this.advance(nowMs);
   }
 
-  /** The cluster's birth, as `source` tells; whether that is a server. */
+  /** Handles the cluster ID that `source` reports. Returns `false`, and ignores it, if `source` is not a server. */
   onBirth(source: EndPoint, birth: number, nowMs: number): boolean {
     if (!this.isServer(source)) return false;
     const isAnother = this.#birth !== undefined && this.#birth !== birth;
@@ -104,7 +101,7 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
     return true;
   }
 
-  /** Ends the client's sessions; what waits for its outcome fails as `Closed`. */
+  /** Ends the client's sessions. Pending requests fail with `Closed`. */
   close(): void {
     const sent = this.leaveAll();
     const unsent = this.waiting.takeExpired(Infinity);
@@ -113,15 +110,15 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
 
   readonly #hopelessMs = ({ timeoutMs }: Request<A>): number => this.clock.hopelessMs(timeoutMs);
 
-  /** Nothing that the servers knew before is known any more. */
+  /** Called when the cluster ID changes. The servers then have none of the client's earlier sessions. */
   protected onAnotherBirth(_nowMs: number): void {}
 
-  /** The outcome of what was not sent in time. */
+  /** The outcome of a request that timed out in the queue. */
   protected unsent(timeoutMs: number): O {
     return this.failed(this.clock.holdsBack ? overloaded(timeoutMs) : timedOut(timeoutMs, false));
   }
 
-  /** Tells how requests ended. */
+  /** Reports the outcomes of finished requests. */
   protected end(ended: readonly Ended<O>[]): void {
     this.#unsettled -= ended.length;
     for (const [id, outcome] of ended) this.effects.settled(id, outcome);

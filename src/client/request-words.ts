@@ -1,4 +1,4 @@
-/** A request as one line of text, such as `put greeting "hello world"`: the form in which clients are asked. */
+/** Parses and formats a request as one line of text, such as `put greeting "hello world"`. */
 
 const quoted = /"(?:[^"\\]|\\.)*"/;
 const word = new RegExp(`${quoted.source}(?=\\s|$)|\\S+`, 'g');

@@ -1,24 +1,22 @@
-/**
- * When a client asks again: waits that grow, that follow how long answers take lately, and that differ between clients.
- */
+/** Retry timing: exponential backoff with jitter, adapted to recent latency. */
 
 import { Pace } from './pace.js';
 
-/** How long a client waits for answers. */
+/** A client's retry settings. */
 export interface RetryOptions {
   /**
-   * The first wait for an answer, longer where answers take longer lately; further ones are half as long again each
-   * time, up to `retryMsMax`.
+   * The delay before the first retry. It is extended if recent replies were slow. Each further delay is 1.5 times the
+   * last, up to `retryMsMax`.
    */
   readonly retryMs: number;
   readonly retryMsMax: number;
-  /** From 0 to 1: spreads retries, so that clients that lost one server do not ask the next all at once. */
+  /** Returns a number from 0 to 1 for jitter, so that the clients of a failed server do not all retry at once. */
   readonly random: () => number;
-  /** Whether the client has fewer requests under way where answers are slow, as those that programs use have. */
+  /** Enables congestion control: the client keeps fewer requests in flight while replies are slow. */
   readonly paced?: boolean;
 }
 
-/** Something that is sent again where no answer comes. */
+/** The retry state of a message. */
 export interface Retry {
   retryAtMs: number;
   waitMs: number;
@@ -26,16 +24,16 @@ export interface Retry {
 
 const backOff = 1.5;
 
-/** The share of the last answer in `#usualMs`. */
+/** The weight of the latest sample in `#usualMs`. */
 const smoothing = 1 / 8;
 
-/** The times of one client. */
+/** One client's retry timing and next wake-up time. */
 export class RetryClock {
   readonly #options: RetryOptions;
   readonly #pace: Pace | undefined;
-  /** How long answers took lately, from the first try on. */
+  /** The moving average of reply latency, measured from the first transmission. */
   #usualMs = 0;
-  /** Requests of one moment share it, so that they are sent again in one bundle. */
+  /** The jitter factor. Requests sent together share it, so their retries fit in one bundle. */
   #spread: number;
   #wakeAtMs = Infinity;
 
@@ -45,17 +43,17 @@ export class RetryClock {
     this.#spread = this.#drawSpread();
   }
 
-  /** No deadline and no retry lies before it. */
+  /** A lower bound on the next deadline or retry time. */
   get wakeAtMs(): number {
     return this.#wakeAtMs;
   }
 
-  /** Something is to be done at `timeMs`. */
+  /** Requests a wake-up no later than `timeMs`. */
   wakeBy(timeMs: number): void {
     if (timeMs < this.#wakeAtMs) this.#wakeAtMs = timeMs;
   }
 
-  /** Nothing is to be done before `timeMs`: for who has looked at all there is. */
+  /** Overwrites the wake-up time. The caller must have considered every deadline and retry. */
   sleepUntil(timeMs: number): void {
     this.#wakeAtMs = timeMs;
   }
@@ -66,52 +64,52 @@ export class RetryClock {
     if (nowMs !== undefined) this.#pace?.answeredAfter(ms, nowMs);
   }
 
-  /** Whether one more request may be sent where `underWay` have no answer yet. */
+  /** Whether another request may be sent while `underWay` requests are in flight. */
   allows(underWay: number, nowMs: number): boolean {
     if (this.#pace?.allows(underWay, nowMs) ?? true) return true;
     this.wakeBy(this.#pace?.roomAtMs ?? Infinity);
     return false;
   }
 
-  /** So many requests that were sent have no answer, and nobody waits for one any more. */
+  /** Records that `count` requests in flight were abandoned. */
   gaveUp(count: number, nowMs: number): void {
     this.#pace?.gaveUp(count, nowMs);
   }
 
-  /** Whether requests wait because the service is asked for more than it can do. */
+  /** Whether congestion control is delaying requests. */
   get holdsBack(): boolean {
     return this.#pace?.holdsBack ?? false;
   }
 
-  /** As that of `Pace`; 0 without one. */
+  /** How long before its deadline a queued request is dropped under overload; 0 without congestion control. */
   hopelessMs(timeoutMs: number): number {
     return this.#pace?.hopelessMs(timeoutMs) ?? 0;
   }
 
   /**
-   * The wait for an answer to a request that is sent for the first time. A service that is slow under load gets slower
-   * where it is asked everything twice.
+   * The delay before a request's first retry. It follows recent latency, because needless retries make a loaded service
+   * even slower.
    */
   get firstWaitMs(): number {
     const { retryMs, retryMsMax } = this.#options;
     return this.#pace?.waitMs ?? Math.min(Math.max(retryMs, 2 * this.#usualMs), retryMsMax);
   }
 
-  /** When a wait that begins now is over. */
+  /** Adds jitter to `waitMs`, schedules a wake-up for the end of the wait, and returns that time. */
   after(nowMs: number, waitMs: number): number {
     const atMs = nowMs + Math.ceil(waitMs * this.#spread);
     this.wakeBy(atMs);
     return atMs;
   }
 
-  /** Begins the next, longer, wait of `retry`. */
+  /** Increases the delay of `retry`, and schedules its next attempt. */
   backOff(retry: Retry, nowMs: number): void {
     this.#pace?.silentFor(retry.waitMs, nowMs);
     retry.waitMs = Math.min(retry.waitMs * backOff, this.#options.retryMsMax);
     retry.retryAtMs = this.after(nowMs, retry.waitMs);
   }
 
-  /** What is sent from now on is sent again at other times than what was sent before. */
+  /** Picks a new jitter factor for the waits that follow. */
   spreadAnew(): void {
     this.#spread = this.#drawSpread();
   }

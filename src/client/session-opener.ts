@@ -1,18 +1,18 @@
 /**
- * How a client comes by a session: one question under way at a time, the same at each try, so that a server opens one
- * session for all of them, and the answer to any try will do.
+ * Opens sessions, one at a time. Every retry sends the same message, so the server opens only one session and a reply
+ * to any attempt will do.
  */
 import type { Retry, RetryClock, RetryOptions } from './retry-clock.js';
 
-/** The question for a session that is under way. `M` the message, `T` whom it is sent to. */
+/** A pending request to open a session. `M` is the message type, and `T` the target type. */
 export interface Opening<M, T> extends Retry {
   readonly message: M;
   target: T;
-  /** Times that nobody answered. */
+  /** The number of unanswered attempts. */
   tries: number;
 }
 
-/** The longest pause, in longest waits between two tries. */
+/** Caps the backoff before the client opens another session, as a multiple of `retryMsMax`. */
 const pauseMaxInWaits = 8;
 
 /** Opens the sessions of one client. */
@@ -22,7 +22,7 @@ export class SessionOpener<M, T> {
   #underWay: Opening<M, T> | undefined;
   #pauseMs = 0;
   #notBeforeMs = 0;
-  /** Sessions that expired soon after they were opened, one after the other. */
+  /** The number of consecutive sessions that expired soon after they were opened. */
   #shortLived = 0;
 
   constructor(options: RetryOptions, clock: RetryClock) {
@@ -30,19 +30,19 @@ export class SessionOpener<M, T> {
     this.#clock = clock;
   }
 
-  /** The question that has no answer yet. */
+  /** The pending open request, if any. */
   get underWay(): Opening<M, T> | undefined {
     return this.#underWay;
   }
 
-  /** When the question is asked again; `Infinity` where there is none. */
+  /** When to retry the pending request, or `Infinity` if there is none. */
   get retryAtMs(): number {
     return this.#underWay?.retryAtMs ?? Infinity;
   }
 
   /**
-   * Begins to ask `target`; the message to send, none while a question is under way or in a pause, whose end the clock
-   * is told.
+   * Starts opening a session at `target`, and returns the message to send. Returns `undefined` if a request is already
+   * pending, or during a backoff, for whose end it schedules a wake-up.
    */
   begin(nowMs: number, target: T, message: () => M): M | undefined {
     if (this.#underWay !== undefined) return undefined;
@@ -56,26 +56,26 @@ export class SessionOpener<M, T> {
     return this.#underWay.message;
   }
 
-  /** The question, if its wait for an answer is over; the caller sends it again. */
+  /** Returns the pending request if its retry is due. The caller resends it. */
   due(nowMs: number): Opening<M, T> | undefined {
     return nowMs >= this.retryAtMs ? this.#underWay : undefined;
   }
 
-  /** Counts a try without an answer, and begins a longer wait. */
+  /** Counts an unanswered attempt, and backs off. */
   again(opening: Opening<M, T>, nowMs: number): void {
     opening.tries++;
     this.#clock.backOff(opening, nowMs);
   }
 
-  /** The question is answered, or nobody needs the answer any more. */
+  /** Clears the pending request, once it is answered or no longer needed. */
   end(): void {
     this.#underWay = undefined;
   }
 
   /**
-   * A session that was opened at `openedAtMs` has expired. Where one after the other dies young there are more sessions
-   * in use than the servers remember, and each that is opened ends another: the client pauses, twice as long each time,
-   * so that those of others live until they are answered.
+   * Records that the session opened at `openedAtMs` has expired. Repeated early expiry suggests that the servers'
+   * session table is full, and that each new session evicts another. The client then backs off exponentially, so that
+   * other clients' sessions last long enough to get their replies.
    */
   expired(openedAtMs: number, nowMs: number): void {
     const { retryMsMax } = this.#options;
@@ -86,7 +86,7 @@ export class SessionOpener<M, T> {
     } else this.#pause(nowMs);
   }
 
-  /** The servers have no room for another session now: the client pauses, twice as long each time. */
+  /** Records that the servers have no capacity for another session. The client backs off exponentially. */
   refused(nowMs: number): void {
     this.end();
     this.#pause(nowMs);
@@ -95,7 +95,7 @@ export class SessionOpener<M, T> {
   #pause(nowMs: number): void {
     const { retryMs, retryMsMax } = this.#options;
     this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, retryMs), pauseMaxInWaits * retryMsMax);
-    // Those that lost their sessions at one moment come back at different ones.
+    // Add jitter, so that clients that lost their sessions together do not return together.
     this.#clock.spreadAnew();
     this.#notBeforeMs = this.#clock.after(nowMs, this.#pauseMs);
   }

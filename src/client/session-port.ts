@@ -1,4 +1,4 @@
-/** A client's core on a socket. The light way in: outcomes come by callback, and the caller tells the time. */
+/** Runs a client core on a socket. This low-level API reports outcomes by callback, and the caller owns the timer. */
 import type * as dgram from 'node:dgram';
 import { monotonicNowMs } from '../host/real-time.js';
 import type { Codec } from '../network/codec/codec.js';
@@ -14,7 +14,7 @@ import { lookMsDefault } from './lookout.js';
 import { otherWireWords, withCause } from './other-wire.js';
 import { type Seat, SharedSocket } from './shared-socket.js';
 
-/** The socket of a client. */
+/** Options for a client's socket. */
 export interface ClientSocketOptions {
   /** The cluster's name, as in its configuration. */
   readonly cluster: string;
@@ -31,27 +31,27 @@ export interface ClientSocketOptions {
   readonly inboxMessagesMax?: number;
   /** For a cluster that has keys. */
   readonly keys?: ClientKeys | undefined;
-  /** Another dgram module, where datagrams travel otherwise. */
+  /** A replacement for Node's dgram module, to carry datagrams some other way. */
   readonly dgram?: typeof dgram;
 }
 
-/** What a client with a session may choose; each system has defaults of its own for the numbers. */
+/** Options for a session client. Each system has its own numeric defaults. */
 export interface SessionClientOptions extends ClientSocketOptions {
   /** Whether requests are executed in the order in which they were made. Default false. */
   readonly ordered?: boolean;
-  /** Requests that may be outstanding, at most the window that the cluster gives a session; more wait. */
+  /** The limit on requests in flight, at most the cluster's session window. Further requests are queued. */
   readonly window?: number;
-  /** The first wait for an answer before the client asks again, and the longest. */
+  /** The initial retry delay. `retryMsMax` caps the backoff. */
   readonly retryMs?: number;
   readonly retryMsMax?: number;
-  /** How often the client asks who the servers are, also while it is idle. Default 10,000. */
+  /** The interval between membership polls, which continue while the client is idle. Default 10,000. */
   readonly lookMs?: number;
 }
 
-/** In what clients on one socket may differ. */
+/** The options that may differ between clients on one socket. */
 export type SessionChoices = Pick<SessionClientOptions, 'ordered' | 'window' | 'retryMs' | 'retryMsMax'>;
 
-/** Tells people, by the way that Node has for it, why they wait in vain; once for each socket. */
+/** Emits a process warning, once per socket, if a node uses another wire version and so cannot serve this client. */
 const warnOfOtherBuild = (): ((source: EndPoint, version: number) => void) => {
   let isTold = false;
   return (source, version) => {
@@ -61,7 +61,7 @@ const warnOfOtherBuild = (): ((source: EndPoint, version: number) => void) => {
   };
 };
 
-/** The transport options of a client of `system`. `Left`: why it can have none, in one sentence. */
+/** The transport options for a client of `system`, or a `Left` with a one-sentence reason. */
 export const clientTransportOptions = <M>(
   system: string,
   codec: Codec<M>,
@@ -77,7 +77,7 @@ export const clientTransportOptions = <M>(
     clusterName: wireName(cluster, system),
     codec,
     datagramBytesMax,
-    // Each datagram's messages are taken at once: as many as one may hold can wait.
+    // By default the inbox is drained after each datagram, so it only has to hold one bundle.
     inboxMessagesMax: inboxMessagesMax ?? bundleMessagesDefault,
     readsBytes: inboxMessagesMax !== undefined,
     messageIdBase: Date.now() * 16,
@@ -91,7 +91,8 @@ export const clientTransportOptions = <M>(
 };
 
 /**
- * Opens a socket to a cluster of `system`, at any free port or at the end point `me`. `Left`: why not, in one sentence.
+ * Opens a socket to a cluster of `system`, bound to `me` or to any free port. On failure, returns a `Left` with a
+ * one-sentence reason.
  */
 export const openClientSocket = async <M>(
   system: string,
@@ -103,49 +104,47 @@ export const openClientSocket = async <M>(
   return E.isLeft(made) ? made : openTransport(made.right);
 };
 
-/** A client as a deterministic state machine. `M` its messages, `A` what is asked of it. */
+/** A client as a deterministic state machine, with messages `M` and requests `A`. */
 export interface ClientMachine<M, A> {
-  /** Whether something waits for its outcome. */
+  /** Whether any request is pending. */
   readonly busy: boolean;
-  /** When `onTime` wants to be called; `Infinity` while nothing waits for its outcome. */
+  /** When to call `onTime` next, or `Infinity` if no request is pending. */
   readonly wakeAtMs: number;
-  /** Asks; the id of the request. It settles by `timeoutMs` from now, and not during this call. */
+  /** Submits a request and returns its ID. It settles within `timeoutMs`, but never during this call. */
   request(nowMs: number, asked: A, timeoutMs: number): number;
-  /** Takes a packet from anywhere. */
+  /** Handles a packet, which may come from any sender. */
   onPacket(source: EndPoint, message: M, nowMs: number): void;
-  /** Asks again or gives up, as the time tells. */
+  /** Handles the retries and timeouts that are due. */
   onTime(nowMs: number): void;
   /**
-   * `source` speaks in this birth of the cluster; whether it is a server. Where it is another birth than before, no
-   * session of before is known there, and nothing of it is executed any more.
+   * Handles the cluster ID that `source` reports, and returns whether `source` is a server. If the ID has changed, all
+   * earlier sessions are gone, and their requests will no longer execute.
    */
   onBirth?(source: EndPoint, birth: number, nowMs: number): boolean;
-  /** Sends what it asked to `defer`. */
+  /** Sends the messages for which the core called `defer`. */
   flush?(nowMs: number): void;
-  /** Asks who the servers are by now. */
+  /** Polls for the current list of servers. */
   look?(): void;
-  /** Settles what waits. */
+  /** Settles all pending requests. */
   close(): unknown;
 }
 
-/** What a core does to the world. `O` is how a request ends. */
+/** The side effects of a client core. `O` is the outcome of a request. */
 export interface ClientEffects<M, O> {
   /**
-   * Sends `message` to each target, with all else that is sent in this turn. `false` where one did not take it, which
-   * only a node in the same process may say.
+   * Sends `message` to each target, bundled with the other messages of this event-loop turn. Returns `false` if a
+   * target refused it, which only a node in the same process can do.
    */
   send(targets: readonly EndPoint[], message: M): boolean;
-  /** Somebody is a server by now, and has this public key. */
+  /** Registers the public key of a newly discovered server. */
   know?(server: EndPoint, key: string): void;
-  /** Tells once for each request how it ended; new ones may be made from there. */
+  /** Reports a request's outcome, once. The callback may submit new requests. */
   settled(id: number, outcome: O): void;
-  /**
-   * Has `flush` called soon, so that what is asked for meanwhile leaves together. Without it a core sends at once.
-   */
+  /** Schedules a call to `flush`, so that requests made until then are batched. Without it, a core sends at once. */
   defer?(): void;
 }
 
-/** One client and its socket, which others may share. `O` is how a request ends. */
+/** A client and its socket, which other clients may share. `O` is the outcome of a request. */
 export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
   protected readonly socket: SharedSocket<M>;
   protected readonly core: C;
@@ -156,8 +155,8 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
   #onWake: () => void = () => undefined;
 
   /**
-   * Takes over a transport, or a place on a socket; throws where that is closed. `coreOf` makes the core, which must
-   * not send yet.
+   * Takes over a transport, or attaches to a shared socket. Throws if the shared socket is closed. `coreOf` creates the
+   * core, which must not send during construction.
    */
   constructor(
     on: Transport<M> | SharedSocket<M>,
@@ -188,12 +187,12 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
     this.#looking = setInterval(() => this.core.look?.(), lookMs).unref();
   }
 
-  /** Calls back once for each request, when its outcome is known; new requests may be made from there. */
+  /** Sets the callback that receives each request's outcome, once. It may submit new requests. */
   onSettled(callback: (id: number, outcome: O) => void): void {
     this.#onSettled = callback;
   }
 
-  /** Calls back where `wakeAtMs` may have changed otherwise than by a call of `request` or `onTime`. */
+  /** Sets the callback that runs when `wakeAtMs` may have changed outside `request` and `onTime`. */
   onWake(callback: () => void): void {
     this.#onWake = callback;
   }
@@ -203,35 +202,35 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
     return this.socket.transport.me;
   }
 
-  /** Whether some request waits for its outcome. */
+  /** Whether any request is pending. */
   get busy(): boolean {
     return this.core.busy;
   }
 
-  /** When `onTime` has something to do; `Infinity` while no request waits for its outcome. */
+  /** When to call `onTime` next, or `Infinity` if no request is pending. */
   get wakeAtMs(): number {
     return this.core.wakeAtMs;
   }
 
   /**
-   * Makes a request; its id. It settles later than this call and at the latest `timeoutMs` from now. Requests made
-   * together leave together.
+   * Submits a request and returns its ID. It settles within `timeoutMs`, but never during this call. Requests made in
+   * the same event-loop turn are sent together.
    */
   request(asked: A, timeoutMs: number): number {
     return this.core.request(monotonicNowMs(), asked, timeoutMs);
   }
 
-  /** Asks again or gives up, as the time tells. */
+  /** Handles the retries and timeouts that are due. */
   onTime(): void {
     this.core.onTime(monotonicNowMs());
   }
 
-  /** What waits for its outcome settles as `Closed`. The last client of a socket closes it. */
+  /** Fails pending requests with `Closed`. The last client of a socket also closes the socket. */
   async close(): Promise<void> {
     clearInterval(this.#looking);
     this.core.close();
     this.#seat.leave();
-    // With the last word of the core.
+    // Both branches flush the core's final messages.
     if (this.socket.size > 0) this.socket.transport.flush();
     else await this.socket.close();
   }

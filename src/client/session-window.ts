@@ -1,21 +1,21 @@
-/** The requests of a session that have a seqno and no outcome: what a server must be able to answer again. */
+/** A session's requests in flight. A server must be able to repeat its replies to them. */
 import { successor } from '../spec/nat.js';
 
-/** A session with which a client may go on: every seqno below `next` is settled. */
+/** A session that a client can resume. Every sequence number below `next` is settled. */
 export interface OpenSession<S> {
-  /** Its identity, as the system's messages have it. */
+  /** The session ID, as it appears in the system's messages. */
   readonly session: S;
   readonly next: number;
-  /** By the clock of the clients that use it. */
+  /** When the session was opened, on the client's clock. */
   readonly openedAtMs: number;
 }
 
-/** What a window writes into a request: the seqno that it gave it. */
+/** A request to which a window assigns a sequence number. */
 export interface Numbered {
   seqno: number;
 }
 
-/** A session's outstanding requests, by seqno: a ring, since they lie between the floor and the floor plus the size. */
+/** A session's outstanding requests, in a ring buffer indexed by sequence number. */
 export class SessionWindow<S, R extends Numbered> {
   readonly session: S;
   readonly openedAtMs: number;
@@ -24,7 +24,7 @@ export class SessionWindow<S, R extends Numbered> {
   #next: number;
   #count = 0;
 
-  /** `size`: the seqnos from its floor on that the session may use. */
+  /** `size` is how many sequence numbers the session may use, starting at its floor. */
   constructor({ session, next, openedAtMs }: OpenSession<S>, size: number) {
     this.session = session;
     this.openedAtMs = openedAtMs;
@@ -33,7 +33,7 @@ export class SessionWindow<S, R extends Numbered> {
     this.#next = next;
   }
 
-  /** The lowest seqno that is not settled; the next one to be used where all are. */
+  /** The lowest unsettled sequence number, or `next` if all are settled. */
   get floor(): number {
     return this.#floor;
   }
@@ -43,7 +43,7 @@ export class SessionWindow<S, R extends Numbered> {
     return this.#next;
   }
 
-  /** Requests outstanding. */
+  /** The number of outstanding requests. */
   get size(): number {
     return this.#count;
   }
@@ -52,7 +52,7 @@ export class SessionWindow<S, R extends Numbered> {
     return this.#next - this.#floor >= this.#ring.length;
   }
 
-  /** Gives `request` the next seqno. Throws where the window is full. */
+  /** Assigns the next sequence number to `request`. Throws if the window is full. */
   add(request: R): void {
     if (this.full) throw new Error('the session window is full');
     request.seqno = this.#next;
@@ -67,7 +67,7 @@ export class SessionWindow<S, R extends Numbered> {
     return this.#ring[seqno % this.#ring.length];
   }
 
-  /** Settles a request of the window; the floor rises over what is settled. */
+  /** Removes a request that is in the window, and advances the floor past all settled requests. */
   remove(request: R): void {
     const { length } = this.#ring;
     this.#ring[request.seqno % length] = undefined;
@@ -75,7 +75,7 @@ export class SessionWindow<S, R extends Numbered> {
     while (this.#floor < this.#next && this.#ring[this.#floor % length] === undefined) this.#floor++;
   }
 
-  /** What is outstanding, by seqno; an array of the caller's own. */
+  /** Returns the outstanding requests in sequence order, as a new array. */
   all(): readonly R[] {
     const all: R[] = [];
     for (let seqno = this.#floor; seqno < this.#next; seqno++) {

@@ -1,43 +1,40 @@
 /**
- * A socket and the clients on it, each with a session of its own. What they send to one server in one turn leaves in
- * one datagram, and so do the answers of one step (docs/adr/0028-what-travels-together.md).
+ * Multiplexes clients, each with its own session, on one socket. Their messages to a server in one event-loop turn
+ * share datagrams, as do the replies from a server's step (docs/adr/0028-what-travels-together.md).
  */
 import { nextTick } from 'node:process';
 import { monotonicNowMs } from '../host/real-time.js';
 import type { Transport } from '../network/transport.js';
 import type { EndPoint } from '../spec/endpoint.js';
 
-/** How the clients on one socket are told apart, in the messages `M` of a system. */
+/** How a shared socket routes a system's messages `M` to its clients. */
 export interface Naming<M> {
-  /**
-   * Under what number a client is known to whoever answers `message`, or to whom it answers: that of its session, or
-   * the token by which it asks for one.
-   */
+  /** The routing key of a request or reply: the session ID, or the token of a request to open a session. */
   readonly nameOf: (message: M) => number | undefined;
-  /** What all clients want to know, once in a turn: two messages of a server are the same where this gives the same. */
+  /** Returns a key if all clients should get `message`. Each server's messages are deduplicated by key in each turn. */
   readonly newsOf?: (message: M) => string | undefined;
 }
 
-/** A client, as its socket calls it. Times are those of `monotonicNowMs`. */
+/** The callbacks of a client on a shared socket. Times come from `monotonicNowMs`. */
 export interface Tenant<M> {
   onPacket(source: EndPoint, message: M, nowMs: number): void;
-  /** The turn ends in which it called `defer`. */
+  /** Called at the end of a turn in which the client called `defer`. */
   flush(nowMs: number): void;
   /** As in `ClientMachine`. */
   onBirth?(source: EndPoint, birth: number, nowMs: number): boolean;
 }
 
-/** A client's place on a socket. */
+/** A client's handle on a shared socket. */
 export interface Seat<M> {
-  /** Answers to `message`, which the client is about to send, are its own. */
+  /** Routes replies to `message` to this client. Call it before sending. */
   claim(message: M): void;
-  /** Has the client's `flush` called at the end of this turn; then all leaves that was given to the transport. */
+  /** Schedules the client's `flush` for the end of this turn, followed by a flush of the transport. */
   defer(): void;
-  /** It hears nothing more. May be called again. */
+  /** Detaches the client, which receives no further messages. Idempotent. */
   leave(): void;
 }
 
-/** Names under which one client is known, at most: clients do not wait for answers to more sessions at once. */
+/** The limit on routing keys per client. No client awaits replies in more sessions than this. */
 const namesMax = 16;
 
 interface Tenancy<M> {
@@ -47,7 +44,7 @@ interface Tenancy<M> {
   isDeferred: boolean;
 }
 
-/** Hands what comes to whom it concerns. A client that is alone gets everything. */
+/** Routes incoming messages to the clients that claimed them. A sole client gets every message. */
 export class SharedSocket<M> {
   readonly transport: Transport<M>;
   readonly #naming: Naming<M> | undefined;
@@ -55,12 +52,12 @@ export class SharedSocket<M> {
   readonly #byName = new Map<number, Tenancy<M>>();
   readonly #news = new Map<string, readonly [EndPoint, M]>();
   #deferred: Tenancy<M>[] = [];
-  /** The birth in which the transport speaks, and the server that told it: who comes later is not told again. */
+  /** The current cluster ID and a server's address. Kept for later clients, as the transport reports it only once. */
   #birth: readonly [source: EndPoint, birth: number] | undefined;
   #isFlushing = false;
   #isClosed = false;
 
-  /** Takes over `transport`. Without `naming` each client gets all that comes. */
+  /** Takes over `transport`. Without `naming`, every client gets every message. */
   constructor(transport: Transport<M>, naming?: Naming<M>) {
     this.transport = transport;
     this.#naming = naming;
@@ -68,12 +65,12 @@ export class SharedSocket<M> {
     transport.onBirth(this.#onBirth);
   }
 
-  /** How many clients it has. */
+  /** The number of attached clients. */
   get size(): number {
     return this.#all.size;
   }
 
-  /** Takes a client in. Throws where the socket is closed. */
+  /** Attaches a client. Throws if the socket is closed. */
   seat(tenant: Tenant<M>): Seat<M> {
     if (this.#isClosed) throw new Error('the shared socket closed with its last client; open a new one');
     const tenancy: Tenancy<M> = { tenant, names: new Set(), isDeferred: false };
@@ -86,7 +83,7 @@ export class SharedSocket<M> {
     };
   }
 
-  /** Takes a packet that came by the transport, or on another way. */
+  /** Routes a packet from the transport or from another source, such as an in-process connection. */
   receive(source: EndPoint, message: M, nowMs: number): void {
     if (this.#naming === undefined || this.#all.size === 1) {
       for (const { tenant } of this.#all) tenant.onPacket(source, message, nowMs);
@@ -100,7 +97,7 @@ export class SharedSocket<M> {
     this.#flushSoon();
   }
 
-  /** Sends what the transport was given, and closes it. May be called again. */
+  /** Flushes and closes the transport. Idempotent. */
   close(): Promise<void> {
     this.#isClosed = true;
     this.#all.clear();
@@ -112,7 +109,7 @@ export class SharedSocket<M> {
   #claim(tenancy: Tenancy<M>, message: M): void {
     const name = this.#naming?.nameOf(message);
     if (name === undefined || this.#byName.get(name) === tenancy || !this.#all.has(tenancy)) return;
-    // In another birth of the cluster a session may have the number that somebody else's had before.
+    // After a new bootstrap, the cluster may reuse a session ID that another client had.
     this.#byName.get(name)?.names.delete(name);
     this.#byName.set(name, tenancy);
     const [oldest = name] = tenancy.names.add(name);
@@ -137,7 +134,7 @@ export class SharedSocket<M> {
   #flushSoon(): void {
     if (this.#isFlushing) return;
     this.#isFlushing = true;
-    // After all promises that one datagram's replies fulfilled, with the requests that are made from there.
+    // Flush after the promise callbacks for a datagram's replies, so that the requests they make are batched.
     nextTick(this.#flush);
   }
 
@@ -145,7 +142,7 @@ export class SharedSocket<M> {
     if (this.#isClosed) return;
     const nowMs = monotonicNowMs();
     if (this.#news.size > 0) this.#tellNews(nowMs);
-    // With those that defer meanwhile, also anew.
+    // The loop also visits clients that call `defer` while it runs, even for a second time.
     for (const tenancy of this.#deferred) {
       tenancy.isDeferred = false;
       if (this.#all.has(tenancy)) tenancy.tenant.flush(nowMs);
@@ -174,7 +171,7 @@ export class SharedSocket<M> {
     const tenants = [...this.#all].map(({ tenant }) => tenant);
     const strangers = tenants.filter((tenant) => tenant.onBirth?.(source, birth, nowMs) !== true);
     if (strangers.length === tenants.length) return false;
-    // All speak in that birth from now on, so those must hear of it too who do not know this server yet.
+    // The whole socket now uses this cluster ID, so also notify the clients that do not know this server yet.
     const known = this.#birth?.[0] ?? source;
     for (const tenant of strangers) tenant.onBirth?.(known, birth, nowMs);
     this.#birth = [known, birth];

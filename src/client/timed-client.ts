@@ -1,14 +1,11 @@
-/**
- * A port with a timer of its own, which hands each outcome to who asked: what the clients that programs use are made
- * of.
- */
+/** Adds a timer and per-request callbacks to a port. The application-facing clients are built on it. */
 import { monotonicNowMs } from '../host/real-time.js';
 import { UnderWay } from './under-way.js';
 
 /** `setTimeout` replaces a longer delay with 1 ms. */
 const timerMsMax = 2 ** 31 - 1;
 
-/** A port as its timer needs it; `SessionPort` is one. */
+/** The port interface that `TimedClient` needs. `SessionPort` implements it. */
 export interface TimedPort<A, O> {
   readonly wakeAtMs: number;
   request(asked: A, timeoutMs: number): number;
@@ -18,7 +15,7 @@ export interface TimedPort<A, O> {
   close(): Promise<void>;
 }
 
-/** One client, its socket and its timer. `A` what is asked, `O` how that ends. */
+/** A client with its socket and timer. `A` is the request type, and `O` the outcome type. */
 export class TimedClient<A, O> {
   readonly #port: TimedPort<A, O>;
   readonly #settles = new UnderWay<(outcome: O) => void>();
@@ -33,18 +30,18 @@ export class TimedClient<A, O> {
     port.onWake(this.#arm);
   }
 
-  /** Whether it was closed: nothing may be asked any more. */
+  /** Whether the client is closed. If so, do not call `ask`. */
   get closed(): boolean {
     return this.#closed;
   }
 
-  /** Asks; `settle` is called once, later than this call and at the latest `timeoutMs` from now. */
+  /** Submits a request. Calls `settle` once, asynchronously, within `timeoutMs`. */
   ask(asked: A, timeoutMs: number, settle: (outcome: O) => void): void {
     this.#settles.put(this.#port.request(asked, timeoutMs), settle);
     this.#arm();
   }
 
-  /** Closes the socket; what is unanswered settles as closed. May be called again. */
+  /** Closes the socket. Pending requests fail with `Closed`. Idempotent. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
@@ -52,7 +49,7 @@ export class TimedClient<A, O> {
     await this.#port.close();
   }
 
-  // An armed timer that fires too early costs less than one that is moved with every request.
+  // Letting the timer fire early is cheaper than resetting it for every request.
   readonly #arm = (): void => {
     const { wakeAtMs } = this.#port;
     if (wakeAtMs >= this.#timerAtMs || this.#closed) return;

@@ -1,12 +1,12 @@
-/** What belongs to each request that has no outcome yet. */
+/** Holds a value for each pending request. */
 import { TurnoverMap } from '../host/turnover-map.js';
 
-/** Places of the ring at most; a power of two. */
+/** The ring's maximum capacity. It must be a power of two. */
 const placesMax = 1024;
 
 /**
- * By the request's id. Ids ascend and most requests end in their order, so they stand in a ring: a `Map` that fills and
- * empties all the time makes itself anew as often. It takes those that find their place taken.
+ * A map keyed by request ID. IDs ascend and most requests finish in order, so it uses a ring buffer: a `Map` that keeps
+ * filling and emptying would keep reallocating. Once the ring cannot grow, collisions go to an overflow map.
  */
 export class UnderWay<T> {
   #ids: number[] = [-1];
@@ -18,7 +18,7 @@ export class UnderWay<T> {
     return this.#inRing + this.#others.size;
   }
 
-  /** `id`: a natural number under which nothing stands. */
+  /** `id` must be a natural number that is not in use. */
   put(id: number, value: T): void {
     const at = id & (this.#ids.length - 1);
     if (this.#ids[at] === -1) {
@@ -31,7 +31,7 @@ export class UnderWay<T> {
     } else this.#others.set(id, value);
   }
 
-  /** What was put under `id`, once. */
+  /** Removes and returns the value for `id`. */
   take(id: number): T | undefined {
     const at = id & (this.#ids.length - 1);
     if (this.#ids[at] !== id) {
@@ -46,7 +46,7 @@ export class UnderWay<T> {
     return value;
   }
 
-  /** All that is there, by ascending id; an array of the caller's own. */
+  /** Returns all values in ID order, as a new array. */
   all(): T[] {
     const inRing = this.#ids.flatMap((id, at) => (id === -1 ? [] : [[id, this.#values[at] as T] as const]));
     return [...inRing, ...this.#others].sort(([a], [b]) => a - b).map(([, value]) => value);

@@ -1,35 +1,35 @@
-/** What was asked of a client and waits for a place in its session's window, first come, first served. */
+/** A FIFO queue of the requests that a client cannot send yet. */
 
-/** What waits, and how long. */
+/** A queue item with a deadline. */
 export interface Expiring {
   readonly deadlineMs: number;
 }
 
-/** Places of requests that were taken which are kept for others. */
+/** How many vacated slots the array may keep before it is dropped or compacted. */
 const emptyPlacesMax = 1024;
 
-/** Looks at the queue, at most, within the time by which its first request is taken out early. */
+/** Limits the wake-ups for early expiry to this many per `earlyMs` of the first request. */
 const looksPerEarly = 8;
 
 /** A queue in which each request waits until its deadline at most. */
 export class WaitingQueue<R extends Expiring> {
-  /** Those that wait stand from `#head` up to `#end`; `undefined` elsewhere. */
+  /** The queue occupies `#head` up to `#end`. All other slots are `undefined`. */
   #items: (R | undefined)[] = [];
   #head = 0;
   #end = 0;
-  /** Whether no deadline lies before that of one further ahead, as where all may wait equally long. */
+  /** Whether the deadlines are in ascending order, as they are if all requests have the same timeout. */
   #ascends = true;
 
   get empty(): boolean {
     return this.#head === this.#end;
   }
 
-  /** The first, which stays; `undefined` where none waits. */
+  /** Returns the first request without removing it, or `undefined` if the queue is empty. */
   get first(): R | undefined {
     return this.#items[this.#head];
   }
 
-  /** Whether `predicate` holds for all that wait. */
+  /** Whether `predicate` holds for every queued request. */
   every(predicate: (request: R) => boolean): boolean {
     for (let i = this.#head; i < this.#end; i++) if (!predicate(this.#items[i] as R)) return false;
     return true;
@@ -40,32 +40,32 @@ export class WaitingQueue<R extends Expiring> {
     this.#items[this.#end++] = request;
   }
 
-  /** Puts `requests`, in their order, before all that wait. */
+  /** Inserts `requests` at the front, in order. */
   putBack(requests: readonly R[]): void {
     if (requests.length === 0) return;
     this.#take([...requests, ...this.#waiting()]);
   }
 
-  /** Takes the first; `undefined` where none waits. */
+  /** Removes and returns the first request, or `undefined` if the queue is empty. */
   shift(): R | undefined {
     const first = this.#items[this.#head];
     if (first === undefined) return undefined;
     this.#items[this.#head++] = undefined;
-    // Mostly one comes and is taken at once: its place serves the next.
+    // A request is usually removed right after it is added, so reuse its slot.
     if (this.#head === this.#end) {
       if (this.#end > emptyPlacesMax) this.#items = [];
       this.#head = 0;
       this.#end = 0;
     } else if (this.#head > emptyPlacesMax && this.#head * 2 > this.#end) {
-      // Moved now and then only, so that taking one costs the same however many wait.
+      // Compact only occasionally, so that `shift` takes amortized constant time.
       this.#take(this.#waiting());
     }
     return first;
   }
 
   /**
-   * Takes those out whose deadline has come, and from the front those whose deadline comes within what `earlyMs` says
-   * of them; the caller's own. Where deadlines ascend, those that stay cost nothing.
+   * Removes and returns the expired requests, including those at the front that are within `earlyMs` of their
+   * deadlines. If the deadlines ascend, the remaining requests are not scanned.
    */
   takeExpired(nowMs: number, earlyMs: (request: R) => number = () => 0): readonly R[] {
     const expired: R[] = [];
@@ -78,7 +78,7 @@ export class WaitingQueue<R extends Expiring> {
     return expired;
   }
 
-  /** The first deadline; `Infinity` where none waits. */
+  /** The earliest deadline, or `Infinity` if the queue is empty. */
   get deadlineMs(): number {
     if (this.#ascends) return this.first?.deadlineMs ?? Infinity;
     let min = Infinity;
@@ -86,7 +86,7 @@ export class WaitingQueue<R extends Expiring> {
     return min;
   }
 
-  /** When `takeExpired` should be called next: at each deadline, and for what comes early with several at a time. */
+  /** When to call `takeExpired` next. Deadlines are met exactly, while early expiries are batched. */
   lookAtMs(nowMs: number, earlyMs: (request: R) => number): number {
     const { first } = this;
     if (first === undefined) return Infinity;
@@ -98,7 +98,7 @@ export class WaitingQueue<R extends Expiring> {
     return this.#items.slice(this.#head, this.#end) as R[];
   }
 
-  /** Has these wait, and no others. */
+  /** Replaces the queue's contents. */
   #take(requests: R[]): void {
     this.#items = requests;
     this.#head = 0;
