@@ -1,10 +1,10 @@
 /** Byte strings. */
 import { Buffer } from 'node:buffer';
 
-/** Up to here bytes are compared one by one. */
+/** Up to this length, bytes are compared one by one. */
 const shortBytesMax = 32;
 
-/** Up to here copies are compared, four bytes at a time: a call into native code costs more, above all a rare one. */
+/** Up to this length, copying and comparing four bytes at a time is faster than a call into native code. */
 const copiedBytesMax = 256;
 
 const copies = new Uint8Array(2 * copiedBytesMax);
@@ -28,6 +28,9 @@ export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => {
   return equalFrom(a, b, 4 * count);
 };
 
-/** `bytes`, or a copy where they are less than half of the memory that they keep: for what is kept, and counted. */
+/**
+ * Returns `bytes`, or a copy if they fill less than half of their buffer. Use it for long-lived values that count
+ * against a memory limit, because a small view keeps its whole buffer alive.
+ */
 export const compact = (bytes: Uint8Array): Uint8Array =>
   2 * bytes.length < bytes.buffer.byteLength ? new Uint8Array(bytes) : bytes;

@@ -1,11 +1,10 @@
-/** What a check answers: nothing wrong, or a violation that says in words what is false and shows the evidence. */
+/** The result of a check: success, or a violation that states the broken rule and carries the evidence. */
 import { E } from './prelude.js';
 
 /**
- * What kind of check found something: RC host refinement, RED reduction obligation, INV invariant, REF service
- * refinement, DUR durability, LIN linearizability, LIVE progress after faults heal, SEC input without rights, LOG the
- * journals of an audit, HOST a host's step that ends in an exception or not at all, JUDGE a judge that reaches no
- * verdict.
+ * The kind of check that found a violation: RC host refinement, RED reduction obligation, INV invariant, REF service
+ * refinement, DUR durability, LIN linearizability, LIVE progress after faults heal, SEC unauthorized input, LOG journal
+ * integrity in an audit, HOST a host step that throws or hangs, JUDGE a judge that reaches no verdict.
  */
 export type CheckKind = 'RC' | 'RED' | 'INV' | 'REF' | 'DUR' | 'LIN' | 'LIVE' | 'SEC' | 'LOG' | 'HOST' | 'JUDGE';
 
@@ -14,7 +13,7 @@ export interface Violation {
   readonly code: string;
   readonly rule: string;
   readonly evidence: Readonly<Record<string, unknown>>;
-  /** Of which kind the check is, where the code alone does not tell: a system's own codes stand in no table. */
+  /** The kind of check. Needed for system-defined codes, which are not in the table of built-in codes. */
   readonly kind?: CheckKind;
 }
 
@@ -34,7 +33,7 @@ export const violated = (
   evidence: Readonly<Record<string, unknown>> = {},
 ): E.Either<Violation, never> => E.left({ code, rule, evidence });
 
-/** What a system's own check answered: its violation is of `kind`, unless it names another. */
+/** Labels the violation of a system-defined check with `kind`, unless it already has a kind. */
 export const ofKind = (kind: CheckKind, { left }: E.Left<Violation>): E.Either<Violation, never> =>
   E.left({ kind, ...left });
 
@@ -47,7 +46,7 @@ export const firstViolation = (checks: Iterable<() => Check>): Check => {
   return holds;
 };
 
-/** A named property of every reachable state, with where it comes from. */
+/** A named property of every reachable state. `source` cites its origin. */
 export interface Invariant<S> {
   readonly name: string;
   readonly source: string;

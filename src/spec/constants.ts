@@ -1,10 +1,10 @@
-/** What is wrong with the constants of a cluster, whatever its system: its members and its parameters. */
+/** Declares and validates the constants that every cluster has: its members and its parameters. */
 import { type EndPoint, namelessProblem } from './endpoint.js';
 
 /**
- * One parameter: what it is where nothing is said, the least and the most that it may be, and what it means. With `own`
- * it is a node's own business: it decides nothing of what is executed, and nodes may differ in it. With `changes` all
- * nodes begin with the value in their file, and can agree on another one while they run.
+ * A parameter's default, minimum, maximum and description. `own` marks a node-local setting, which does not affect
+ * execution and may differ between nodes. `changes` marks a cluster-wide setting that starts at its configured value,
+ * and that running nodes can agree to change.
  */
 export type Parameter = readonly [
   value: number,
@@ -31,14 +31,14 @@ export type ParameterTable = Readonly<Record<string, Parameter>>;
 /** A number for each parameter of a table. */
 export type ParametersIn<T extends ParameterTable> = { readonly [N in keyof T]: number };
 
-/** The constants of a cluster whose nodes need to know no more than this. */
+/** The constants of a cluster whose nodes need only the member list and the parameters. */
 export interface Members<T extends ParameterTable> {
   /** In the order of the configuration. */
   readonly nodes: readonly EndPoint[];
   readonly parameters: ParametersIn<T>;
 }
 
-/** What the parameters of `table` are where nothing is said. */
+/** The default value of each parameter in `table`. */
 export const defaultsIn = <T extends ParameterTable>(table: T): ParametersIn<T> =>
   Object.fromEntries(Object.entries(table).map(([name, [value]]) => [name, value])) as ParametersIn<T>;
 
@@ -55,7 +55,7 @@ export const parameterMistakes = (
     return isFine ? [] : [`${name} must be a whole number from ${min} to ${max}, but is ${String(value)}`];
   });
 
-/** One sentence for each mistake in the addresses of a cluster's members, each of which is called `member`. */
+/** One sentence for each mistake in the members' addresses. `member` is the noun to use, such as "node". */
 export const memberMistakes = (members: readonly EndPoint[], member: string): readonly string[] => {
   const mistakes = members.map((address) => namelessProblem(address, member)).filter((why) => why !== undefined);
   if (new Set(members).size !== members.length)

@@ -24,7 +24,7 @@ const numberPattern = /^(?:\d+|0x[\da-f]*)$/i;
 
 const forms = 'such as 127.0.0.1:7001, [::1]:7001 or node-a.example:7001';
 
-/** The engine's one copy of `text`. Two such copies are compared by reference, which is much faster. */
+/** Interns `text` in V8. Interned strings are compared by reference, which is much faster. */
 const interned = (text: string): string => Object.keys({ __proto__: null, [text]: 0 })[0] as string;
 
 /** The canonical form (RFC 5952) of an IPv6 address without brackets; `undefined` if `text` is not one. */

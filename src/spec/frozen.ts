@@ -1,4 +1,4 @@
-/** Values that nobody can change any more. */
+/** Deep freezing. */
 
 const isPlain = (value: object): boolean => {
   const prototype: unknown = Object.getPrototypeOf(value);
@@ -6,8 +6,8 @@ const isPlain = (value: object): boolean => {
 };
 
 /**
- * Freezes `value`, and gives it back: plain objects and arrays, all the way down, but for what is frozen already. Bytes
- * and instances of classes stay as they are. Who writes into a frozen value in strict code gets a `TypeError`.
+ * Deeply freezes the plain objects and arrays in `value`, and returns it. Skips byte arrays, class instances and parts
+ * that are already frozen. In strict mode, writing to a frozen value throws a `TypeError`.
  */
 export const frozen = <A>(value: A): A => {
   const left: unknown[] = [value];

@@ -1,4 +1,4 @@
-/** The trusted words, which every layer may use. */
+/** The trusted definitions, which every layer may import. */
 export { type Boot, bootSource, type Drawn, drawInt } from './boot.js';
 export { compact, equalBytes } from './bytes.js';
 export {

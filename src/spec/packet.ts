@@ -9,10 +9,9 @@ export interface Packet<M> {
 }
 
 /**
- * One event of a host step, in the order in which it happened.
- * `receive`, `clock`, `timeout` and `send` are external; `self` is a packet to oneself that was delivered inside the
- * step, which nobody else can see. A `timeout` (an inbox found empty) is a free choice of the host, never a fact about
- * the network.
+ * One event of a host step. `receive`, `clock`, `timeout` and `send` are external. `self` is a packet that the host
+ * delivered to itself within the step, invisible to other nodes. A `timeout` (the inbox was empty) is modeled as a free
+ * choice of the host, never as a fact about the network.
  */
 export type IoEvent<M> =
   | { readonly tag: 'receive'; readonly packet: Packet<M> }

@@ -1,7 +1,4 @@
-/**
- * The one place that names fp-ts and io-ts' algebra, so that their import paths (which Node's ES modules are strict
- * about) stand once.
- */
+/** Re-exports fp-ts and io-ts, so that the exact import paths that Node's ES modules require appear in one place. */
 
 export type { HKT, Kind, URIS } from 'fp-ts/HKT.js';
 export * as E from 'fp-ts/lib/Either.js';
@@ -14,7 +11,7 @@ export * as EqSchema from 'io-ts/lib/Eq.js';
 export * as Guard from 'io-ts/lib/Guard.js';
 export type { Literal, Schemable, Schemable1 } from 'io-ts/lib/Schemable.js';
 
-/** Ends a `switch` over a tagged union: a new tag is a type error here, and a foreign value an exception. */
+/** Ends an exhaustive `switch`. An unhandled tag is a type error, and an unexpected value throws at run time. */
 export const unreachable = (x: never): never => {
   throw new Error(`unreachable: ${JSON.stringify(x)}`);
 };

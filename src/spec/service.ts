@@ -4,12 +4,12 @@ import type { EndPoint } from './endpoint.js';
 import type { Packet } from './packet.js';
 import type { O } from './prelude.js';
 
-/** The packets ever sent, as far as a spec may look at them. */
+/** A spec's read-only view of all packets ever sent. */
 export interface SentSet<M> {
   /** Whether an equal packet was ever sent. */
   readonly has: (packet: Packet<M>) => boolean;
   readonly packets: () => Iterable<Packet<M>>;
-  /** Those of one source, in the order of first sending; not to be changed. */
+  /** The packets from `source`, in the order in which they were first sent. Do not modify the result. */
   readonly from: (source: EndPoint) => readonly Packet<M>[];
 }
 

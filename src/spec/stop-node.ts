@@ -1,7 +1,7 @@
 /** The error after which no understudy takes over. */
 
 /**
- * Thrown by a host that nobody may replace, or the cause of what it throws: what is wrong is not its code, but its
- * state or its application, which an understudy shares.
+ * Stops the node without an understudy taking over. A host throws it, directly or as a `cause`, when the fault is in
+ * its state or its application, because the understudy would share that fault.
  */
 export class StopNode extends Error {}

@@ -3,7 +3,7 @@
  * section 4.4). On a finite behavior `eventually` is read as "by its end".
  */
 
-/** Judges the suffix of `behavior` that starts at `index`. */
+/** Evaluates a formula on the suffix of `behavior` that starts at `index`. */
 export type Formula<S> = (behavior: readonly S[], index: number) => boolean;
 
 /** Lifts a predicate on states. */
