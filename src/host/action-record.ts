@@ -1,4 +1,4 @@
-/** What a host says that it did: ghost, for whoever judges it. */
+/** The ghost records in which a host reports its actions to the judge. */
 
 /**
  * A protocol action that the host has just taken, for the judge to replay. `index` is the packet that it consumed,

@@ -1,7 +1,4 @@
-/**
- * The disk of a node: the few calls of `node:fs` that its storage makes, so that a simulated disk can stand in its
- * place.
- */
+/** The subset of `node:fs` that a node's storage uses, as an interface that a simulated disk can implement. */
 import {
   closeSync,
   existsSync,
@@ -17,31 +14,31 @@ import {
 } from 'node:fs';
 import { makeFolder, privateFileMode, syncFolder } from './folder.js';
 
-/** Every call may throw the system's error. Files are numbers, as in `node:fs`. */
+/** File system operations. Any call may throw an OS error. Open files are descriptors, as in `node:fs`. */
 export interface Disk {
   exists(path: string): boolean;
-  /** The names in a folder. */
+  /** Lists a directory. */
   names(folder: string): readonly string[];
-  /** Makes a folder, and those that it lies in, where they do not exist: on the disk when it returns. */
+  /** Creates a directory and any missing parents. They are durable when it returns. */
   makeFolder(path: string): void;
-  /** Brings the names in a folder to the disk. */
+  /** Makes a directory's entries durable (fsync). */
   syncFolder(path: string): void;
-  /** Opens a file to read it (`r`), to write it anew (`w`), or to write one that must not exist yet (`wx`). */
+  /** Opens a file to read it (`r`), to create or truncate it (`w`), or to create it exclusively (`wx`). */
   open(path: string, how: 'r' | 'w' | 'wx'): number;
-  /** Bytes of a file. */
+  /** The file's size in bytes. */
   size(file: number): number;
-  /** Reads up to `length` bytes at `position` into `bytes`, from `from` on; how many there were. */
+  /** Reads up to `length` bytes at `position` into `bytes`, starting at index `from`. Returns the number read. */
   read(file: number, bytes: Uint8Array, from: number, length: number, position: number): number;
-  /** Adds bytes behind those that were written to a file before; how many it took. */
+  /** Writes after the previously written bytes. Returns the number written, which may be less than `length`. */
   write(file: number, bytes: Uint8Array, from: number, length: number): number;
-  /** Lets up to `length` zeros follow the `written` bytes of a file; later writes take their place. */
+  /** Writes up to `length` zeros after the first `written` bytes of a file. Later writes overwrite them. */
   preallocate(file: number, written: number, length: number): void;
-  /** Brings what was written to the disk. */
+  /** Makes the written data durable. */
   sync(file: number): void;
-  /** As `sync`, and calls back from another turn. */
+  /** Like `sync`, but asynchronous. */
   syncLater(file: number, done: (error: NodeJS.ErrnoException | null) => void): void;
   close(file: number): void;
-  /** Gives a file another name, in place of the one that had it. */
+  /** Renames a file, replacing any file at `to`. */
   rename(from: string, to: string): void;
   remove(path: string): void;
 }
@@ -69,11 +66,11 @@ export const overwriteFile = (file: number, bytes: Uint8Array, position: number)
   for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, position + at);
 };
 
-/** Writes the bytes from `from` up to `end` to the end of a file, however many it takes at once. */
+/** Appends the bytes from `from` up to `end` to a file, continuing after partial writes. */
 export const writeAll = (disk: Disk, file: number, bytes: Uint8Array, from: number, end: number): void => {
   for (let at = from; at < end; ) at += disk.write(file, bytes, at, end - at);
 };
 
-/** Whether the system refused something, and not this program. */
+/** Whether `error` has a string `code`, as operating system errors do. */
 export const isSystemError = (error: unknown): error is Error & { readonly code: string } =>
   error instanceof Error && 'code' in error && typeof error.code === 'string';

@@ -1,28 +1,28 @@
-/** Doors of a node: how a client in its process reaches it, and is answered, without a network in between. */
+/** In-process connections, over which a client in a node's process talks to the node without a network. */
 import type { Transport } from '../network/transport.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { LoopTransport } from './main-loop.js';
 
 /**
- * A way to a node for a client in its process: its packets are received as if they came from a socket, and nothing is
- * lost on the way.
+ * An in-process connection to a node. The node receives its packets as if they came from a socket, but none are lost in
+ * transit.
  */
 export interface LocalDoor<M> {
-  /** Puts a packet of the client at the end of the inbox; `bytes` encode `message`. `false` where the inbox is full. */
+  /** Appends a packet to the node's inbox. `bytes` must encode `message`. Returns `false` if the inbox is full. */
   put(message: M, bytes: Uint8Array): boolean;
   close(): void;
 }
 
-/** Takes what a step of the node sent to a client in its process, in order. */
+/** Receives, in order, the messages that the node sent to an in-process client. */
 export type DoorListener = (messages: readonly Uint8Array[]) => void;
 
-/** The transport of a node with doors: what is sent to a client in the process does not reach the socket. */
+/** Wraps a transport so that messages to in-process clients bypass the socket. */
 export class DooredTransport<M> implements LoopTransport {
   readonly #transport: Transport<M>;
   readonly #soon: (callback: () => void) => void;
   readonly #doors = new Map<EndPoint, { readonly listener: DoorListener; messages: Uint8Array[] }>();
 
-  /** `soon` calls back after the step, when the loop has ended its work. */
+  /** `soon` must defer its callback until the main loop has finished the current step. */
   constructor(transport: Transport<M>, soon: (callback: () => void) => void) {
     this.#transport = transport;
     this.#soon = soon;
@@ -52,7 +52,7 @@ export class DooredTransport<M> implements LoopTransport {
     this.#transport.flush();
   }
 
-  /** Opens a door for `client`, which has none yet; `wake` asks the node for a step. */
+  /** Connects `client`, and throws if it is already connected. `wake` schedules a step of the node. */
   open(client: EndPoint, listener: DoorListener, wake: () => void): LocalDoor<M> {
     if (this.#doors.has(client)) throw new Error(`${client} is already connected in this process`);
     this.#doors.set(client, { listener, messages: [] });

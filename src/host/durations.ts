@@ -1,26 +1,26 @@
 /**
- * How long something took, each time: counts in classes whose bounds double. Made for the hot path: to add one costs a
- * few nanoseconds, and nothing is allocated.
+ * A latency histogram with power-of-two buckets, for the hot path. Adding a sample takes a few nanoseconds and
+ * allocates nothing.
  */
 
-/** The last class but the open one ends at 2^24 microseconds, about 17 seconds. */
+/** The last bounded bucket ends at 2^24 microseconds, about 17 seconds. */
 const classes = 25;
 
-/** The upper bounds of the classes, in seconds, ascending; what is longer than the last counts in one more class. */
+/** The buckets' upper bounds in seconds, ascending. Longer durations go into an overflow bucket. */
 export const durationBounds: readonly number[] = Array.from({ length: classes }, (_, i) => 2 ** i / 1e6);
 
 /** Durations since the process started. */
 export class Durations {
-  /** By class, how many fell into it: `durationBounds`, and the open one at the end. */
+  /** The sample count of each bucket in `durationBounds`, followed by that of the overflow bucket. */
   readonly counts = new Float64Array(classes + 1);
-  /** All of them together, in milliseconds. */
+  /** The sum of all samples, in milliseconds. */
   sumMs = 0;
 
-  /** Adds one of so many milliseconds, which need not be whole. */
+  /** Adds a sample. `ms` may be fractional. */
   add(ms: number): void {
     this.sumMs += ms;
     const above = Math.ceil(ms * 1000) - 1;
-    // The bits of the whole microseconds above its class's lower bound; what is too long for them is cut off.
+    // The bit length of `above` is the bucket's index. Clamp it first, because `clz32` wraps at 32 bits.
     const index = above <= 0 ? 0 : 32 - Math.clz32(Math.min(above, 2 ** 31));
     this.counts[Math.min(index, classes)] = (this.counts[Math.min(index, classes)] as number) + 1;
   }

@@ -1,4 +1,4 @@
-/** Folders that a node writes into. */
+/** Creates and checks the directories that a node writes to. */
 import {
   chmodSync,
   closeSync,
@@ -27,7 +27,7 @@ const known: Readonly<Record<string, string>> = {
   ENOENT: 'files cannot be created there',
 };
 
-/** Why the system did not write something, in words and by its code. */
+/** Describes a failed write in plain words, followed by the OS error code. */
 export const refusalWords = (error: unknown): string => {
   const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
   return `${known[code] ?? 'the operating system reported an error'} (${code})`;
@@ -62,7 +62,7 @@ export const restrictToOwner = (directory: string): void => {
 export const withoutLostAndFound = (names: readonly string[]): readonly string[] =>
   names.filter((name) => name !== 'lost+found');
 
-/** Brings the names in a folder to the disk. Systems that cannot do that for folders do it by themselves. */
+/** Makes a directory's entries durable. Does nothing on Windows, which cannot fsync a directory. */
 export const syncFolder = (path: string): void => {
   if (process.platform === 'win32') return;
   const folder = openSync(path, 'r');
@@ -74,9 +74,10 @@ export const syncFolder = (path: string): void => {
 };
 
 /**
- * Makes the folder `path`, and those that it lies in, where they do not exist, and calls `onMade` with the parent of
- * each one made; throws the system's error. The option `recursive` of `mkdirSync` tries for ever where nothing can be
- * made, as in `/proc`. Only the owner can access a new `path`; new parents get the usual mode, as with `mkdir -p -m`.
+ * Creates the directory `path` and any missing parents, and calls `onMade` with the parent of each new directory.
+ * Throws OS errors. Only the owner can access a new `path`; new parents get the usual mode, as with `mkdir -p -m`.
+ *
+ * Avoids the `recursive` option of `mkdirSync`, which loops forever in places such as `/proc`.
  */
 export const makeFolder = (
   path: string,
@@ -95,13 +96,11 @@ export const makeFolder = (
   onMade(parent);
 };
 
-/**
- * Why no file can be written into the folder `path`, which is made where it does not exist; `undefined` where one can.
- */
+/** Creates the directory `path` if needed. Returns why it is not writable, or `undefined` if it is. */
 export const folderProblem = (path: string): string | undefined => {
   try {
     makeFolder(path);
-    // The rights of a folder do not tell what a file system allows.
+    // Try a real write, because permission bits do not show whether the file system allows it.
     rmdirSync(mkdtempSync(join(path, '.ironkeel-')));
     return undefined;
   } catch (error) {

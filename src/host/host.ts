@@ -1,13 +1,14 @@
 /**
- * What the main loop asks of host code. Hosts mutate their own state; they never import the protocol that judges them.
+ * The interface between the main loop and host code. Hosts mutate their own state, and never import the protocol that
+ * they are checked against.
  */
 import type { StepIo } from './step/step-io.js';
 
 export { StopNode } from '../spec/stop-node.js';
 
 /**
- * A time to wake at which has always passed: the host has put work off so that its packets leave sooner. Where their
- * receivers share a core with it, these run first.
+ * A `wakeAtMs` result that is always in the past. A host returns it after deferring work to send its packets sooner.
+ * The node then yields the CPU, so that receivers on the same core run first.
  */
 export const afterOthers = -1;
 

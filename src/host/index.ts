@@ -1,6 +1,6 @@
 /**
- * `ironkeel/host`: what host code may see, and what it shares with its protocol: messages, configuration, the words of
- * the spec. Nothing that judges a host can be reached from here.
+ * `ironkeel/host`: the API for host code, and the definitions that a host shares with its protocol: messages,
+ * configuration and spec types. The judge is not reachable from here.
  */
 export { bootSchema } from '../network/codec/boot-schema.js';
 export { BytePool } from '../network/codec/byte-pool.js';

@@ -1,6 +1,6 @@
 /**
- * The main loop of a node: one host step after the other, each judged before its packets leave (IronFleet, SOSP 2015,
- * section 3.5, figure 8). The judge is handed in: this layer knows no protocol.
+ * A node's main loop. It runs host steps in sequence, and has each one judged before sending its packets (IronFleet,
+ * SOSP 2015, section 3.5, figure 8). The judge is injected, because this layer must not import a protocol.
  */
 
 import type { Violation } from '../spec/check.js';
@@ -10,15 +10,15 @@ import { afterOthers, type Host, StopNode } from './host.js';
 import type { Journal } from './journal/journal.js';
 import { PhaseError, type StepRecord } from './step/step-io.js';
 
-/** The part of a step's IO that the loop alone uses. */
+/** The part of the step I/O that only the main loop uses. */
 export interface LoopIo<M, W> {
   begin(step: number): Parameters<Host<M, W>['next']>[0];
   finish(): StepRecord<W>;
-  /** What the last step took is taken again by the next one. */
+  /** Returns the packets that the last step received to the inbox. */
   putBack(): void;
 }
 
-/** Where released packets go, and whether packets wait. */
+/** The transport as the main loop uses it. `pending` counts the packets in the inbox. */
 export interface LoopTransport {
   readonly pending: number;
   send(target: StepSend['target'], bytes: Uint8Array): void;
@@ -27,40 +27,40 @@ export interface LoopTransport {
 
 type StepSend = Extract<StepRecord<unknown>['events'][number], { tag: 'send' }>;
 
-/** Judges one step, as the host left it. `Right` lets its packets leave. */
+/** Checks the step that the host has just taken. `Right` allows its packets to be sent. */
 export type StepJudge<W> = (record: StepRecord<W>) => E.Either<Violation, unknown>;
 
 /**
- * Who goes on in a host's place after a violation, if anybody. `record` is the refused step, absent where the host
- * threw.
+ * Returns the host that takes over after a violation, or `undefined` to stop the node. `record` is the refused step, or
+ * `undefined` if the host threw.
  */
 export type Understudy<M, W> = (violation: Violation, record: StepRecord<W> | undefined) => Host<M, W> | undefined;
 
-/** Time as the loop needs it: a clock in whole milliseconds, and a way to be called. Both are virtual in simulation. */
+/** The main loop's clock, in whole milliseconds, and its timers. Both are virtual in simulation. */
 export interface LoopTime {
   nowMs(): number;
-  /** Calls back after pending IO was taken in. */
+  /** Calls back after pending I/O has been processed. */
   soon(callback: () => void): void;
   /** Calls back at or after `timeMs`; the result cancels it. */
   at(timeMs: number, callback: () => void): () => void;
-  /** Lets other processes run first that wait for this one's core, if there are any. */
+  /** Yields the CPU to any other processes that are waiting for this core. */
   giveWay?(): void;
 }
 
-/** Holds back what steps send until they may leave. */
+/** Holds back the packets of steps until they may be sent, for example until the WAL is synced. */
 export interface ReleaseGate {
-  /** Whether so much waits that no further step should be taken. */
+  /** Whether the backlog is large enough that the loop must pause. */
   readonly full: boolean;
   /**
-   * Calls `leave` once the step that was kept last may leave, in the order of the calls; or never. `bytes`: of the
-   * messages that wait until then; none by default.
+   * Calls `leave` once the packets of the last journaled step may be sent, which may be never. Callbacks run in order.
+   * `bytes` is the size of the held messages, 0 by default.
    */
   hold(leave: () => void, bytes?: number): void;
   /** Calls back once it is no longer full. */
   onRoom(callback: () => void): void;
 }
 
-/** Everything that a loop runs on. */
+/** The dependencies of a `MainLoop`. */
 export interface LoopParts<M, W> {
   readonly host: Host<M, W>;
   readonly io: LoopIo<M, W>;
@@ -69,17 +69,16 @@ export interface LoopParts<M, W> {
   readonly time: LoopTime;
   readonly judge: StepJudge<W>;
   /**
-   * Writes a step that passed to a lasting journal, before its packets leave. Throwing stops the node, and nothing of
-   * the step leaves.
+   * Writes an accepted step to a persistent journal before its packets are sent. If it throws, the step is refused with
+   * `JOURNAL_NOT_WRITTEN` and sends nothing.
    */
   readonly keep?: ((record: StepRecord<W>) => void) | undefined;
-  /** Where a step must be durable before its packets leave; later steps go on meanwhile. */
+  /** Set if a step must be durable before its packets are sent. Later steps run in the meantime. */
   readonly gate?: ReleaseGate | undefined;
-  /** Who goes on in the host's place once a step of it was refused, if anybody; asked before `onViolation`. */
+  /** Provides a replacement host after a refused step. Called before `onViolation`. */
   readonly understudy?: Understudy<M, W> | undefined;
   /**
-   * Called when a step was refused: nothing of it has left or will leave. The loop has stopped, unless there is an
-   * understudy.
+   * Called after a refused step, whose packets are never sent. The loop has stopped, unless an understudy takes over.
    */
   readonly onViolation: (violation: Violation, record: StepRecord<W> | undefined) => void;
 }
@@ -89,7 +88,7 @@ export class MainLoop<M, W> {
   readonly #parts: LoopParts<M, W>;
   #host: Host<M, W>;
   #step = 0;
-  /** What the host asked for in its last step. */
+  /** The wake-up time that the host requested in its last step. */
   #wakeAtMs = 0;
   #stopped = false;
   #soon = false;
@@ -100,7 +99,7 @@ export class MainLoop<M, W> {
     this.#host = parts.host;
   }
 
-  /** Steps that were begun in this incarnation. */
+  /** The number of steps started in this incarnation. */
   get steps(): number {
     return this.#step;
   }
@@ -109,7 +108,7 @@ export class MainLoop<M, W> {
     return this.#stopped;
   }
 
-  /** Asks for a step: packets came in, or the node starts. */
+  /** Schedules a step, for example when packets arrive or the node starts. */
   readonly wake = (): void => {
     if (this.#soon || this.#stopped) return;
     this.#soon = true;
@@ -138,7 +137,7 @@ export class MainLoop<M, W> {
   readonly #onTimer = (): void => {
     this.#timer = undefined;
     if (this.#stopped) return;
-    // A timer that was armed for an earlier wish of the host is no reason for a step.
+    // The host may have postponed its wake-up time since this timer was set.
     if (this.#wakeAtMs <= this.#parts.time.nowMs()) this.wake();
     else this.#sleep();
   };
@@ -154,7 +153,7 @@ export class MainLoop<M, W> {
     this.#timer = { atMs: wakeAtMs, cancel: this.#parts.time.at(wakeAtMs, this.#onTimer) };
   }
 
-  /** One host step, judged, then released. Called by the loop itself and by tests. */
+  /** Runs one host step, judges it, and releases its packets. Public for tests. */
   step(): void {
     const { io, journal, judge } = this.#parts;
     this.#step++;
@@ -189,7 +188,7 @@ export class MainLoop<M, W> {
     try {
       return judge(record);
     } catch (error) {
-      // A judge that cannot finish has not passed the step.
+      // Fail closed: if the judge throws, the step is refused.
       return E.left({ ...thrown(error), code: 'JUDGE_THREW', rule: 'the judge reaches a verdict on every step' });
     }
   }
@@ -201,7 +200,7 @@ export class MainLoop<M, W> {
     if (understudy === undefined) return;
     this.#host = understudy;
     this.#parts.io.putBack();
-    // What was refused is no step: the next one takes its number.
+    // A refused step does not count, so the next step reuses its number.
     this.#step--;
     this.wake();
   }
@@ -221,7 +220,7 @@ export class MainLoop<M, W> {
 
   #sendLast(sends: readonly StepSend[], step: number): void {
     this.#send(sends);
-    // Behind a slow disk later steps were taken meanwhile, whose packets are not to wait.
+    // Yield only after the latest step. With a slow disk, later steps have run, and yielding would delay their packets.
     if (sends.length > 0 && step === this.#step && this.#wakeAtMs === afterOthers) this.#parts.time.giveWay?.();
   }
 

@@ -1,6 +1,6 @@
 /**
- * A node: one host on one socket, stepped by the main loop in real time and judged before anything leaves (IronFleet,
- * SOSP 2015, section 3.5). The judge is handed in: this layer knows no protocol.
+ * A minimal node: one host on one socket, driven by the main loop in real time (IronFleet, SOSP 2015, section 3.5). The
+ * judge is injected, because this layer must not import a protocol.
  */
 import type { Codec } from '../network/codec/codec.js';
 import type { NetworkCounters } from '../network/counters.js';
@@ -18,35 +18,35 @@ import type { StepRecord } from './step/step-io.js';
 
 export type { LocalDoor } from './doors.js';
 
-/** What runs on a node's socket. `M` messages, `W` the host's action records. */
+/** A host and its runtime settings. `M` is its message type, and `W` the type of its action records. */
 export interface HostParts<M, W> {
   readonly host: Host<M, W>;
-  /** Where the node listens, and its identity in the cluster. */
+  /** The node's listening address, which is also its identity in the cluster. */
   readonly me: EndPoint;
   readonly codec: Codec<M>;
-  /** `Right` lets a step's packets leave. */
+  /** Checks each step. `Right` allows its packets to be sent. */
   readonly judge: StepJudge<W>;
   /** Whether the host's ghost records are kept for the judge. */
   readonly ghost: boolean;
-  /** Writes each step that passed to a lasting journal (`LoopParts.keep`). */
+  /** Writes each accepted step to a persistent journal. See `LoopParts.keep`. */
   readonly keep?: ((record: StepRecord<W>) => void) | undefined;
-  /** `LoopParts.gate`. */
+  /** Holds back packets until their step is durable. See `LoopParts.gate`. */
   readonly gate?: ReleaseGate | undefined;
-  /** Its clock and its timers; by default the clock begins with the process. */
+  /** The node's clock and timers. By default, the clock counts from the start of the process. */
   readonly time?: LoopTime | undefined;
-  /** Steps that the journal keeps, for the trace of a violation. */
+  /** The maximum number of steps in the in-memory journal, which violation traces use. */
   readonly journalStepsMax: number;
-  /** Bytes of messages that it keeps; always the last step. */
+  /** The maximum size of the messages in that journal. The last step is always retained. */
   readonly journalBytesMax: number;
-  /** `LoopParts.understudy`. */
+  /** Provides a replacement host after a refused step. See `LoopParts.understudy`. */
   readonly understudy?: Understudy<M, W> | undefined;
-  /** `LoopParts.onViolation`. */
+  /** Called after a refused step. See `LoopParts.onViolation`. */
   readonly onViolation: (violation: Violation, record: StepRecord<W> | undefined) => void;
 }
 
-/** What a node is made of. */
+/** The options of `startNode`. */
 export interface NodeParts<M, W> extends HostParts<M, W> {
-  /** What datagrams of the cluster carry (`wireName`). */
+  /** The name that identifies the cluster's datagrams. See `wireName`. */
   readonly clusterName: string;
   readonly datagramBytesMax: number;
   readonly inboxMessagesMax: number;
@@ -60,7 +60,7 @@ export class RunningNode<M, W> {
   readonly #transport: Transport<M>;
   readonly #doors: DooredTransport<M>;
 
-  /** Takes over `transport` and begins to step. */
+  /** Takes ownership of `transport` and starts the main loop. */
   constructor(parts: HostParts<M, W> | NodeParts<M, W>, transport: Transport<M>) {
     this.me = parts.me;
     this.journal = new Journal(parts.journalStepsMax, parts.journalBytesMax);
@@ -84,53 +84,48 @@ export class RunningNode<M, W> {
     this.#loop.wake();
   }
 
-  /** Whether it takes no further step. */
+  /** Whether the main loop has stopped. */
   get stopped(): boolean {
     return this.#loop.stopped;
   }
 
-  /** Steps that were begun. */
+  /** The number of steps started. */
   get steps(): number {
     return this.#loop.steps;
   }
 
-  /** Asks for a step: the host has something to do that it was not woken for. */
+  /** Schedules a step, for work that neither a packet nor the host's timer triggers. */
   wake(): void {
     this.#loop.wake();
   }
 
-  /** What the network side counted; changes while the node runs. */
+  /** The transport's live counters. */
   get counters(): Readonly<NetworkCounters> {
     return this.#transport.counters;
   }
 
   /**
-   * Opens a door for `client`, an end point on which the process listens itself, so that nobody else has it. What steps
-   * send to it goes to `listener`, after the step.
+   * Opens an in-process connection for `client`. This process must have bound that endpoint, so that no other client
+   * can have it. `listener` receives the messages for `client` after each step.
    */
   openDoor(client: EndPoint, listener: DoorListener): LocalDoor<M> {
     return this.#doors.open(client, listener, this.#loop.wake);
   }
 
-  /**
-   * Takes no further step, and so sends nothing more. The socket stays open, so that nobody else takes the node's place
-   * yet.
-   */
+  /** Stops stepping and sending. The socket stays open, so that no other process can take the node's address yet. */
   halt(): void {
     this.#loop.stop();
     this.#transport.silence();
   }
 
-  /** Halts and gives the address free. May be called again. */
+  /** Halts the node and releases its address. Idempotent. */
   async close(): Promise<void> {
     this.halt();
     await this.#transport.close();
   }
 }
 
-/**
- * Opens a socket and starts a node that need not ask who takes part. `Left` says in one sentence why it cannot listen.
- */
+/** Opens a socket and starts a node without cluster bootstrap. `Left` says in one sentence why it cannot listen. */
 export const startNode = async <M, W>(parts: NodeParts<M, W>): Promise<E.Either<string, RunningNode<M, W>>> => {
   const transport = await openTransport({
     bind: parts.me,
@@ -138,7 +133,7 @@ export const startNode = async <M, W>(parts: NodeParts<M, W>): Promise<E.Either<
     codec: parts.codec,
     datagramBytesMax: parts.datagramBytesMax,
     inboxMessagesMax: parts.inboxMessagesMax,
-    // Grows from one incarnation to the next, by more than a node can chunk in between.
+    // The base grows faster than a node can send chunked messages, so a restart does not reuse message IDs.
     messageIdBase: Date.now() * 16,
     nowMs: realTime.nowMs,
   });

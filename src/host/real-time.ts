@@ -1,4 +1,4 @@
-/** Time as a running node has it: a monotonic clock in whole milliseconds, and the timers of Node. */
+/** Real time for a running node: a monotonic clock in whole milliseconds, and Node's timers. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { machineCalls } from '../network/direct/system-calls.js';
@@ -12,15 +12,15 @@ const timerMsMax = 2 ** 31 - 1;
  */
 export const monotonicNowMs = (): number => Math.floor(performance.now());
 
-/** The time of a main loop whose clock has read `fromMs` when the process started: whole milliseconds. */
+/** A real-time `LoopTime` whose clock read `fromMs`, in whole milliseconds, when the process started. */
 export const realTimeFrom = (fromMs: number): LoopTime => ({
   nowMs: () => fromMs + monotonicNowMs(),
-  // After the poll for IO: what arrived meanwhile is in the inbox before the step.
+  // `setImmediate` runs after the I/O poll, so newly arrived packets reach the inbox before the step.
   soon: (callback) => {
     setImmediate(callback);
   },
   at: (timeMs, callback) => {
-    // Rounded up, so that the cut-off clock has reached the time when the timer fires.
+    // Round up, so that the truncated clock has reached `timeMs` when the timer fires.
     const waitMs = Math.min(Math.max(Math.ceil(timeMs - fromMs - performance.now()), 0), timerMsMax);
     const timer = setTimeout(callback, waitMs);
     return () => clearTimeout(timer);
@@ -30,10 +30,10 @@ export const realTimeFrom = (fromMs: number): LoopTime => ({
   },
 });
 
-/** The time of a main loop whose clock begins with its process. */
+/** A real-time `LoopTime` whose clock counts from the start of the process. */
 export const realTime: LoopTime = realTimeFrom(0);
 
-/** The time of a main loop whose clock reads `nowMs` at this moment. */
+/** A real-time `LoopTime` whose clock currently reads `nowMs`. */
 export const realTimeAt = (nowMs: number): LoopTime => realTimeFrom(nowMs - monotonicNowMs());
 
 /** One reading of a machine's clocks, in whole milliseconds. */

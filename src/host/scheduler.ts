@@ -1,18 +1,15 @@
-/**
- * The scheduler of a host's spontaneous actions: by name and in a fixed order, so that one step is a function of state,
- * packets and clock.
- */
+/** Runs a host's spontaneous actions in a fixed order, so that a step depends only on the state, packets and clock. */
 
-/** One action that a host may take by itself. */
+/** An action that a host may take without receiving a packet. */
 export interface NamedAction {
   readonly name: string;
-  /** Takes the action if its guard holds; says whether it did. Where it did not, the state is unchanged. */
+  /** Takes the action if its guard holds, and returns whether it did. Otherwise it must leave the state unchanged. */
   readonly run: () => boolean;
 }
 
 /**
- * Runs actions round by round until none is enabled. IronFleet takes one action a step, round robin (SOSP 2015, section
- * 4.3); a round here gives each action one chance in the same fixed order, and the step is the sequence of those taken.
+ * Runs actions in rounds until none is enabled. IronFleet takes one action per step, round robin (SOSP 2015, section
+ * 4.3). Here, each round tries every action once in a fixed order, and a step consists of all actions taken.
  */
 export class Scheduler {
   readonly #actions: readonly NamedAction[];
@@ -20,8 +17,8 @@ export class Scheduler {
   readonly #afterAction: () => void;
 
   /**
-   * `roundsMax`: rounds of one call to `run`, so that a step ends whatever the actions enable. `afterAction` is called
-   * after each action that was taken. Throws where two actions have one name.
+   * `roundsMax` limits the rounds per call to `run`, so that a step ends even if actions keep enabling each other.
+   * `afterAction` is called after each action taken. Throws if two actions have the same name.
    */
   constructor(actions: readonly NamedAction[], roundsMax: number, afterAction: () => void) {
     if (new Set(actions.map((a) => a.name)).size !== actions.length) throw new Error('two actions have the same name');
@@ -30,10 +27,7 @@ export class Scheduler {
     this.#afterAction = afterAction;
   }
 
-  /**
-   * Runs until no action is enabled (`true`) or the rounds are used up while some may still be (`false`). Passes on
-   * what an action throws.
-   */
+  /** Returns `true` once no action is enabled, or `false` if it runs out of rounds first. Exceptions propagate. */
   run(): boolean {
     for (let round = 0; round < this.#roundsMax; round++) {
       if (!this.#runRound()) return true;

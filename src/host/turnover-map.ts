@@ -1,13 +1,15 @@
 /**
- * A native map for entries that come and go with each request. V8 replaces the table of a `Map` whenever its deleted
- * entries fill it, and once one table has grown old it makes all later ones among the old objects. What those held
- * outlives every collection of the young ones. A `Map` that is made anew now and then stays young.
+ * A map for short-lived, per-request entries. V8 reallocates a `Map`'s table whenever deleted entries fill it. Once a
+ * table is in the old generation, so are its successors, and their entries survive every minor garbage collection.
+ * Recreating the `Map` periodically keeps it in the young generation.
  */
 
-/** After so many deletions the map is made anew, unless it has more entries than that: those do not turn over. */
+/**
+ * The map is recreated after this many deletions, unless it has more entries than that, which are likely long-lived.
+ */
 const deletionsMax = 1024;
 
-/** A `Map` in all that it offers, but nothing may be set while it is iterated; entries may be deleted then. */
+/** A subset of `Map`. During iteration, entries may be deleted but must not be set. */
 export class TurnoverMap<K, V> implements Iterable<[K, V]> {
   #entries = new Map<K, V>();
   #deletions = 0;

@@ -1,4 +1,4 @@
-/** The bytes of one file of a journal, block by block, as they come: the file may still grow. */
+/** Reads raw blocks from a journal file, which may still be growing. */
 import { crc32 } from 'node:zlib';
 import { E } from '../../spec/prelude.js';
 import { type Disk, systemDisk } from '../disk.js';
@@ -14,51 +14,51 @@ import {
 
 const chunkBytes = 1024 * 1024;
 
-/** A block whose bytes are all there. Nothing but its header's checksum was checked. */
+/** A complete block. Only its header checksum has been verified. */
 export interface RawBlock {
   readonly kind: number;
   readonly number: number;
   readonly step: number;
-  /** Where the block begins in its file. */
+  /** The block's offset in its file. */
   readonly offset: number;
-  /** The digest before it, the block, and its digest: never written to again. */
+  /** The previous digest, the block, and the block's digest. These bytes are never overwritten. */
   readonly bytes: Buffer;
 }
 
 /**
- * What comes next: a block; nothing yet, in the middle of a block or not; or bytes that are no block. Zeros up to the
- * end of a durable node's file are nothing yet: it writes them ahead.
+ * The result of a read: a block, no more data yet (`end`), a partial block (`torn`), or an invalid block header
+ * (`garbled`). Trailing zeros in a WAL file count as `end`, because the node preallocates them.
  */
 export type NextBlock = RawBlock | 'end' | 'torn' | 'garbled';
 
-/** One file that is read from its start. */
+/** A sequential reader of a single file. */
 export class BlockBytes {
   readonly path: string;
-  /** Of the header: empty where that has none, `undefined` where it could not be read. */
+  /** The header's salt: empty if it has none, and `undefined` until a valid header has been read. */
   salt: string | undefined;
   readonly #disk: Disk;
   readonly #file: number;
-  /** Unread bytes, from `#at`; the digest before them stands right before. */
+  /** Unread bytes start at `#at`, directly after the previous digest. */
   #buffer: Buffer = Buffer.alloc(0);
   #at = 0;
-  /** Where `#buffer` begins in the file. */
+  /** The file offset of `#buffer`. */
   #offset = 0;
-  /** Where in the file `next` began last. */
+  /** The file offset at which the last call to `next` started. */
   #lastOffset = 0;
 
-  /** Opens the file; throws what the system says. */
+  /** Opens the file. Throws OS errors. */
   constructor(path: string, disk: Disk = systemDisk) {
     this.path = path;
     this.#disk = disk;
     this.#file = disk.open(path, 'r');
   }
 
-  /** Where the next block begins in the file. */
+  /** The file offset of the next block. */
   get offset(): number {
     return this.#offset + this.#at;
   }
 
-  /** The header, with which reading begins. */
+  /** Reads the file header. Call it before `next`. */
   header(): E.Either<HeaderFault, ReadHeader> {
     this.#have(headerBytesMax);
     const header = decodeHeader(this.#buffer);
@@ -68,7 +68,7 @@ export class BlockBytes {
     return header;
   }
 
-  /** `isOver`: the last block said that none follows, so that a few zeros are not the beginning of one. */
+  /** Set `isOver` if the last block closed the file, so that a few trailing zeros are not taken for a torn block. */
   next(isOver: boolean): NextBlock {
     this.#lastOffset = this.offset;
     if (!this.#have(blockHeaderBytes))
@@ -94,7 +94,7 @@ export class BlockBytes {
     };
   }
 
-  /** Whether the block that `next` gave last, or what stood in the place of a block's header, is another by now. */
+  /** Whether the block, or invalid block header, that `next` last read has since changed on disk. */
   get wasOverwritten(): boolean {
     const from = this.#lastOffset - this.#offset;
     const read = this.#buffer.subarray(from, Math.max(this.#at, from + blockHeaderBytes));
@@ -115,7 +115,7 @@ export class BlockBytes {
     return true;
   }
 
-  /** Up to `length` bytes of the file as it is now, behind a copy of `before`. */
+  /** Returns a copy of `before`, followed by up to `length` bytes freshly read from the file. */
   #bytesAt(position: number, length: number, before: Uint8Array = new Uint8Array()): Buffer {
     const unread = Math.max(this.#disk.size(this.#file) - position, 0);
     const bytes = Buffer.allocUnsafe(before.length + Math.min(length, unread));
@@ -129,7 +129,7 @@ export class BlockBytes {
     return bytes.subarray(0, end);
   }
 
-  /** Whether `bytes` are there, read from the file if need be. */
+  /** Tries to buffer at least `bytes` unread bytes, and returns whether it could. */
   #have(bytes: number): boolean {
     if (this.#buffer.length - this.#at >= bytes) return true;
     const keep = Math.min(this.#at, digestBytes);

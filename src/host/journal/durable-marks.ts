@@ -1,19 +1,18 @@
-/** What a damaged journal still says of its own past. */
+/** Scans a damaged journal for `durable` marks, which show how much of it had been synced. */
 import { crc32 } from 'node:zlib';
 import type { Disk } from '../disk.js';
 import { blockHeaderBytes, blockKinds, digestBytes, digestOf } from './format.js';
 
-/** Without its body. */
+/** The size of a mark and the digest before it, excluding the mark's body. */
 const markBytes = digestBytes + blockHeaderBytes + digestBytes;
 
 /**
- * The last block of which a journal's file says, behind `offset`, that it was on the disk; `undefined` where it says
- * so of none, and not of its header. Marks are found whatever stands around them: those with this `salt`, or all
- * where it is not known. Throws the system's error.
+ * Returns the highest block number that a `durable` mark after `offset` declares synced, or `undefined` if there is no
+ * such mark. Finds marks even amid corrupt data. If `salt` is given, only marks with that salt count. Throws OS errors.
  */
 export const durableBlocks = (disk: Disk, path: string, offset: number, salt?: string): number | undefined => {
   const file = disk.open(path, 'r');
-  // The digest before a block belongs to what stands in front of it.
+  // Start one digest earlier, because verifying a mark needs the digest that precedes it.
   const from = Math.max(0, offset - digestBytes);
   try {
     const bytes = Buffer.alloc(Math.max(0, disk.size(file) - from));
@@ -22,7 +21,7 @@ export const durableBlocks = (disk: Disk, path: string, offset: number, salt?: s
       read = disk.read(file, bytes, length, bytes.length - length, from + length);
     let block: number | undefined;
     for (let at = 0; at + markBytes <= length; at++) {
-      // A short body, and then the kind: hardly anything else looks like this.
+      // A cheap filter: a mark's header starts with a small body length, followed by its kind.
       const header = at + digestBytes;
       if (bytes[header + 4] !== blockKinds.durable || bytes.readUIntBE(header, 3) !== 0) continue;
       const mark = bytes.subarray(at, at + markBytes + bytes.readUInt32BE(header));
@@ -34,7 +33,7 @@ export const durableBlocks = (disk: Disk, path: string, offset: number, salt?: s
   }
 };
 
-/** Whether the bytes are a block with this salt, as its node wrote it: the digest before it, its header, its digest. */
+/** Whether `bytes` hold the previous digest and an intact block whose body is `salt`, if that is given. */
 const isMark = (bytes: Buffer, salt: string | undefined): boolean => {
   const header = bytes.subarray(digestBytes, digestBytes + blockHeaderBytes);
   const end = bytes.length - digestBytes;

@@ -1,9 +1,9 @@
 /**
- * The form of a journal on disk, version 6 (docs/audit.md has the tables). A journal is one node's in one incarnation:
- * files that follow each other, each a header and then blocks. All numbers are big-endian.
+ * The on-disk journal format, version 6 (docs/audit.md has the tables). A journal covers one incarnation of one node.
+ * It is a sequence of files, each with a header followed by blocks. All numbers are big-endian.
  *
- * Every header and every block ends in a digest of the digest before it and of its own bytes. The digest before stands
- * in the file right before a block, so that the two are hashed as they lie there.
+ * Every header and block ends in a digest of its own bytes and the previous digest. The previous digest directly
+ * precedes a block in the file, so both are hashed without copying.
  */
 import { hash } from 'node:crypto';
 import { checksumOf } from '../../network/checksum.js';
@@ -14,25 +14,25 @@ import { upgradeHeaderV1 } from './header-v1.js';
 /** The first bytes of each file. */
 export const magic = 'IKJRNL';
 
-/** The version of the form. */
+/** The current format version. */
 export const version = 6;
 
 /** Version 5 lacks `protocolVersion`, roles, groups and text endpoints. It is written if possible, for older builds. */
 const versionWithoutProtocol = 5;
 
-/** The oldest that can be read: 4 is the same without a `life`, and 3 without a `salt` too. */
+/** The oldest readable version apart from 1. Version 4 lacks `life`, and version 3 also lacks `salt`. */
 const oldestVersion = 3;
 
-/** Bytes of a digest: sha256. */
+/** The size of a SHA-256 digest. */
 export const digestBytes = 32;
 
-/** What stands for the digest before the first file. */
+/** The first file's value for the previous digest. */
 export const noDigest = Buffer.alloc(digestBytes);
 
 /** Magic, version (u16), length of the header's JSON (u32). */
 export const preambleBytes = 12;
 
-/** A header is below this. */
+/** The size limit of a file header. */
 export const headerBytesMax = 1024 * 1024;
 
 /** Length of the body (u32), kind (u8), number of the block (u48), step (u48), checksum of these (u32). */
@@ -41,23 +41,23 @@ export const blockHeaderBytes = 21;
 /** Kind (u8), index in its step (u32), length of the payload (u32); after the payload a checksum (u32). */
 export const recordHeaderBytes = 9;
 
-/** Bytes of the checksum of a record. */
+/** The size of a record's checksum. */
 export const checksumBytes = 4;
 
-/** Bytes of an IPv4 endpoint: address and port. Any other has its length there and port 0, and its text follows. */
+/** The size of an IPv4 address and port. Other endpoints store their length and port 0 here, followed by their text. */
 export const endPointBytes = 6;
 
 /** The port is the low 16 bits of those bytes. */
 export const portSpan = 65_536;
 
-/** A block is below this: larger lengths are no lengths. */
+/** A body length at or above this limit is treated as corruption. */
 export const bodyBytesMax = 2 ** 31;
 
 /**
- * The kinds of blocks. A `step` left its node when it was written, a `queuedStep` when a `released` mark of it or a
- * later step says so. `durable` and `recovered` are for nodes with a store. `rotated` ends a file that is not the last,
- * `ended` the last. `returned` stands before the first step of a node that takes part in another life than the
- * cluster's birth knows: it is new, or has forgotten.
+ * The kinds of blocks. The packets of a `step` are sent once it is written. Those of a `queuedStep` are sent only after
+ * a `released` mark for that step or a later one. `durable` and `recovered` are for durable nodes. `ended` closes the
+ * last file, and `rotated` any other. `returned` precedes the first step of a node whose incarnation ID is not one from
+ * the cluster's bootstrap, because the node is new or lost its state.
  */
 export const blockKinds = {
   step: 1,
@@ -70,7 +70,7 @@ export const blockKinds = {
   returned: 8,
 } as const;
 
-/** The kinds of records of a step. `sameSend` and `sameSelf` have the bytes of an earlier record of the step. */
+/** The kinds of records in a step. `sameSend` and `sameSelf` refer to the message of an earlier record in the step. */
 export const recordKinds = {
   receive: 1,
   clock: 2,
@@ -85,11 +85,11 @@ export const recordKinds = {
   actions: 9,
 } as const;
 
-/** The name of a kind of record, for sentences. */
+/** The name of a record kind, for error messages. */
 export const recordName = (kind: number): string =>
   Object.entries(recordKinds).find(([, k]) => k === kind)?.[0] ?? 'unknown';
 
-/** Bytes of the number of an action record. */
+/** The size of an action record's number. */
 export const actionNumberBytes = 4;
 
 /**
@@ -98,7 +98,7 @@ export const actionNumberBytes = 4;
  */
 export const stateDigestNumber = 0xffff_ffff;
 
-/** A file with more numbered action records than this begins to number them anew. */
+/** The writer restarts its numbering of action records once it has more than this many. */
 export const numberedActionsMax = 0xffff;
 
 /**
@@ -117,11 +117,11 @@ export interface Recovery {
   readonly from: WalStep | 'initial' | 'snapshot';
 }
 
-/** Whose journal it is, and of which cluster: what the configuration file says, so that an audit needs nothing else. */
+/** Identifies a journal's node and cluster. It repeats the cluster configuration, so an audit needs no other file. */
 export interface JournalIdentity {
   readonly system: string;
   readonly cluster: string;
-  /** The configuration in which the steps of the file took place: another one begins another file. */
+  /** The number of the configuration in which the steps ran. All steps in a file have the same one. */
   readonly configuration: number;
   readonly application: string | null;
   readonly nodes: readonly {
@@ -131,12 +131,12 @@ export interface JournalIdentity {
     readonly roles?: readonly string[];
     readonly group?: string;
   }[];
-  /** Who may give the nodes orders; absent where the system knows no such role. */
+  /** The clients that may send admin commands. Absent if the system has no administrators. */
   readonly administrators?: readonly string[];
   readonly parameters: Readonly<Record<string, number>>;
   /** The id of the node. */
   readonly node: string;
-  /** Of a durable node: that of its folder, in which records of any other are refused. */
+  /** On a durable node, the incarnation ID of its data directory. A WAL with a different ID is rejected. */
   readonly life?: number;
   /** Only in the audit journal of a durable node. Releases that do not know this field ignore it. */
   readonly recovery?: Recovery;
@@ -144,26 +144,26 @@ export interface JournalIdentity {
   readonly hasStateDigests?: boolean;
   /** The version of the system's protocol whose rules the steps follow; absent: 1. */
   readonly protocolVersion?: number;
-  /** From 1: how often the node has begun to write a journal. */
+  /** Counts the journals that this node has started, from 1. */
   readonly incarnation: number;
 }
 
-/** What a file says of itself. */
+/** The header of a journal file. */
 export interface JournalHeader extends JournalIdentity {
-  /** A digest of what all nodes of the cluster have in common. */
+  /** A digest of the settings that all nodes of the cluster share. */
   readonly common: string;
-  /** From 1, in the incarnation. */
+  /** The file's number within the incarnation, from 1. */
   readonly file: number;
   readonly firstStep: number;
   readonly firstBlock: number;
   /**
-   * Of a durable node: a text drawn for this file, which is the body of its `durable` marks, so that nothing in a
-   * client's value passes for one. Zeros may follow the last block of such a file.
+   * Only in a WAL: a random string for this file. It is the body of the file's `durable` marks, so that a client's
+   * value cannot be mistaken for a mark. Preallocated zeros may follow the last block of such a file.
    */
   readonly salt?: string;
 }
 
-/** The digest of an identity without what is a node's own, in hexadecimal digits. */
+/** The hexadecimal digest of the cluster-wide fields of `identity`. */
 export const commonDigest = (identity: JournalIdentity): string => {
   const { system, cluster, configuration, application, nodes, administrators = [], parameters } = identity;
   const sorted = Object.keys(parameters).sort();
@@ -185,20 +185,20 @@ export const commonDigest = (identity: JournalIdentity): string => {
   return hash('sha256', JSON.stringify(plain), 'hex');
 };
 
-/** The name of a file. */
+/** The name of a journal file, such as `a.1.000001.journal`. */
 export const journalFileName = (node: string, incarnation: number, file: number): string =>
   `${node}.${incarnation}.${String(file).padStart(6, '0')}.journal`;
 
-/** The digest of bytes that begin with the digest before them. */
+/** The SHA-256 digest of `bytes`, which include the previous digest of the chain. */
 export const digestOf = (bytes: Uint8Array): Buffer => hash('sha256', bytes, 'buffer');
 
-/** Writes `digestOf` a part of `bytes` behind that part. By way of a text, which costs less than a Buffer. */
+/** Hashes `bytes` from `from` up to `to`, and writes the digest at `to`. A string result is cheaper than a Buffer. */
 export const writeDigest = (bytes: Buffer, from: number, to: number): void => {
   const text = hash('sha256', bytes.subarray(from, to), 'binary');
   for (let i = 0; i < digestBytes; i++) bytes[to + i] = text.charCodeAt(i);
 };
 
-/** The checksum of a record, which lies between `from` and `to`; it is bound to its step. */
+/** The checksum of the record between `from` and `to`. Seeding it with `step` binds the record to its step. */
 export const recordChecksum = (bytes: Buffer, from: number, to: number, step: number): number =>
   checksumOf(bytes, from, to, step >>> 0);
 
@@ -218,14 +218,14 @@ export const encodeHeader = (header: JournalHeader, before: Uint8Array): Buffer 
   return Buffer.concat([bytes, digestOf(bytes)]);
 };
 
-/** A header that was read, the digest before its file and its own. */
+/** A decoded header, with the previous file's last digest and the header's own digest. */
 export interface ReadHeader {
   readonly header: JournalHeader;
   /** The format version in which the file was written. */
   readonly version: number;
   readonly before: Buffer;
   readonly digest: Buffer;
-  /** Where the first block begins. */
+  /** The offset of the first block. */
   readonly length: number;
 }
 
@@ -239,7 +239,7 @@ const isHeader = (h: Partial<Record<keyof JournalHeader, unknown>> | null): h is
   return texts && numbers && rest && typeof (h.salt ?? '') === 'string';
 };
 
-/** Why a file has no header: it is no journal that can be read, or one that was altered or cut off. */
+/** Why a header cannot be read: the file is not a supported journal, was altered, or is truncated. */
 export interface HeaderFault {
   readonly kind: 'foreign' | 'altered' | 'cut';
   readonly why: string;
@@ -249,7 +249,7 @@ export interface HeaderFault {
 
 const noHeader = (kind: HeaderFault['kind'], why: string): E.Either<HeaderFault, never> => E.left({ kind, why });
 
-/** Reads the header at the start of a file's bytes, of which there may be too few. */
+/** Decodes the header at the start of `bytes`, which may be truncated. */
 export const decodeHeader = (bytes: Buffer): E.Either<HeaderFault, ReadHeader> => {
   if (!magic.startsWith(bytes.toString('latin1', 0, magic.length)))
     return noHeader('foreign', 'it is not an Ironkeel journal');

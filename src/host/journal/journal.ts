@@ -1,31 +1,27 @@
 /**
- * The ghost journal of a node: what its last steps received and sent, as bytes (IronFleet, SOSP 2015, section 3.4). It
- * influences no step; the judge and the trace of a violation are made from it.
+ * A node's ghost journal: the bytes that its latest steps received and sent (IronFleet, SOSP 2015, section 3.4). It
+ * never influences a step. Its records feed the judge and violation traces.
  */
 import type { StepRecord } from '../step/step-io.js';
 
-/** The bytes of messages in a step's record: what keeping it costs. A broadcast counts once for each target. */
+/** The total size of a step's messages, as an estimate of its memory cost. A broadcast counts once per target. */
 export const bytesOfStep = ({ events }: StepRecord<unknown>): number => {
   let bytes = 0;
   for (const event of events) if ('bytes' in event) bytes += event.bytes.length;
   return bytes;
 };
 
-/** What is kept of the last steps, in a window that is bounded in number and in bytes. */
+/** A sliding window with one item per step, bounded by count and by bytes. */
 export class StepWindow<T> {
-  // Two arrays, and no object for each item. The first ones would survive, so V8 would make all later ones among the
-  // old objects; and there each one that is dropped keeps its item, with all that it refers to, until the next full
-  // collection.
+  // Parallel arrays avoid a wrapper object per item. The first wrappers would survive, so V8 would pretenure all later
+  // ones. Each dropped wrapper would then keep its item alive until the next full garbage collection.
   readonly #items: T[] = [];
   readonly #bytesOfItems: number[] = [];
   readonly #stepsMax: number;
   readonly #bytesMax: number;
   #bytes = 0;
 
-  /**
-   * Keeps the last `stepsMax` items, or fewer where their steps have more than `bytesMax` bytes; never less than the
-   * last.
-   */
+  /** Keeps the last `stepsMax` items, or fewer if they exceed `bytesMax` bytes. Always keeps the newest item. */
   constructor(stepsMax: number, bytesMax = Infinity) {
     if (!Number.isSafeInteger(stepsMax) || stepsMax < 1)
       throw new RangeError('a journal window must keep at least one step');
@@ -37,7 +33,7 @@ export class StepWindow<T> {
     return this.#items.length;
   }
 
-  /** Keeps `item`, whose step has `bytes` bytes, and forgets the oldest where the window is full. */
+  /** Adds `item`, whose step has `bytes` bytes, and evicts the oldest items if the window is full. */
   append(item: T, bytes: number): void {
     this.#items.push(item);
     this.#bytesOfItems.push(bytes);
@@ -48,12 +44,12 @@ export class StepWindow<T> {
     }
   }
 
-  /** The `count`-th last item, from 1 on. */
+  /** The item at position `count` from the end. The newest is 1. */
   last(count: number): T | undefined {
     return this.#items.at(-count);
   }
 
-  /** The kept items, oldest first; an array of the caller's own. */
+  /** A new array of the retained items, oldest first. */
   all(): readonly T[] {
     return this.#items.slice();
   }
@@ -64,17 +60,17 @@ export class Journal<W> {
   readonly #steps: StepWindow<StepRecord<W>>;
   #appended = 0;
 
-  /** Keeps the last `stepsMax` steps, or fewer where they have more than `bytesMax` bytes. */
+  /** Keeps the last `stepsMax` steps, or fewer if they exceed `bytesMax` bytes. */
   constructor(stepsMax: number, bytesMax?: number) {
     this.#steps = new StepWindow(stepsMax, bytesMax);
   }
 
-  /** Steps that were appended in this incarnation, kept or not. */
+  /** The number of steps appended in this incarnation, including evicted ones. */
   get appended(): number {
     return this.#appended;
   }
 
-  /** Keeps `record`, which must not change afterwards, and forgets the oldest where the window is full. */
+  /** Adds `record`, which must not change afterwards, and evicts the oldest steps if the window is full. */
   append(record: StepRecord<W>): void {
     this.#steps.append(record, bytesOfStep(record));
     this.#appended++;

@@ -1,6 +1,6 @@
 /**
- * Reads the journal of one incarnation of a node as a stream of steps, and checks all that a journal shows of itself:
- * numbers, checksums, and the chain of digests over all its files (docs/audit.md).
+ * Reads the journal of a node's incarnation as a stream of steps. Verifies its sequence numbers, its checksums, and the
+ * digest chain across its files (docs/audit.md).
  */
 import { basename, dirname, join } from 'node:path';
 import type { Violation } from '../../spec/check.js';
@@ -23,8 +23,8 @@ import {
 import { type ActionTable, StepBlock } from './step-block.js';
 
 /**
- * What comes next. `nothing`: the journal ends here for now; `torn` in the middle of a block or before a file that was
- * announced. `fault`: it is not what its node wrote; nothing may be read after that.
+ * The result of a read. `nothing` means that there is no more data yet; it is `torn` if the journal stops within a
+ * block or before an announced file. `fault` means that the journal was altered or has a gap, and reading must stop.
  */
 export type JournalItem<W> =
   | { readonly tag: 'step'; readonly record: StepRecord<W>; readonly released: boolean }
@@ -37,7 +37,7 @@ export type JournalItem<W> =
 const alteredRule = 'each record of a journal is the one that its node wrote';
 const gapRule = 'no record of a journal is missing';
 
-/** A journal's files in order, of which further ones may appear beside the last. */
+/** Reads a journal's files in order, including files that appear in the directory while it reads. */
 export class JournalReader<W> {
   readonly header: JournalHeader;
   readonly #actionOf: (text: string) => E.Either<string, W>;
@@ -55,8 +55,8 @@ export class JournalReader<W> {
   #table: ActionTable<W> = new Map();
 
   /**
-   * `files` are the journal's, in the order of their numbers, none left out; their headers were read before, and are
-   * valid. Where the first is a later one, it is taken for what it says of what came before it.
+   * `files` must be consecutive files of a journal, in order, with headers that the caller has validated. If they start
+   * after file 1, the reader trusts the first header's step number, block number and previous digest.
    */
   constructor(files: readonly string[], actionOf: (text: string) => E.Either<string, W>, disk: Disk = systemDisk) {
     this.#files = [...files];
@@ -79,7 +79,7 @@ export class JournalReader<W> {
     return this.#bytes.path;
   }
 
-  /** Where the next block begins in it. */
+  /** The offset of the next block in the current file. */
   get offset(): number {
     return this.#bytes.offset;
   }
@@ -89,16 +89,16 @@ export class JournalReader<W> {
     return this.#steps;
   }
 
-  /** Whether what could not be read was on the disk once, as the files say behind it. Throws the system's error. */
+  /** Whether a later mark or file proves that the unreadable block had been synced. Throws OS errors. */
   get wasDurable(): boolean {
-    // A file is on the disk before another follows.
+    // A durable writer syncs each file before it creates the next.
     return (
       this.#following() !== undefined ||
       (durableBlocks(this.#disk, this.path, this.offset, this.#bytes.salt) ?? 0) > this.#blocks
     );
   }
 
-  /** Whether what could not be read was written to since: its node was not done with it. Throws the system's error. */
+  /** Whether the unreadable block has since changed, which means that the node was still writing. Throws OS errors. */
   get wasOverwritten(): boolean {
     return this.#bytes.wasOverwritten;
   }
@@ -140,7 +140,7 @@ export class JournalReader<W> {
     const bytes = new BlockBytes(path, this.#disk);
     const read = bytes.header();
     if (E.isLeft(read) && read.left.kind === 'cut' && durableBlocks(this.#disk, path, 0) === undefined) {
-      // Its node has just made it: it is looked at again later.
+      // The node may still be writing this header, so a later call tries again.
       bytes.close();
       return { tag: 'nothing', torn: true };
     }
@@ -165,7 +165,7 @@ export class JournalReader<W> {
     return undefined;
   }
 
-  /** `undefined` for a block that says nothing to the reader of steps. */
+  /** Verifies and decodes a block. Returns `undefined` for marks that callers do not see. */
   #read(block: RawBlock): JournalItem<W> | undefined {
     const at = { block: block.number, step: block.step, offset: block.offset };
     if (this.#ended) return this.#altered('data follows the end of the journal', at);
@@ -248,7 +248,7 @@ export const readJournalStart = (
   return E.left({ kind: 'altered', why: 'its header was altered' });
 };
 
-/** The header of a file. Throws what the system says where it cannot be read. */
+/** Reads the header of a journal file. Throws the OS error if the file cannot be read. */
 export const readJournalHeader = (path: string, disk: Disk = systemDisk): E.Either<HeaderFault, JournalHeader> => {
   const start = readJournalStart(path, disk);
   return E.isLeft(start) ? start : E.right(start.right.header);

@@ -16,7 +16,7 @@ import {
   stateDigestNumber,
 } from './format.js';
 
-/** Why a block cannot be read, and in which of its records the reason lies (`undefined`: in none). */
+/** Why a block cannot be read, and the index of the faulty record, if any. */
 export interface BlockFault {
   readonly record: number | undefined;
   readonly why: string;
@@ -79,7 +79,7 @@ export class StepBlock<W> {
     return E.right({ kind: bytes[at] as number, from, to: end });
   }
 
-  /** Why the record makes no sense, if so. */
+  /** Decodes a record into the step. Returns the reason if the record is invalid. */
   #take({ kind, from, to }: Payload, record: number, table: ActionTable<W>): string | undefined {
     const bytes = this.#bytes;
     const length = to - from;
@@ -118,7 +118,7 @@ export class StepBlock<W> {
     return to - from === 4 ? this.#messages[this.#bytes.readUInt32BE(from)] : undefined;
   }
 
-  /** The endpoint with which a record starts, and where it ends. */
+  /** The endpoint at the start of a payload, and the offset after it. */
   #endPoint(from: number, to: number): readonly [EndPoint | undefined, end: number] {
     const textAt = from + endPointBytes;
     if (textAt > to) return [undefined, to];

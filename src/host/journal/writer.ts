@@ -1,7 +1,6 @@
 /**
- * Writes the journal of a running node to disk (docs/audit.md). What a step did is handed to the operating system
- * before its packets leave, so that whatever a killed node sent is in its journal. A power failure may still take the
- * end of it.
+ * Writes a running node's journal to disk (docs/audit.md). Each step reaches the operating system before its packets
+ * are sent, so the journal of a killed node has everything that it sent. A power failure may still lose the tail.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -34,27 +33,27 @@ import {
   writeDigest,
 } from './format.js';
 
-/** What could not be written, and why: the journal's file and the system's word for it. */
+/** Thrown when a journal cannot be written. The message has the path and the OS error. */
 export class JournalWriteError extends Error {
   override readonly name = 'JournalWriteError';
 }
 
-/** How a journal is written. */
+/** The options of a `JournalWriter`. */
 export interface JournalWriterOptions<W> {
-  /** Where it is written; by default this machine's. */
+  /** Defaults to the real file system. */
   readonly disk?: Disk;
-  /** Made where it does not exist. */
+  /** Created if it does not exist. */
   readonly directory: string;
   readonly identity: Omit<JournalIdentity, 'incarnation' | 'configuration'> & { readonly configuration?: number };
-  /** An action record as text; a record must not change afterwards. */
+  /** Serializes an action record. The result is cached, so a record must not change afterwards. */
   readonly actionText: (action: W) => string;
-  /** A file that has grown to this is followed by another. */
+  /** The file size at which the writer rotates to a new file. */
   readonly fileBytesMax?: number;
-  /** Steps that sent nothing wait for the next that does, up to so many bytes. */
+  /** Steps that send nothing are buffered, up to this many bytes, until a step sends. */
   readonly heldBytesMax?: number | undefined;
-  /** Whether a file is on the disk before another follows it; what is in the last one `sync` brings there. */
+  /** Whether to sync each file before creating the next. Call `sync` to make the current file durable. */
   readonly durable?: boolean;
-  /** Zeros that `sync` lets follow the records whenever none are left. */
+  /** The number of zeros that `sync` preallocates whenever the previous ones are used up. */
   readonly preallocatedBytes?: number | undefined;
 }
 
@@ -72,7 +71,7 @@ const initialBufferBytes = 64 * 1024;
 const because = (path: string, error: unknown): JournalWriteError =>
   new JournalWriteError(`${path} cannot be written: ${refusalWords(error)}`);
 
-/** The number of the incarnation that begins now: one more than the largest of `node` in `directory`. */
+/** The next incarnation number of `node`: one more than the highest among its journals in `directory`. */
 export const nextIncarnation = (disk: Disk, directory: string, node: string): number => {
   const numbers = disk.names(directory).flatMap((name) => {
     const match = /^(.*)\.(\d+)\.\d{6,}\.journal$/.exec(name);
@@ -81,9 +80,7 @@ export const nextIncarnation = (disk: Disk, directory: string, node: string): nu
   return Math.max(0, ...numbers) + 1;
 };
 
-/**
- * The journal of one incarnation of a node. A call may throw a `JournalWriteError`; it must not be used again then.
- */
+/** Writes the journal of a node's incarnation. Do not use it again after a call throws a `JournalWriteError`. */
 export class JournalWriter<W> {
   readonly #disk: Disk;
   readonly #directory: string;
@@ -98,14 +95,14 @@ export class JournalWriter<W> {
   #handle = -1;
   #file = 0;
   #fileBytes = 0;
-  /** Where the zeros behind the records end. */
+  /** The offset at which the preallocated zeros end. */
   #zerosEnd = 0;
   #block = 0;
   #lastStep = 0;
-  /** The last block that is known to be on the disk, and the last of which this file says so. */
+  /** The last block known to be synced, and the last block that a `durable` mark in this file covers. */
   #durableBlock = 0;
   #markedBlock = 0;
-  /** The last digest, then what waits to be written, from `digestBytes` to `#end`. */
+  /** Holds the last digest, followed by the unwritten data from `digestBytes` to `#end`. */
   #buffer = Buffer.allocUnsafe(initialBufferBytes);
   #end = digestBytes;
   #blockStart = 0;
@@ -138,19 +135,19 @@ export class JournalWriter<W> {
     this.#openFile();
   }
 
-  /** Bytes in the file that is written. */
+  /** The size of the current file, including the write buffer. */
   get fileBytes(): number {
     return this.#fileBytes + this.#end;
   }
 
-  /** From 1. */
+  /** The incarnation number in the journal's file names, from 1. */
   get incarnation(): number {
     return this.#identity.incarnation;
   }
 
   /**
-   * Adds a step. `released`: its packets leave as soon as this returns, so it is handed to the operating system if it
-   * has any; otherwise they leave after a later mark.
+   * Appends a step. If `released`, its packets are sent as soon as this returns, so a step with packets is flushed.
+   * Otherwise, its packets wait for a later mark.
    */
   append(record: StepRecord<W>, released = true): void {
     if (this.#fileBytes + this.#end >= this.#fileBytesMax) this.#rotate(record.step);
@@ -159,21 +156,21 @@ export class JournalWriter<W> {
     if ((released && sends) || this.#end > this.#heldBytesMax) this.flush();
   }
 
-  /** Steps up to `step` are released, or are what a recovered node begins from. Written at once. */
+  /** Marks the steps up to `step` as released, or as the starting point of a recovered node. Flushes immediately. */
   mark(kind: 'released' | 'recovered', step: number): void {
     this.#mark(blockKinds[kind], step);
     this.flush();
   }
 
-  /** The node, which took no step yet, takes part in this life, without what it did before. Written at once. */
+  /** Records, before the first step, that the node joins without earlier state, with incarnation ID `life`. Flushes. */
   returned(life: number): void {
     this.#mark(blockKinds.returned, 0, Buffer.from(String(life)));
     this.flush();
   }
 
   /**
-   * The node ended by itself, and all that it sent is in the journal. Closes it. Never throws: where the mark of the
-   * end cannot be written, it alone is missing.
+   * Marks a clean shutdown and closes the journal. Ignores a failed write, because every step that sent packets is
+   * already in the journal.
    */
   end(why: string): void {
     this.#mark(blockKinds.ended, this.#lastStep, Buffer.from(why));
@@ -185,13 +182,13 @@ export class JournalWriter<W> {
     }
   }
 
-  /** The node never ran: removes the journal, which holds no step. */
+  /** Removes the empty journal of a node that never ran. */
   abandon(): void {
     this.#disk.close(this.#handle);
     this.#disk.remove(this.#path);
   }
 
-  /** Hands everything to the operating system. */
+  /** Writes all buffered data to the operating system, without syncing. */
   flush(): void {
     try {
       writeAll(this.#disk, this.#handle, this.#buffer, digestBytes, this.#end);
@@ -205,12 +202,12 @@ export class JournalWriter<W> {
   }
 
   /**
-   * Brings all that was appended to the disk, and calls back: with a `JournalWriteError` where the disk did not take
-   * it, and what it holds now is unknown. One call at a time. `waits`: nothing else runs meanwhile, and it has called
-   * back when it returns.
+   * Makes everything appended so far durable, then calls `done`. If the sync fails, `done` gets a `JournalWriteError`
+   * and the file's content is unknown. Calls must not overlap. With `waits`, it blocks and calls `done` before it
+   * returns.
    */
   sync(done: (error: JournalWriteError | undefined) => void, waits = false): void {
-    // Whoever finds damage before this mark knows that it is none of what a power failure leaves at the end of a file.
+    // This mark lets recovery distinguish corruption in synced blocks from a tail torn by a power failure.
     if (this.#durableBlock > this.#markedBlock)
       this.#mark(blockKinds.durable, this.#durableBlock, Buffer.from(this.#salt));
     this.#markedBlock = this.#durableBlock;
@@ -219,7 +216,7 @@ export class JournalWriter<W> {
     const file = this.#file;
     const block = this.#block;
     const synced = (error: NodeJS.ErrnoException | null): void => {
-      // Before another file follows, this one is brought to the disk, and then closed.
+      // A rotation may close the file while this sync is pending. That is safe, because it syncs the file first.
       const isClosed = error?.code === 'EBADF' && file !== this.#file;
       if (error !== null && !isClosed) {
         done(because(this.#path, error));
@@ -232,7 +229,7 @@ export class JournalWriter<W> {
     else this.#disk.syncLater(this.#handle, synced);
   }
 
-  // A file that grew takes twice as long to reach the disk: the file system has its new length to write down, too.
+  // Syncing a file that has grown takes twice as long, because the file system must also write the new length.
   #preallocate(): void {
     try {
       this.#disk.preallocate(this.#handle, this.#fileBytes, this.#preallocatedBytes);
@@ -251,7 +248,7 @@ export class JournalWriter<W> {
     }
   }
 
-  /** What follows step `step`, the last that was appended, stands in a new file; its number. */
+  /** Rotates to a new file after `step`, which must be the last step appended. Returns the new file's number. */
   turnPage(step: number): number {
     this.#rotate(step + 1);
     return this.#file;
@@ -283,13 +280,13 @@ export class JournalWriter<W> {
     };
     const header = encodeHeader({ ...this.#identity, common, ...place }, this.#buffer.subarray(0, digestBytes));
     try {
-      // Never over a file that is there: it may be the journal of an earlier life.
+      // Never overwrite a file: it may be the journal of an earlier incarnation.
       this.#handle = this.#disk.open(this.#path, 'wx');
       writeAll(this.#disk, this.#handle, header, 0, header.length);
       if (this.#durable) {
         this.#disk.sync(this.#handle);
         this.#disk.syncFolder(this.#directory);
-        // The header, too: the first write after it says that it was there.
+        // Force a `durable` mark at the next sync, to record that this header was synced.
         this.#durableBlock = this.#block;
         this.#markedBlock = -1;
       }
@@ -307,7 +304,7 @@ export class JournalWriter<W> {
     this.#numbersByText = new Map();
   }
 
-  /** Whether the step sent anything. */
+  /** Returns whether the step sent a packet. */
   #appendStep({ step, events, actions, stateDigest }: StepRecord<W>, kind: number): boolean {
     this.#beginBlock();
     if (this.#numbersByText.size > numberedActionsMax) this.#forgetNumbers();
@@ -351,7 +348,7 @@ export class JournalWriter<W> {
     this.#addRecord(kind, step, endPointBytes, text === undefined ? packed : text.length * portSpan, bytes, text);
   }
 
-  /** A packet whose bytes stand in the record `same` of this step. */
+  /** Adds a packet as a reference to the message in record `same` of this step. */
   #addSame(event: StepEvent, step: number, same: number): void {
     const reference = Buffer.allocUnsafe(4);
     reference.writeUInt32BE(same);

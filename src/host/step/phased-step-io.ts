@@ -1,6 +1,6 @@
 /**
- * The step IO of a node over its inbox. The phases are those of the reduction obligation (IronFleet, SOSP 2015, section
- * 3.6); only the main loop begins and ends a step.
+ * Implements step I/O on a node's inbox, and enforces the phases of the reduction obligation (IronFleet, SOSP 2015,
+ * section 3.6). Only the main loop begins and ends a step.
  */
 
 import type { Codec } from '../../network/codec/codec.js';
@@ -10,21 +10,21 @@ import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { PhaseError, type StepEvent, type StepIo, type StepRecord, type Touch } from './step-io.js';
 
-/** What a `PhasedStepIo` works on. */
+/** The dependencies of a `PhasedStepIo`. */
 export interface StepIoParts<M> {
   readonly me: EndPoint;
   readonly inbox: Pick<Inbox<M>, 'shift' | 'putBack'>;
   readonly codec: Codec<M>;
   /** The clock in milliseconds; fractions are cut off. */
   readonly nowMs: () => number;
-  /** Whether what the host records for the judge is kept. Without a judge it costs nothing. */
+  /** Whether to keep action records and declared changes. Turn it off if no judge reads them. */
   readonly ghost: boolean;
 }
 
-/** receive*; (clock | timeout)?; send*: a step only moves to the right. Outside of a step everything is refused. */
+/** A step only moves forward through `receive*; (clock | timeout)?; send*`. Outside a step, all I/O is refused. */
 type Phase = 'receiving' | 'timed' | 'sending' | 'outside';
 
-/** One object serves all steps of a node, between `begin` and `finish`. */
+/** The step I/O of a node. One instance is reused for all steps, each between `begin` and `finish`. */
 export class PhasedStepIo<M, W> implements StepIo<M, W> {
   readonly me: EndPoint;
   readonly #parts: StepIoParts<M>;
@@ -35,7 +35,7 @@ export class PhasedStepIo<M, W> implements StepIo<M, W> {
   #actions: W[] = [];
   #touches: Touch[] = [];
   #toSelf = 0;
-  /** The message encoded last in this step: a broadcast and the packet to oneself that follows it share their bytes. */
+  /** The last message encoded in this step, so that a broadcast and a following self-delivery share their bytes. */
   #lastMessage: M | undefined;
   #lastBytes: Uint8Array = new Uint8Array();
 
@@ -44,7 +44,7 @@ export class PhasedStepIo<M, W> implements StepIo<M, W> {
     this.#parts = parts;
   }
 
-  /** Opens step `step` for the host; what an unfinished step did is forgotten. */
+  /** Starts step `step`, discarding any unfinished step. */
   begin(step: number): StepIo<M, W> {
     this.#step = step;
     this.#phase = 'receiving';
@@ -58,8 +58,8 @@ export class PhasedStepIo<M, W> implements StepIo<M, W> {
   }
 
   /**
-   * Ends the step and hands over its record, whose send events are what is to be released. Throws the `PhaseError` of
-   * a step that left the phases, even where the host caught it.
+   * Ends the step and returns its record, whose send events are the packets to release. If the step broke the phase
+   * order, rethrows its `PhaseError`, even if the host caught it.
    */
   finish(): StepRecord<W> {
     if (this.#broken !== undefined) throw this.#broken;
@@ -68,10 +68,7 @@ export class PhasedStepIo<M, W> implements StepIo<M, W> {
     return { step: this.#step, events: this.#events, actions: this.#actions, touches: this.#touches };
   }
 
-  /**
-   * What the last step took is taken again by the next one: after a step that was refused, whatever the host did to its
-   * messages.
-   */
+  /** Returns the packets of a refused step to the inbox. Decodes them again, because the host may have mutated them. */
   putBack(): void {
     const { codec, inbox } = this.#parts;
     for (const event of this.#events.toReversed()) {
@@ -86,7 +83,7 @@ export class PhasedStepIo<M, W> implements StepIo<M, W> {
     this.#require('receiving', 'receive');
     const first = countMax >= 1 ? this.#shift() : undefined;
     if (first === undefined) return [];
-    // Not pushed to an empty list, which would make room for many: hosts may ask for one at a time.
+    // Pushing to an empty array would over-allocate, and hosts may ask for one packet at a time.
     const packets = [first];
     while (packets.length < countMax) {
       const packet = this.#shift();

@@ -1,12 +1,12 @@
 /**
- * The IO of one host step, in phases: receive*; (clock | timeout)?; send*. It refuses what would break the reduction
- * obligation (IronFleet, SOSP 2015, section 3.6), and records what the judge will read.
+ * The I/O of a host step: `receive*; (clock | timeout)?; send*`. It refuses calls that would break the reduction
+ * obligation (IronFleet, SOSP 2015, section 3.6), and records the step for the judge.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 
 /**
- * One event of a step, as the journal keeps it: with bytes, so that the ghost record is what was really on the wire.
+ * A journaled event of a step. Messages are stored encoded, so that the journal holds exactly the bytes on the wire.
  */
 export type StepEvent =
   | { readonly tag: 'receive'; readonly source: EndPoint; readonly bytes: Uint8Array }
@@ -15,15 +15,15 @@ export type StepEvent =
   | { readonly tag: 'send'; readonly target: EndPoint; readonly bytes: Uint8Array; readonly settled?: true }
   | { readonly tag: 'self'; readonly bytes: Uint8Array };
 
-/** A declared change: a component of the host's state, and the key in it where the component is a table. */
+/** A declared change: a component of the host's state and, for a table, the key that changed. */
 export interface Touch {
   readonly component: string;
   readonly key?: string | number;
 }
 
 /**
- * One step of one host. `W` is the host's ghost record of what it did (its action records), which `refinement`
- * turns into protocol steps. Numbered from 1 within an incarnation.
+ * The record of a host step. `W` is the type of the host's action records, which the judge turns into protocol steps.
+ * Steps are numbered from 1 within an incarnation.
  */
 export interface StepRecord<W> {
   readonly step: number;
@@ -69,7 +69,7 @@ export interface StepIo<M, W> {
   touch(component: string, key?: string | number): void;
 }
 
-/** A call that would break receive*; (clock | timeout)?; send*. */
+/** Thrown by a call that would break the order `receive*; (clock | timeout)?; send*`. */
 export class PhaseError extends Error {
   override readonly name = 'PhaseError';
 }
