@@ -1,7 +1,6 @@
 /**
- * Protocols as tables of named actions. What else is to be known of a protocol follows from its table: which steps may
- * be enabled, which packet and which clock reading each depends on, when a host wants a step without a packet, and what
- * may be ignored.
+ * Protocols as tables of named actions. Everything else is derived from the table: the candidate steps, the packet and
+ * clock reading that each needs, the next wake-up time, and which packets may be ignored.
  */
 import { type Boot, bootSource } from '../spec/boot.js';
 import type { EndPoint } from '../spec/endpoint.js';
@@ -17,30 +16,30 @@ interface Tagged {
   readonly tag: string;
 }
 
-/** Where an action leads; `undefined` where it is not enabled. */
+/** The result of an action, or `undefined` if it is not enabled. */
 export type Next<S, M> = Successor<S, M> | undefined;
 
 /**
- * One action of a host in state `S`. `W` is its witness: what the protocol leaves open, such as how many requests go
- * into a batch, and the host decides. Made by the functions of `actionsOf`.
+ * An action on state `S`, created with `actionsOf`. `W` is its witness: a choice that the protocol leaves to the host,
+ * such as the number of requests in a batch.
  */
 export interface Action<S, M, W = unknown, Fields = unknown> {
-  /** Never there: tells the types of the messages, and of what a step has besides its name. */
+  /** For type inference only, and absent at run time: the message type, and a step's fields other than `tag`. */
   readonly types?: { readonly message: M; readonly fields: Fields };
-  /** The kinds of messages of which it consumes one; `undefined` for what a host does by itself. */
+  /** The message tags that the action accepts, or `undefined` if it consumes no packet. */
   readonly on: Kinds | undefined;
   /** Whether it depends on the clock. */
   readonly timed: boolean;
   /** Set by `onBoot`. */
   readonly boots?: true;
-  /** Of an action without a packet: the clock reading in milliseconds before which it is not enabled. */
+  /** For an action without a packet, the earliest clock time at which it is enabled, in milliseconds. */
   readonly dueMs: (state: S) => number;
   /** Witnesses worth trying, the best one first; a host may choose others. */
   witnesses(state: S, packet: Packet<M> | undefined, nowMs: number): readonly W[];
   act(state: S, packet: Packet<M>, nowMs: number, witness: W): Next<S, M>;
 }
 
-/** For `on` and `onAt`: every kind of message, also those that a host has no use for. */
+/** For `on` and `onAt`: matches every message tag, including those that the host does not otherwise handle. */
 export const anyKind = Symbol('any kind');
 
 type Kinds<T = string> = readonly T[] | typeof anyKind;
@@ -50,7 +49,7 @@ type Consuming<M extends Tagged, T> = { readonly packet: PacketOf<M, T> };
 type Timed = { readonly timeMs: number };
 type Open<W> = [W] extends [undefined] ? unknown : { readonly witness: W };
 
-/** Ways to state an action whose witness is `W`; `undefined` for an action that leaves nothing open. */
+/** The functions that define an action with witness type `W`, which is `undefined` if the action has no choice. */
 interface Builders<S, M extends Tagged, W> {
   /** An action that consumes a packet with one of these tags. */
   on<T extends M['tag']>(
@@ -68,7 +67,7 @@ interface Builders<S, M extends Tagged, W> {
   at(dueMs: (s: S) => number, act: (s: S, nowMs: number, witness: W) => Next<S, M>): Action<S, M, W, Timed & Open<W>>;
 }
 
-/** For `at`: the time matters, and yet there is none to wait for. */
+/** A due time for `at`, for an action that reads the clock but has no deadline. */
 export const anytime = (): number => 0;
 
 const kindsOf = (tags: string | Kinds): Kinds => (typeof tags === 'string' ? [tags] : tags);
@@ -93,10 +92,10 @@ const buildersFor = <S, M extends Tagged, W>(witnesses: Action<S, M, W>['witness
 
 const nothingOpen = [undefined];
 
-/** The witnesses of an action that leaves nothing open. */
+/** The witnesses of an action without a choice. */
 const settled = (): readonly undefined[] => nothingOpen;
 
-/** What an `onBoot` action learns: the clock, and a new random seed. */
+/** The input of an `onBoot` action: the clock, and a new random seed. */
 export interface Booted {
   readonly nowMs: number;
   readonly seed: number;
@@ -132,7 +131,7 @@ export const actionsOf = <S, M extends Tagged>(): Builders<S, M, undefined> & {
   onBoot(act: (s: S, booted: Booted) => Successor<S, M>): BootAction<S, M>;
 } => ({ ...buildersFor<S, M, undefined>(settled), choosing: buildersFor, onBoot });
 
-/** A step as whoever runs it sees it: an action by its name, with what it depends on. */
+/** The generic form of a step: an action's name and its inputs. */
 export interface ActionStep<M> {
   readonly tag: string;
   readonly packet?: Packet<M>;
@@ -149,7 +148,7 @@ type StepsIn<T, M> =
     }[keyof T]
   | { readonly tag: 'ignore'; readonly packet: Packet<M>; readonly timeMs?: number };
 
-/** A packet that no action may consume now is consumed by this one. */
+/** The name of the built-in action that consumes a packet when no other action can. */
 export const ignoring = 'ignore';
 
 /** A protocol whose steps come from a table. */
@@ -157,27 +156,27 @@ export interface ActionProtocol<C, S, M, Step> extends ProtocolHost<C, S, M, Ste
   /** The names of all actions, `ignore` included. */
   readonly names: readonly string[];
   /**
-   * The step of action `name`, with as much of the rest as it depends on; `undefined` where there is no such action, or
-   * something is missing that it depends on, or it takes no packet and is given one.
+   * Builds a step of action `name` from the inputs that it needs. Returns `undefined` if the action is unknown, lacks a
+   * required input, or is given a packet although it takes none.
    */
   stepOf(name: string, packet: Packet<M> | undefined, timeMs: number | undefined, witness: unknown): Step | undefined;
   /** The actions that may consume `packet`, or that a host may take without one, in the table's order. */
   namesFor(packet: Packet<M> | undefined): readonly string[];
   /** Steps of action `name` that may be enabled, the best one first. */
   stepsFor(name: string, state: S, packet: Packet<M> | undefined, nowMs: number): readonly Step[];
-  /** Every step that may be enabled where a host can take one of several packets. */
+  /** All candidate steps, given the packets that the host could receive. */
   readonly enabledSteps: EnabledSteps<S, M, Step>;
-  /** The first clock reading after `nowMs` at which a host wants a step without a packet; `Infinity` for never. */
+  /** The first time after `nowMs` at which a timed action is due, or `Infinity` if there is none. */
   wakeAtMs(state: S, nowMs: number): number;
 }
 
 /** The steps of a protocol. */
 export type StepOf<P> = P extends { readonly step: (state: never, step: infer Step) => unknown } ? Step : never;
 
-/** The work behind `protocolOf`, on steps whose types are forgotten. */
+/** Implements `protocolOf` on untyped steps. */
 class ActionTable<S, M extends Tagged> {
   readonly #actions: ReadonlyMap<string, Action<S, M>>;
-  /** Names of the actions that a host takes by itself, in the table's order. */
+  /** The names of the actions that consume no packet, in table order. */
   readonly #spontaneous: readonly string[];
   /** Names of the actions that consume a packet, by kind of message, in the table's order. */
   readonly #consumers = new Map<string, readonly string[]>();
@@ -261,7 +260,7 @@ class ActionTable<S, M extends Tagged> {
     return useful ? undefined : { state: s, sends: [] };
   }
 
-  /** Whether it depends on the time that a packet may be ignored. */
+  /** Whether the clock is needed to decide if `packet` may be ignored. */
   #ignoresByTime(packet: Packet<M>): boolean {
     return this.namesFor(packet).some((name) => this.#actions.get(name)?.timed === true);
   }
@@ -273,7 +272,7 @@ const stepWith = <M>(
   timeMs: number | undefined,
   witness: unknown,
 ): ActionStep<M> => {
-  // Field by field: spreads cost several times as much, and a judge makes a step for each request.
+  // Spreads would cost several times as much, and the judge builds a step for each request.
   const step: { -readonly [Name in keyof ActionStep<M>]: ActionStep<M>[Name] } = { tag };
   if (packet !== undefined) step.packet = packet;
   if (timeMs !== undefined) step.timeMs = timeMs;
@@ -318,7 +317,7 @@ export const uncheckedProtocolOf = <C, S, T extends Table<S>, M extends Tagged =
   return protocol as unknown as ActionProtocol<C, S, M, StepsIn<T, M>>;
 };
 
-/** `action`, which throws if a restart could not replay it. `handlers` are the user's functions that it calls. */
+/** Wraps `action` to throw if a restart could not replay it. `handlers` are the user's functions that it calls. */
 export const pureAction = <S>(
   words: StepWords,
   action: Action<S, Tagged>,

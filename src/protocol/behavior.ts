@@ -10,19 +10,16 @@ import { type PacketKey, type SystemState, systemInit, systemStep, withSent } fr
 import { deliverable, type NetworkSemantics } from './network.js';
 import type { ProtocolHost } from './protocol.js';
 
-/**
- * A free choice: a whole number from 0 to `count` - 1. The source of all randomness, so that a behavior can be
- * replayed.
- */
+/** Picks an integer from 0 to `count` - 1. It is the only source of randomness, so a behavior can be replayed. */
 export type Choose = (count: number) => number;
 
-/** What a host can react to: packets that the network would deliver to it now, and the time. */
+/** The inputs available to a host: the deliverable packets and the time. */
 export interface Surroundings<M> {
   readonly inbox: readonly Packet<M>[];
   readonly nowMs: number;
 }
 
-/** Every way in which a host in `state` might act next. The protocol decides which of them are enabled. */
+/** Lists the candidate steps of a host in `state`. The protocol decides which of them are enabled. */
 export type EnabledSteps<S, M, Step> = (state: S, surroundings: Surroundings<M>) => readonly Step[];
 
 /** A system to run at random. */
@@ -33,7 +30,7 @@ export interface BehaviorParts<C, S, M, Step> {
   readonly constants: C;
   readonly hosts: readonly EndPoint[];
   readonly network: NetworkSemantics;
-  /** What clients send, in flight from the start. */
+  /** The clients' packets, which are in flight from the start. */
   readonly clientPackets: readonly Packet<M>[];
   /** The clock moves by up to this many milliseconds at a time. */
   readonly tickMsMax: number;
@@ -48,10 +45,10 @@ export interface BehaviorStep<S, M, Step> {
   readonly sends: readonly Packet<M>[];
 }
 
-/** Packets that one host is offered at a time; which ones is chosen anew for each step. */
+/** The maximum number of packets offered to a host. Each step gets a new random selection. */
 const inboxMax = 4;
 
-/** A behavior of `moves` moves, of which those of hosts are yielded; the others move the clock or lose a packet. */
+/** Makes `moves` random moves, and yields the host steps. The other moves advance the clock or drop a packet. */
 export function* behavior<C, S, M, Step>(
   parts: BehaviorParts<C, S, M, Step>,
   choose: Choose,
@@ -123,7 +120,7 @@ class Run<C, S, M, Step> {
     return inbox;
   }
 
-  /** What was delivered is no longer in flight, unless it may come again; what was sent is. */
+  /** Removes the consumed packet from the network, unless the network duplicates, and adds the sent packets. */
   #account(consumed: Packet<M> | undefined, sends: readonly Packet<M>[]): void {
     const { duplicates } = this.#parts.network;
     const at = consumed === undefined ? -1 : this.#inFlight.indexOf(consumed);

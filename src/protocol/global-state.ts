@@ -7,10 +7,7 @@ import { O } from '../spec/prelude.js';
 import { PersistentMap } from './maps/persistent-map.js';
 import type { ProtocolHost } from './protocol.js';
 
-/**
- * The state of a system: a value that is equal (`equalValues`) to another if its hosts are and the same packets were
- * sent.
- */
+/** The global state. Two states are equal under `equalValues` if their host states and sent packets are. */
 export interface SystemState<S, M> {
   readonly hosts: PersistentMap<EndPoint, S>;
   /** Every packet ever sent, by its key. */
@@ -20,7 +17,7 @@ export interface SystemState<S, M> {
 /** A packet's identity as text: equal for equal source, target and message. */
 export type PacketKey<M> = (packet: Packet<M>) => string;
 
-/** One protocol step of one host, as part of a step of the system. `sends` are all that it sends, new or not. */
+/** The result of a host's step on the global state. `sends` includes packets that were sent before. */
 export interface SystemSuccessor<S, M> {
   readonly state: SystemState<S, M>;
   readonly before: S;
@@ -28,7 +25,7 @@ export interface SystemSuccessor<S, M> {
   readonly sends: readonly Packet<M>[];
 }
 
-/** The key of packets whose messages `encode` writes injectively. */
+/** Builds a `PacketKey` from an injective message encoding. */
 export const packetKeyBy =
   <M>(encode: (message: M) => Uint8Array): PacketKey<M> =>
   ({ source, target, message }) => {
@@ -46,7 +43,7 @@ export const systemInit = <C, S, M, Step>(
   sent: PersistentMap.empty(),
 });
 
-/** The state after `packets` were sent, by whomever. */
+/** Adds `packets` to the sent set, whatever their source. */
 export const withSent = <S, M>(
   state: SystemState<S, M>,
   packets: readonly Packet<M>[],
@@ -61,9 +58,7 @@ export const withSent = <S, M>(
   return sent === state.sent ? state : { ...state, sent };
 };
 
-/**
- * Where `step` of `host` leads the system; `none` if it is not enabled, or consumes what was never sent to this host.
- */
+/** Applies a step of `host`. Returns `none` if it is not enabled, or consumes a packet never sent to this host. */
 export const systemStep = <C, S, M, Step>(
   protocol: ProtocolHost<C, S, M, Step>,
   keyOf: PacketKey<M>,

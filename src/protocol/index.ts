@@ -1,4 +1,4 @@
-/** `ironkeel/protocol`: what specs and protocols are written with. */
+/** `ironkeel/protocol`: the API for writing specs and protocols. */
 export * from '../spec/index.js';
 export {
   type Action,

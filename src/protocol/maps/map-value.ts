@@ -1,20 +1,17 @@
-/**
- * What all maps of protocol states have in common, so that whatever compares, shows and writes values need not tell
- * them apart.
- */
+/** The base class of the maps in protocol states, so that comparison, printing and serialization treat them alike. */
 import type { MapKey } from './persistent-map/hash.js';
 
-/** Hears of two values at one key, and what each was before; `false` ends the walk. */
+/** Receives the old and new values of two maps at one key. Return `false` to stop the traversal. */
 export type OnReplaced<V> = (aBefore: V, a: V, bBefore: V, b: V) => boolean;
 
-/** Keys at which one map, and another, differ from what they were. */
+/** The keys that changed in each of two maps. */
 export type ChangedKeys<K> = readonly [own: readonly K[], others: readonly K[]];
 
 /** An immutable map. Values are never `undefined`. */
 export abstract class MapValue<K extends MapKey, V> implements Iterable<readonly [K, V]> {
   abstract readonly size: number;
 
-  /** The value at `key`, `undefined` where there is none. */
+  /** The value at `key`, or `undefined` if there is none. */
   abstract get(key: K): V | undefined;
 
   abstract keys(): IterableIterator<K>;
@@ -38,8 +35,8 @@ export abstract class MapValue<K extends MapKey, V> implements Iterable<readonly
   }
 
   /**
-   * `diff` of this map with `before`, and of `other` with `otherBefore`. A key that all four have may be left out, and
-   * its values told to `onReplaced` instead, which spares looking them up. `undefined` where that said `false`.
+   * Diffs this map against `before`, and `other` against `otherBefore`. To save lookups, an implementation may omit a
+   * key that all four maps have, and pass its values to `onReplaced`. Returns `undefined` if that returned `false`.
    */
   diffBeside(
     before: MapValue<K, V>,

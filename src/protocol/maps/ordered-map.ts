@@ -1,18 +1,18 @@
 /**
- * Immutable maps from texts in their order, with structural sharing, for tables of which ranges are read, taken out and
- * put in: neighbours lie together, so that such a change copies few nodes, where a trie of hashes copies one for each
- * key. The order is that of UTF-16 units. docs/adr/0003-persistent-map.md says why these maps are not from a library.
+ * Immutable maps with structural sharing, ordered by the UTF-16 code units of their string keys. They suit tables that
+ * read, remove and insert ranges: adjacent keys share nodes, so a range update copies few nodes, whereas a hash trie
+ * copies one per key. docs/adr/0003-persistent-map.md explains why they do not come from a library.
  */
 import { MapValue } from './map-value.js';
 import { Edit, Leaf, leafFor, type Node, positionIn, sizeOf } from './ordered-map/node.js';
 import { insert, remove, update } from './ordered-map/update.js';
 import { diffTrees, equalTrees, keyAtRank, leavesFrom, rankOf } from './ordered-map/walk.js';
 
-/** A map under change inside `withMutations`. Every use after that throws. */
+/** The mutable view that `withMutations` provides. Any use after that call throws. */
 export interface OrderedDraft<V> {
   set(key: string, value: V): void;
   delete(key: string): void;
-  /** As the map's own; `change` must not use the draft. */
+  /** Like `OrderedMap.update`. `change` must not use the draft. */
   update(key: string, change: (value: V | undefined) => V | undefined): void;
 }
 
@@ -48,28 +48,28 @@ export class OrderedMap<V> extends MapValue<string, V> {
     return at.keys[i] === key ? at.values[i] : undefined;
   }
 
-  /** The map with `value` at `key`; this very map if that is its value already. Throws on `undefined`. */
+  /** Returns a map with `value` at `key`, or this map if nothing changes. Throws if `value` is `undefined`. */
   set(key: string, value: V): OrderedMap<V> {
     if (value === undefined) throw new TypeError(`the value at ${key} is undefined`);
     return this.over(insert(this.root, key, value, undefined));
   }
 
-  /** The map without `key`; this very map if it has no such key. */
+  /** Returns a map without `key`, or this map if the key is absent. */
   delete(key: string): OrderedMap<V> {
     return this.over(remove(this.root, key, undefined));
   }
 
   /**
-   * The map with what `change` makes of the value at `key`, `undefined` standing for no entry; found and replaced in
-   * one walk. This very map if it makes nothing else of it.
+   * Replaces the value at `key` with the result of `change`, in a single search. `undefined` means no entry, both as
+   * the argument and as the result. Returns this map if nothing changes.
    */
   update(key: string, change: (value: V | undefined) => V | undefined): OrderedMap<V> {
     return this.over(update(this.root, key, change, undefined));
   }
 
   /**
-   * The map after all that `change` did to the draft; this map stays as it is, and is returned itself if nothing
-   * changed. A node is copied once, but a leaf for each key that comes or goes.
+   * Returns a map with the edits that `change` makes to a draft, or this map if there are none. Each node is copied at
+   * most once, except that every insertion or removal copies a leaf.
    */
   withMutations(change: (draft: OrderedDraft<V>) => void): OrderedMap<V> {
     const draft = new Draft(this.root);
@@ -86,7 +86,7 @@ export class OrderedMap<V> extends MapValue<string, V> {
     return root === this.root ? this : new OrderedMap(root);
   }
 
-  /** As of every map; what both share costs nothing. */
+  /** Like `MapValue.diff`, but skips the subtrees that both maps share. */
   override diff(other: MapValue<string, V>): readonly string[] {
     if (!(other instanceof OrderedMap)) return super.diff(other);
     const keys: string[] = [];
@@ -109,7 +109,7 @@ export class OrderedMap<V> extends MapValue<string, V> {
     return keyAtRank(this.root, rank);
   }
 
-  /** The entries with keys at or above `from`, ascending. What it takes to begin is one path. */
+  /** The entries with keys at or above `from`, ascending. Finding the first costs one descent of the tree. */
   *entriesFrom(from: string): Generator<readonly [string, V], undefined> {
     for (const { leaf, at } of leavesFrom(this.root, from)) {
       for (let i = at; i < leaf.keys.length; i++) yield [leaf.keys[i] as string, leaf.values[i] as V];
@@ -138,7 +138,7 @@ export class OrderedMap<V> extends MapValue<string, V> {
   }
 }
 
-/** The root of every empty map, which no edit owns and nobody changes. */
+/** The root of a new empty map. No edit owns it, so it never changes. */
 const emptyRoot: Node<never> = new Leaf<never>(undefined, [], []);
 
 class Draft<V> implements OrderedDraft<V> {

@@ -1,26 +1,26 @@
 /**
- * The tree behind `OrderedMap`: a radix tree with compressed paths (Morrison, PATRICIA, JACM 1968), of sixteen ways,
- * with dense children (Bagwell, Ideal Hash Trees, 2001), of which each part with few keys is one sorted leaf. So its
- * shape is a function of the keys alone, neighbours lie together, and no choice of keys makes a path longer than the
- * digits of a key. Nothing here recurses: a stranger may choose keys that make a deep tree.
+ * The tree behind `OrderedMap`: a 16-way radix tree with path compression (Morrison, PATRICIA, JACM 1968) and dense
+ * child arrays (Bagwell, Ideal Hash Trees, 2001). A subtree with few keys is a single sorted leaf. The shape depends
+ * only on the keys, and no path is longer than a key's digits. Nothing recurses, because a client can choose keys that
+ * make the tree deep.
  */
 
-/** Keys of a leaf, at most; a part with more is a branch. */
+/** The maximum number of keys in a leaf. A larger subtree is a branch. */
 export const leafKeysMax = 32;
 
-/** The right to change the nodes of one draft in place. */
+/** An ownership token that lets a draft mutate its own nodes in place. */
 export class Edit {}
 
 /** Unlike `undefined`, this is deeply equal to every other owner, so maps with the same entries are deeply equal. */
 const noOwner = new Edit();
 
-// Nodes are instances and no literals. Where most objects of one literal have survived for a while, as nodes do while a
-// table is filled, V8 makes all later ones among the old objects; and there each node that is replaced keeps its
-// version of the whole path, and with it what is young, until the next full collection.
+// Nodes are class instances, because V8 pretenures an object literal once most of its objects survive, as nodes do
+// while a table fills. Each replaced node would then keep its version of the path, including young objects, alive until
+// the next full garbage collection.
 
 /**
- * Some keys in ascending order of UTF-16 units, with their values. Never empty but in the empty map. The array of the
- * values is the leaf's own; that of the keys is shared by all versions that have the same ones.
+ * Keys in ascending UTF-16 order, with their values. Only the empty map has an empty leaf. A leaf owns its `values`
+ * array, but shares `keys` with other versions that have the same keys.
  */
 export class Leaf<V> {
   readonly owner: Edit;
@@ -35,8 +35,8 @@ export class Leaf<V> {
 }
 
 /**
- * Two parts or more, with more than `leafKeysMax` keys in sum. All of them agree on the digits before `place`, and no
- * two on that one.
+ * Two or more subtrees with more than `leafKeysMax` keys in total. All keys share the digits before `place`, and each
+ * subtree has a different digit at `place`.
  */
 export class Branch<V> {
   readonly owner: Edit;
@@ -58,15 +58,15 @@ export class Branch<V> {
 
 export type Node<V> = Leaf<V> | Branch<V>;
 
-/** Digits of a unit: its four nibbles, the highest first. */
+/** A UTF-16 code unit has four digits: its nibbles, most significant first. */
 const placesPerUnit = 4;
 
 export const isBranch = <V>(node: Node<V>): node is Branch<V> => 'place' in node;
 
-/** Keys of a part. */
+/** The number of keys in a subtree. */
 export const sizeOf = <V>(node: Node<V>): number => (isBranch(node) ? node.size : node.keys.length);
 
-/** The digit of a text at a place, from 1 to 16; 0 behind its end, so that a text comes before its continuations. */
+/** The digit of `key` at `place`, from 1 to 16. It is 0 past the end, so that a prefix sorts first. */
 export const digitAt = (key: string, place: number): number => {
   const unit = place >>> 2;
   return unit < key.length ? 1 + ((key.charCodeAt(unit) >>> (12 - ((place & 3) << 2))) & 15) : 0;
@@ -81,7 +81,7 @@ export const criticalPlace = (a: string, b: string): number => {
   return unit * placesPerUnit + ((Math.clz32(a.charCodeAt(unit) ^ b.charCodeAt(unit)) - 16) >>> 2);
 };
 
-/** How many of the children with `digits` come before the one with `digit`. */
+/** The index of the child for `digit`, given a branch's bitmap `digits`. */
 export const rankIn = (digits: number, digit: number): number => {
   let n = digits & ((1 << digit) - 1);
   n -= (n >>> 1) & 0x15555;
@@ -96,17 +96,14 @@ export const childFor = <V>({ place, digits, children }: Branch<V>, key: string)
   return (digits & (1 << digit)) === 0 ? undefined : children[rankIn(digits, digit)];
 };
 
-/** The leaf to which the digits of `key` lead; `undefined` where a branch has no child for it. */
+/** The leaf to which the digits of `key` lead, or `undefined` if a branch has no matching child. */
 export const leafFor = <V>(root: Node<V>, key: string): Leaf<V> | undefined => {
   let at: Node<V> | undefined = root;
   while (at !== undefined && isBranch(at)) at = childFor(at, key);
   return at;
 };
 
-/**
- * The leaf to which the digits of `key` lead; where they lead nowhere, that of the lowest keys which agree with it as
- * far as any on its way.
- */
+/** Like `leafFor`, but if a branch has no matching child, returns that branch's lowest leaf. */
 export const leafNear = <V>(root: Node<V>, key: string): Leaf<V> => {
   let at = root;
   while (isBranch(at)) {
@@ -117,7 +114,7 @@ export const leafNear = <V>(root: Node<V>, key: string): Leaf<V> => {
   return at;
 };
 
-/** The leaf of the lowest keys of a part. */
+/** The leftmost leaf of a subtree. */
 export const lowestLeaf = <V>(node: Node<V>): Leaf<V> => {
   let at = node;
   while (isBranch(at)) at = at.children[0] as Node<V>;

@@ -1,6 +1,6 @@
 /**
- * Insertion and removal in the tree of an `OrderedMap`, keeping its one shape. Nodes of the edit are changed in place,
- * but for the keys of a leaf; others are copied.
+ * Insertion and removal that keep an `OrderedMap`'s tree in its canonical shape. Nodes that the edit owns are mutated
+ * in place, except for a leaf's keys. Other nodes are copied.
  */
 import {
   Branch,
@@ -30,7 +30,7 @@ const pathTo = <V>(root: Node<V>, key: string): readonly Branch<V>[] => {
   return path;
 };
 
-/** The tree with `part` where the first `depth` branches of `path` lead `key`; their sizes grow by `growth`. */
+/** Puts `part` below the first `depth` branches of `path`, and adds `growth` to their sizes. Returns the new root. */
 const rebuilt = <V>(
   path: readonly Branch<V>[],
   depth: number,
@@ -56,7 +56,7 @@ const rebuilt = <V>(
   return child;
 };
 
-/** A leaf with one key more than fits, as a branch. */
+/** Splits an overfull leaf into a branch. */
 const cut = <V>({ keys, values }: Leaf<V>, owner: Maybe): Branch<V> => {
   const place = criticalPlace(keys[0] as string, keys.at(-1) as string);
   const branch = new Branch<V>(owner, place, 0, [], keys.length);
@@ -71,7 +71,7 @@ const cut = <V>({ keys, values }: Leaf<V>, owner: Maybe): Branch<V> => {
   return branch;
 };
 
-/** The node itself where it is the edit's, else a copy that is. */
+/** Returns `node` if `edit` owns it, and otherwise a copy that `edit` owns. */
 const owned = <V>(node: Node<V>, edit: Maybe): Node<V> => {
   if (isOwn(node, edit)) return node;
   return isBranch(node)
@@ -79,7 +79,7 @@ const owned = <V>(node: Node<V>, edit: Maybe): Node<V> => {
     : new Leaf(edit, node.keys, node.values.slice());
 };
 
-/** The tree with another value for `key`, which is at position `i` of its leaf. The shape stays, so no path is kept. */
+/** Replaces the value of `key`, at index `i` of its leaf. The shape does not change, so no path is needed. */
 const withValue = <V>(root: Node<V>, key: string, i: number, value: V, edit: Maybe): Node<V> => {
   const top = owned(root, edit);
   let at = top;
@@ -93,7 +93,7 @@ const withValue = <V>(root: Node<V>, key: string, i: number, value: V, edit: May
   return top;
 };
 
-/** The leaf with a key more, at position `i`. */
+/** A copy of the leaf with `key` inserted at index `i`. */
 const withOneMore = <V>({ keys, values }: Leaf<V>, i: number, key: string, value: V, edit: Maybe): Leaf<V> =>
   new Leaf(edit, keys.toSpliced(i, 0, key), values.toSpliced(i, 0, value));
 
@@ -101,7 +101,7 @@ const withOneMore = <V>({ keys, values }: Leaf<V>, i: number, key: string, value
 const withOneLess = <V>({ keys, values }: Leaf<V>, i: number, edit: Maybe): Leaf<V> =>
   new Leaf(edit, keys.toSpliced(i, 1), values.toSpliced(i, 1));
 
-/** A branch of two parts, the keys of which differ at `place` for the first time. */
+/** Joins two subtrees whose keys first differ at `place`. */
 const branchOf = <V>(place: number, part: Branch<V>, leaf: Leaf<V>, owner: Maybe): Branch<V> => {
   const [key, other] = [leaf.keys[0] as string, lowestLeaf(part).keys[0] as string];
   const digits = (1 << digitAt(key, place)) | (1 << digitAt(other, place));
@@ -109,7 +109,7 @@ const branchOf = <V>(place: number, part: Branch<V>, leaf: Leaf<V>, owner: Maybe
   return new Branch<V>(owner, place, digits, children, part.size + leaf.keys.length);
 };
 
-/** The branch with these children in place of what it has. */
+/** Replaces a branch's children, in place if `edit` owns it. */
 const branchWith = <V>(
   branch: Branch<V>,
   digits: number,
@@ -124,7 +124,7 @@ const branchWith = <V>(
   return branch;
 };
 
-/** The branch with a child more, of one key. */
+/** Adds a single-key leaf to a branch. */
 const withChild = <V>(branch: Branch<V>, key: string, leaf: Leaf<V>, edit: Maybe): Branch<V> => {
   const { place, digits, children, size } = branch;
   const digit = digitAt(key, place);
@@ -132,14 +132,14 @@ const withChild = <V>(branch: Branch<V>, key: string, leaf: Leaf<V>, edit: Maybe
   return branchWith(branch, digits | (1 << digit), more, size + 1, edit);
 };
 
-/** What is left of a branch without its child at `rank`, which had one key. */
+/** Removes the single-key child at `rank`. If only one child remains, it replaces the branch. */
 const withoutChild = <V>(branch: Branch<V>, key: string, rank: number, edit: Maybe): Node<V> => {
   const { place, digits, children, size } = branch;
   if (children.length === 2) return children[1 - rank] as Node<V>;
   return branchWith(branch, digits & ~(1 << digitAt(key, place)), children.toSpliced(rank, 1), size - 1, edit);
 };
 
-/** All keys of some leaves, as one leaf. */
+/** Merges adjacent leaves. */
 const joined = <V>(leaves: readonly Leaf<V>[], owner: Maybe): Leaf<V> =>
   new Leaf(
     owner,
@@ -147,10 +147,7 @@ const joined = <V>(leaves: readonly Leaf<V>[], owner: Maybe): Leaf<V> =>
     ([] as V[]).concat(...leaves.map(({ values }) => values)),
   );
 
-/**
- * The tree with a key that it does not have; `path` and `leaf` as its digits lead, and the key's position in that
- * leaf.
- */
+/** Inserts a new key. `path` and `leaf` come from following its digits, and `i` is its insertion index in `leaf`. */
 const withKey = <V>(
   path: readonly Branch<V>[],
   leaf: Leaf<V> | undefined,
@@ -166,13 +163,13 @@ const withKey = <V>(
   let depth = path.length;
   while (depth > 0 && (path[depth - 1] as Branch<V>).place > place) depth--;
   const parent = path[depth - 1];
-  // The key agrees with all below as far as any, and goes another way than each.
+  // The key shares this branch's prefix but matches no child, so it becomes a new child.
   if (parent?.place === place) {
     const more = withChild(parent, key, new Leaf(edit, [key], [value]), edit);
     return rebuilt(path, depth - 1, key, more, 1, edit);
   }
   const above = path[depth];
-  // All below agree on more than they share with the key.
+  // The key diverges inside this subtree's common prefix, so a new branch goes above the subtree.
   if (above !== undefined) {
     const both = branchOf(place, above, new Leaf(edit, [key], [value]), edit);
     return rebuilt(path, depth, key, both, 1, edit);
@@ -188,7 +185,7 @@ const withoutKey = <V>(path: readonly Branch<V>[], leaf: Leaf<V>, i: number, key
   const parent = path[depth];
   if (parent === undefined) return left;
   const rank = rankIn(parent.digits, digitAt(key, parent.place));
-  // A part that has become small is one leaf. Its children are leaves: each has fewer keys.
+  // Collapse a subtree that now fits in a leaf. Its children are too small to be branches.
   if (parent.size - 1 <= leafKeysMax) {
     const leaves = parent.children.with(rank, left) as Leaf<V>[];
     return rebuilt(path, depth, key, joined(leaves, edit), -1, edit);
@@ -197,10 +194,7 @@ const withoutKey = <V>(path: readonly Branch<V>[], leaf: Leaf<V>, i: number, key
   return rebuilt(path, path.length, key, left, -1, edit);
 };
 
-/**
- * The tree with what `change` makes of the value at `key`, `undefined` where there is none; the same node if it makes
- * nothing else of it.
- */
+/** Applies `change` to the value at `key`, with `undefined` meaning no entry. Returns `root` if nothing changes. */
 export const update = <V>(
   root: Node<V>,
   key: string,
@@ -212,7 +206,7 @@ export const update = <V>(
   const isThere = leaf?.keys[i] === key;
   const was = isThere ? leaf.values[i] : undefined;
   const is = change(was);
-  // Not by `===`, which looks into both of two different objects: what is replaced lies cold in memory.
+  // `===` would dereference both objects if they differ, and the old value is unlikely to be in the CPU cache.
   if (Object.is(is, was)) return root;
   if (!isThere) return withKey(pathTo(root, key), leaf, i, key, is as V, edit);
   if (is === undefined) return withoutKey(pathTo(root, key), leaf, i, key, edit);
