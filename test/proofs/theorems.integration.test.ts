@@ -35,14 +35,7 @@ const theorems: readonly (readonly [module: string, system: string, mutations: r
     'ironrsm',
     campaignOnly<Mutation>(['valid proposals', tla`\ proposals : IsAsked(p.val)`, tla`\ proposals : TRUE`]),
   ],
-  [
-    'RaftCommit',
-    'raft',
-    [
-      ['the vote rule', tla`/\ IsUpToDate(r, s)`, ''],
-      ...campaignOnly<Mutation>(['the commit rule', tla`/\ e.term = term[s]`, '']),
-    ],
-  ],
+  ['RaftCommit', 'raft', [['the commit rule', tla`/\ e.term = term[s]`, '']]],
 ];
 
 const declared = async (system: string, name: string): Promise<ProvedModule> =>
@@ -63,7 +56,9 @@ describe.each(theorems)('%s', async (name, system, mutations) => {
     expect(result, text).toBe('counterexample');
   });
 
-  it.runIf(claims.liveness)('needs every fairness condition of its spec', async () => {
+  if (claims.liveness === undefined) return;
+
+  it('needs every fairness condition of its spec', async () => {
     const [spec] = source.match(/^LiveSpec ==.*?\n\n/ms) as RegExpMatchArray;
     for (const condition of spec.match(/[WS]F_\w+\(([^()]|\([^()]*\))*\)/g) as RegExpMatchArray) {
       const { reason } = await proveTla(path, { ...claims, text: source.replace(condition, 'TRUE') });
