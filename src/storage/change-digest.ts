@@ -12,7 +12,7 @@ import { equalBytes } from '../spec/bytes.js';
 
 const unchanged = 0;
 
-/** What a value adds when it replaces one of another kind. */
+/** A value's contribution to the digest when it replaces a value of another kind. */
 const kinds = { map: 1, array: 2, object: 3, bytes: 4 } as const;
 
 const mix = (a: number, b: number): number => {

@@ -37,7 +37,7 @@ export class LineBuffer {
     return this.#length + this.#pending.length;
   }
 
-  /** Adds a line, which is given without its end. */
+  /** Adds a line. `text` excludes the newline. */
   addLine(text: string): void {
     this.#reserve(Buffer.byteLength(text) + 1);
     this.#length += this.#bytes.write(text, this.#length);
@@ -66,7 +66,7 @@ export class LineBuffer {
     else this.addLine(`[${map},${JSON.stringify(key)},{"#bytes":"${btoa(value)}"}]`);
   }
 
-  /** Empties the buffer, and returns what it held. The result is valid until the next line is added. */
+  /** Empties the buffer, and returns its contents. The result is valid until the next line is added. */
   take(): Buffer {
     this.#reserve(0);
     const bytes = this.#bytes.subarray(0, this.#length);
@@ -96,7 +96,7 @@ export class LineBuffer {
   }
 }
 
-/** What a line holds. With `isText`, the value is a byte string in the form of a latin1 string. */
+/** A parsed line. With `isText`, the value is a byte string in the form of a latin1 string. */
 export type Entry = readonly [map: number, key: MapKey, value: unknown, isText?: true];
 
 /** Provides the memory for a byte string. */
@@ -138,7 +138,7 @@ const readShortEntry = (
   return value && [map, key, value];
 };
 
-/** The value of a plain form. Throws if it is none. */
+/** Decodes a value from its plain form. Throws if the form is invalid. */
 export const readValue = (plain: unknown): unknown => {
   const value = fromPlain(plain);
   if (E.isLeft(value)) throw new Error(value.left);

@@ -1,6 +1,7 @@
 /**
- * Keeps a second process out of a node's folder: flock(2) on the folder itself, which writes nothing there, and ends
- * with its process however that ends. The node's address is not enough: containers may share a volume and no port.
+ * Keeps a second process out of a data directory, with flock(2) on the directory itself. This writes nothing, and the
+ * lock is released however the process exits. Binding the node's address is not enough, because containers may share a
+ * volume but not their ports.
  */
 import { closeSync, openSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -10,7 +11,7 @@ import { isSystemError, systemDisk } from '../host/disk.js';
 /** `LOCK_EX | LOCK_NB`, on Linux and the BSDs. */
 const exclusiveAtOnce = 2 | 4;
 
-/** What the package offers, as far as it is used here. */
+/** The part of koffi's API that this file uses. */
 interface Koffi {
   load(path: null): { func(prototype: string): (fd: number, operation: number) => number };
   errno(): number;
@@ -18,7 +19,7 @@ interface Koffi {
 
 const loadKoffi = (): Koffi => createRequire(import.meta.url)('koffi') as Koffi;
 
-/** Locks a file. `unknown` where koffi does not load or the system has no such locks. */
+/** Locks a file. Returns `unknown` if koffi does not load or the system does not support the lock. */
 const lock = (fd: number, load: () => Koffi): 'taken' | 'held' | 'unknown' => {
   try {
     const koffi = load();
@@ -30,25 +31,25 @@ const lock = (fd: number, load: () => Koffi): 'taken' | 'held' | 'unknown' => {
   }
 };
 
-/** The lock of one folder. */
+/** An exclusive lock on a data directory. */
 export class FolderLock {
   readonly #onUnlocked: ((message: string) => void) | undefined;
   readonly #load: () => Koffi;
   #fd: number | undefined;
 
-  /** `onUnlocked` is told, in one sentence, where a folder cannot be locked on this machine. */
+  /** `onUnlocked` receives a one-sentence warning if locking is unavailable on this machine. */
   constructor(onUnlocked?: (message: string) => void, load = loadKoffi) {
     this.#load = load;
     this.#onUnlocked = onUnlocked;
   }
 
-  /** Makes the folder where there is none, and locks it; `false` where another process has it. */
+  /** Creates the directory if needed, and locks it. Returns `false` only if another process holds the lock. */
   take(directory: string): boolean {
     try {
       systemDisk.makeFolder(directory);
       this.#fd = openSync(directory, 'r');
     } catch (error) {
-      // Whoever goes on to use the folder says what is wrong with it.
+      // The code that opens the directory next will report this error.
       if (isSystemError(error)) return true;
       throw error;
     }
@@ -60,7 +61,7 @@ export class FolderLock {
     return outcome !== 'held';
   }
 
-  /** May be called again, and without `take`. */
+  /** Idempotent, and safe to call without `take`. */
   release(): void {
     if (this.#fd !== undefined) closeSync(this.#fd);
     this.#fd = undefined;

@@ -1,4 +1,4 @@
-/** Whose folder it is, in `node.json`: what a node must know of itself before it reads anything else. */
+/** `node.json`, which identifies the owner of a data directory. A node reads it before its WAL and checkpoints. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { differingTerms } from '../birth/constants.js';
@@ -9,7 +9,7 @@ import { JournalWriteError } from '../host/journal/index.js';
 import { baseVersion } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
 
-/** Who owns a folder. */
+/** The owner of a data directory. */
 export interface StoreOwner {
   readonly system: string;
   readonly cluster: string;
@@ -25,14 +25,14 @@ export interface StoredVersions {
   readonly agreed: number;
 }
 
-/** What stands in the file. */
+/** The contents of `node.json`. */
 export interface Identity extends StoreOwner {
   readonly format: 'ironkeel-node';
   readonly version: 1 | typeof initialVersion | typeof version;
   readonly life: number;
-  /** What decides what is executed, as it was when the node began. */
+  /** The cluster-wide settings at the time the directory was created. */
   readonly terms: readonly Term[];
-  /** What the node takes part in; null before. */
+  /** The bootstrap record, or null until the node has joined a cluster. */
   readonly birth: Birth | null;
   /** When the node's clock read 0, in milliseconds since 1970. */
   readonly clockSinceMs: number;
@@ -56,10 +56,10 @@ export const identityFiles = {
 export const hasIdentity = (disk: Disk, directory: string): boolean =>
   Object.values(identityFiles).some((name) => disk.exists(join(directory, name)));
 
-/** The newest version of the form. Only a file with `protocol` has it, so that builds without that field refuse it. */
+/** The newest format version. Only a file with `protocol` has it, so that builds without that field refuse the file. */
 export const version = 3;
 
-/** The version of a new data directory. One of version 1 is read too: its files need not name its life. */
+/** The version of a new data directory. Version 1 is still read; its files may lack the incarnation ID. */
 export const initialVersion = 2;
 
 /** `identity` with these protocol versions. */
@@ -71,18 +71,18 @@ export const versionsIn = ({ protocol }: Identity): StoredVersions =>
   protocol ?? { pinned: baseVersion, agreed: baseVersion };
 
 /**
- * The term of a node that began from snapshots: their digest, by which nodes find out that they began from the same. No
- * cluster's file has it.
+ * An extra cluster-wide setting of a restored node: the digest of its snapshots. Nodes compare it to verify that they
+ * were restored from the same data. It never appears in the cluster configuration.
  */
 export const snapshotTerm = 'snapshot digest';
 
-/** More than any identity takes. */
+/** A read limit well above the size of any identity file. */
 const bytesMax = 1 << 20;
 
-/** What to do with what another build wrote. */
+/** The advice for files that another build wrote. */
 export const startThat = 'use the build that wrote it';
 
-/** What is said of a file that another build wrote. */
+/** The error text for an unsupported format version. It follows the file's path. */
 export const otherVersion = (found: unknown, known: number): string =>
   `has format version ${String(found)}, and this build reads version ${known}: ${startThat}`;
 
@@ -90,7 +90,7 @@ const digestOf = (identity: Identity): string => createHash('sha256').update(JSO
 
 const altered = 'is damaged, or was not written by an Ironkeel node';
 
-/** `Left`: why it is none that can be read, without its first words. */
+/** Parses and verifies an identity. A `Left` is the error text that follows the file's path. */
 const identityIn = (text: string): E.Either<string, Identity> => {
   const changed = E.left(altered);
   try {
@@ -115,8 +115,8 @@ const readText = (disk: Disk, path: string): string => {
 };
 
 /**
- * The identity in `directory`; `undefined` where it has none. `Left`: one sentence. Changes nothing, and throws the
- * system's error.
+ * Reads the identity in `directory`, or `undefined` if the file is missing. A `Left` is a one-sentence error. Writes
+ * nothing, and throws on I/O errors.
  */
 export const readIdentity = (
   disk: Disk,
@@ -136,7 +136,7 @@ export const identityDamage = (disk: Disk, directory: string): string | undefine
   return E.isLeft(read) && read.left === altered ? `${path} is damaged` : undefined;
 };
 
-/** On the disk when it returns; until then the file holds what it held. Throws a `JournalWriteError`. */
+/** Replaces the file atomically and durably. Throws a `JournalWriteError`. */
 export const writeIdentity = (disk: Disk, directory: string, identity: Identity, name: string = fileName): void => {
   const path = join(directory, name);
   const bytes = Buffer.from(`${JSON.stringify({ ...identity, digest: digestOf(identity) })}\n`);
@@ -175,8 +175,8 @@ export const identityMismatch = (
 };
 
 /**
- * The identity in `directory`, or the one that `first` makes, which is written there. `Left`: one sentence without its
- * first words, and nothing was changed. Throws the system's error.
+ * Reads the identity in `directory`. In an empty directory, creates an identity from `first`. A `Left` is the rest of
+ * an error sentence, and means that no file was changed. Throws on I/O errors.
  */
 export const openIdentity = (
   disk: Disk,
@@ -190,7 +190,7 @@ export const openIdentity = (
   if (E.isLeft(read)) return E.left(`${read.left}. Choose another directory with --data-dir`);
   const found = read.right;
   if (found === undefined) {
-    // A crash may have come before the first one had its name.
+    // A crash during the first start may have left a draft that was never renamed.
     if (withoutLostAndFound(disk.names(directory)).some((name) => name !== `${fileName}.draft`))
       return E.left(
         `${directory} is not empty, and is not an Ironkeel data directory. Choose another directory with --data-dir`,
@@ -208,7 +208,7 @@ export const openIdentity = (
   }
   const mismatch = identityMismatch(found, directory, owner, terms);
   if (mismatch !== undefined) return E.left(mismatch);
-  // Its process may have been killed before the name was on the disk, and others are about to hear what it says.
+  // The last process may have died before its rename was durable, and peers are about to rely on this identity.
   disk.syncFolder(directory);
   return E.right(found);
 };

@@ -1,4 +1,4 @@
-/** A node whose steps are kept: each stands on the disk before anything of it leaves. */
+/** A durable node: each step is synced to the WAL before any of its packets are sent. */
 import { refusalWords } from '../host/folder.js';
 import { type JournalIdentity, JournalWriteError, JournalWriter } from '../host/journal/index.js';
 import { nextIncarnation } from '../host/journal/writer.js';
@@ -15,48 +15,48 @@ import { stepDigests } from './state-digests.js';
 import type { StorageProblem } from './storage-problem.js';
 import { SyncGate, type Syncing } from './sync-gate.js';
 
-/** Who has the protocol's state while the node runs. */
+/** Holds the protocol state while the node runs. */
 export interface StateKeeper<S> {
-  /** The node comes back in `state`. */
+  /** Resumes from the recovered `state`. */
   resume(state: S): void;
-  /** The state after the last step; `undefined` where nobody keeps it. */
+  /** The state after the last step, or `undefined` if it is not tracked. */
   readonly state: S | undefined;
 }
 
-/** What it is made of besides its store. */
+/** The dependencies of a durable node. */
 export interface KeptParts<T extends HostTypes> extends StoreParts<T> {
   readonly keeper: StateKeeper<T['state']>;
   readonly identity: Omit<JournalIdentity, 'incarnation'>;
   /** The user's part of the state after the last step. With it, each step in the WAL gets a digest. */
   readonly userState?: (() => unknown) | undefined;
-  /** Calls back when the step that runs now has ended. */
+  /** Calls back after the current step. */
   readonly afterStep: (callback: () => void) => void;
-  /** Whether the process waits for a quick disk, and does nothing beside it. */
+  /** Whether to sync on the main thread while the disk is fast. */
   readonly waits: boolean;
-  /** Steps that may wait for the disk, and bytes of them that are not even handed to it. */
+  /** The limit on steps awaiting a sync. `heldBytesMax` limits the WAL bytes buffered before a write. */
   readonly heldMax?: number;
   readonly heldBytesMax?: number;
-  /** As of `JournalWriterOptions`. */
+  /** See `JournalWriterOptions`. */
   readonly preallocatedBytes?: number;
-  /** Called once, where the disk fails: nothing that is not on it leaves any more. */
+  /** Called once if the disk fails. The packets of unsynced steps are never sent. */
   readonly onFailure: (error: Error) => void;
   /** The steps up to `step` are durable, and their packets have not left yet. It may throw a `JournalWriteError`. */
   readonly onDurable?: (step: number) => void;
-  /** A state could not be written, and why. Nothing is lost: the records say the same, and grow until one can be. */
+  /** Reports a failed checkpoint. No data is lost, but the WAL grows until a checkpoint succeeds. */
   readonly onStateNotWritten: (message: string) => void;
 }
 
-/** One life of a process. */
+/** A node's durable storage, from the start of a process to its exit. */
 export class KeptNode<T extends HostTypes> {
   readonly store: NodeStore<T>;
-  /** Holds back what is not on the disk yet. */
+  /** Holds back packets until their steps are durable. */
   readonly gate: SyncGate;
-  /** Whether it goes on from a state, and not from the protocol's first. */
+  /** Whether the node resumes from a recovered state instead of the protocol's initial state. */
   readonly cameBack: boolean;
   /** What recovery found out about the node's clock. */
   readonly recoveredClock: Omit<StoredClock, 'anchor'>;
   readonly #parts: KeptParts<T>;
-  /** The state from which the records of this process go on, until they are begun. */
+  /** The recovered state, held until `begin` has checkpointed it. */
   #first: T['state'] | undefined;
   #records: JournalWriter<T['action']> | undefined;
   #lastStep = 0;
@@ -76,8 +76,8 @@ export class KeptNode<T extends HostTypes> {
   }
 
   /**
-   * Lets the node resume what `store` holds, and writes nothing. `replay`: as in `NodeStore.recover`. Nobody else may
-   * write there. `Left`: one sentence without its first words.
+   * Recovers the state from `store`, without writing. No other process may write to the directory. For `replay`, see
+   * `NodeStore.recover`.
    */
   static resume<T extends HostTypes>(
     store: NodeStore<T>,
@@ -103,13 +103,13 @@ export class KeptNode<T extends HostTypes> {
   }
 
   /**
-   * Begins the records of this process, unless they are begun, and forgets the earlier ones: before the node takes a
-   * birth or a step. `Left`: one sentence without its first words, and nothing is lost.
+   * Opens this process's WAL, checkpoints any recovered state and deletes older files. Idempotent. Call it before the
+   * node stores a bootstrap record or takes a step. A `Left` is the rest of an error sentence; no data is lost.
    */
   begin(): E.Either<string, KeptNode<T>> {
     if (this.#records !== undefined) return E.right(this);
     const { disk, directory, definition, constants, me, heldBytesMax, preallocatedBytes } = this.#parts;
-    const fileBytesMax = Number.MAX_SAFE_INTEGER; // A new file begins whenever a state is written.
+    const fileBytesMax = Number.MAX_SAFE_INTEGER; // The WAL rotates at each checkpoint, not by size.
     try {
       const limits = { fileBytesMax, heldBytesMax, preallocatedBytes };
       const identity = {
@@ -129,7 +129,7 @@ export class KeptNode<T extends HostTypes> {
     }
   }
 
-  /** How often a process has begun to write this WAL, counting this one, even before `begin`. */
+  /** How many processes have written to this WAL, including the current process even before `begin`. */
   get start(): number {
     const { disk, directory, identity } = this.#parts;
     return this.#records?.incarnation ?? nextIncarnation(disk, directory, identity.node);
@@ -156,7 +156,7 @@ export class KeptNode<T extends HostTypes> {
     return this.#records;
   }
 
-  /** The node takes part in another life, and begins in `state`: on the disk when this returns. */
+  /** Durably stores `state` as the first state of a new incarnation. */
   beginIn(state: T['state']): void {
     this.store.beginIn(this.#writer, state);
     this.#digestFrom(state);
@@ -167,7 +167,7 @@ export class KeptNode<T extends HostTypes> {
     if (userState !== undefined) this.#digestOf = stepDigests(definition.userCode?.stateOf?.(state));
   }
 
-  /** Writes a step that passed. What it sends is to be handed to `gate`. Throws a `JournalWriteError`. */
+  /** Appends an accepted step to the WAL. The caller must pass its packets to `gate`. Throws a `JournalWriteError`. */
   keep(record: StepRecord<T['action']>): void {
     const state = this.#parts.userState?.();
     this.#writer.append(state === undefined ? record : { ...record, stateDigest: this.#digestOf(state) }, false);
@@ -175,7 +175,7 @@ export class KeptNode<T extends HostTypes> {
     this.store.kept(record, this.#writer, () => this.#parts.keeper.state, this.#notWritten);
   }
 
-  /** The node takes no further step: writes the state in which it ended. */
+  /** Writes the final checkpoint. The node must take no further step. */
   rest(): void {
     const { state } = this.#parts.keeper;
     try {
@@ -185,7 +185,7 @@ export class KeptNode<T extends HostTypes> {
     }
   }
 
-  /** Lets nothing out any more, and ends the records; where that fails, a later reader misses the reason alone. */
+  /** Drops held packets and closes the WAL. If the final write fails, only the reason `why` is lost. */
   end(why: string): void {
     this.gate.close();
     this.#records?.end(why);

@@ -21,7 +21,7 @@ export const markFormat = {
 const { magic, fields, slotBytes } = markFormat;
 const checksumAt = slotBytes - 4;
 
-/** Slots in a file, at most. */
+/** The maximum number of slots in a file. */
 export const slotsMax = 1024;
 
 /** With the time that the sync takes, a mark is durable within a second. */
@@ -114,7 +114,7 @@ export class MarkFile {
     if (this.#file !== undefined && this.#cancelSync !== undefined) this.#parts.disk.sync(this.#file);
   }
 
-  /** May be called again. */
+  /** Idempotent. */
   close(): void {
     this.#cancelSync?.();
     if (this.#file !== undefined) this.#parts.disk.close(this.#file);

@@ -1,4 +1,4 @@
-/** The folder of a node that has never run, and is to begin in a state that somebody else made. */
+/** Creates the data directory of a new node that starts from a given state, as in a restore. */
 import { join } from 'node:path';
 import type { Disk } from '../host/disk.js';
 import { refusalWords, withoutLostAndFound } from '../host/folder.js';
@@ -14,9 +14,9 @@ const removeFiles = (disk: Disk, directory: string): void => {
 };
 
 /**
- * Makes it: on the disk when this returns. `state` is a protocol's, without what constants give, in the form
- * that `stateVersion` and `protocolVersion` name. `Left`: one sentence; what is in a folder that is not empty stays as
- * it is. `keepsOrigin`: whether the node may have to rejoin from this state later.
+ * Durably creates the directory. `state` is a protocol state without its constant fields, in the format that
+ * `stateVersion` and `protocolVersion` name. Set `keepsOrigin` if the node may later have to rejoin from this state. A
+ * `Left` is a one-sentence error. A non-empty directory is refused and left unchanged.
  */
 export const makeNodeFolder = (
   disk: Disk,
@@ -46,7 +46,7 @@ export const makeNodeFolder = (
     const origin: OriginHead = { snapshots: restoredFrom(identity), ...versionField(protocolVersion) };
     if (keepsOrigin) writeSnapshot(disk, join(directory, originFile), origin, state, true);
     writeOtherFiles?.();
-    // Last: where it is missing the folder is refused, so that no node begins from a part of a state.
+    // Write the identity last. A directory without it is refused, so no node can start from a partial state.
     const first: Identity = { format: 'ironkeel-node', version: initialVersion, ...identity, birth: null };
     // The state may be from after a switchover, and then no later checkpoint may be written in an older form.
     writeIdentity(disk, directory, withVersions(first, { pinned: protocolVersion, agreed: baseVersion }));

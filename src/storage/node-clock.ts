@@ -1,4 +1,4 @@
-/** Where a durable node's clock resumes after a restart (docs/clocks.md). Real and simulated nodes share this rule. */
+/** Decides where a durable node's clock resumes after a restart (docs/clocks.md), on real and simulated nodes. */
 import type { MachineTime } from '../host/real-time.js';
 import { clockLeapMsMin } from '../spec/clock-leap.js';
 
@@ -12,7 +12,7 @@ export interface ClockAnchor {
   readonly zeroDateMs: number;
 }
 
-/** What a data directory knows about its node's clock. */
+/** The clock information in a data directory. */
 export interface StoredClock {
   /** `undefined` before the first start, and in the data directory of an earlier release. */
   readonly anchor: ClockAnchor | undefined;

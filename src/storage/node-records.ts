@@ -1,6 +1,6 @@
 /**
- * What a node's folder says of its steps, and the state to which they lead. Nothing here changes anything, so that
- * whoever looks into the folder of a node that runs finds the state by the code by which the node comes back.
+ * Recovers a node's state from its last checkpoint and WAL. Recovery only reads, so tools can use the same code to
+ * inspect the data directory of a running node.
  */
 import { basename, join } from 'node:path';
 import type { WalPosition } from '../birth/witness.js';
@@ -29,16 +29,16 @@ import { editAdvice, editIn } from './state-digests.js';
 import { strangeField } from './state-form.js';
 import { type Damage, damaged, type StorageProblem } from './storage-problem.js';
 
-/** A file of the journal, in the order in which they were written. */
+/** A WAL file's position in write order. `incarnation` counts process starts; it is not the incarnation ID. */
 export interface Place {
   readonly incarnation: number;
   readonly file: number;
 }
 
-/** Where a node writes first. */
+/** The position of a node's first WAL file. */
 export const firstPlace: Place = { incarnation: 1, file: 1 };
 
-/** The name of the state before the first step of a file of the journal. */
+/** The name of the checkpoint that precedes the first step of a WAL file. */
 export const stateFile = ({ incarnation, file }: Place): string => `state.${incarnation}.${file}`;
 
 const placeIn = (name: string, pattern: RegExp): Place | undefined => {
@@ -46,52 +46,52 @@ const placeIn = (name: string, pattern: RegExp): Place | undefined => {
   return match && { incarnation: Number(match.incarnation), file: Number(match.file) };
 };
 
-/** The place of a state; `undefined` for any other name. */
+/** Parses a checkpoint's file name. Returns `undefined` for any other name. */
 export const statePlace = (name: string): Place | undefined =>
   placeIn(name, /^state\.(?<incarnation>\d+)\.(?<file>\d+)$/);
 const journalPlace = (name: string) => placeIn(name, /\.(?<incarnation>\d+)\.(?<file>\d{6,})\.journal$/);
 
-/** The place of a state or of a file of the journal; `undefined` for any other name. */
+/** Parses the name of a checkpoint or a WAL file. Returns `undefined` for any other name. */
 export const placeOfFile = (name: string): Place | undefined => statePlace(name) ?? journalPlace(name);
 
 export const isBefore = (a: Place, b: Place): boolean =>
   a.incarnation < b.incarnation || (a.incarnation === b.incarnation && a.file < b.file);
 
-/** Whose records they are, and where. */
+/** The location and owner of a WAL. */
 export interface RecordsParts {
   readonly disk: Disk;
   readonly directory: string;
   readonly owner: StoreOwner;
 }
 
-/** What it takes to follow them. */
+/** The inputs for replaying a WAL. */
 export interface FollowedParts<T extends HostTypes> extends RecordsParts {
   readonly definition: SystemDefinition<T>;
-  /** Of nobody else. */
+  /** A private copy, which must not be shared. */
   readonly constants: T['constants'];
   readonly me: EndPoint;
-  /** Whether their node may be writing further ones. */
+  /** Whether the node may be running, and appending to the WAL. */
   readonly mayRun?: boolean;
   /** With it, a WAL whose state digests do not match is reported and replayed, not refused. */
   readonly onStateChanged?: ((message: string) => void) | undefined;
 }
 
-/** What a node was after its last record. */
+/** The result of recovery. */
 export interface Recovered<S> {
-  /** `undefined` where it never took a step. */
+  /** `undefined` if there is no checkpoint and the node never took a step. */
   readonly state: S | undefined;
-  /** The last clock reading in the records. */
+  /** The last stored clock reading. */
   readonly lastMs: number;
   /** The protocol version under which its files were written; `undefined` if it has none yet. */
   readonly version: number | undefined;
-  /** Where its WAL ends. */
+  /** The end of the WAL. */
   readonly position: WalPosition;
 }
 
 /** The position of a node that has no WAL. */
 export const noPosition: WalPosition = { start: 0, step: 0 };
 
-/** What `read` finds; a disk that fails is a reason to stop, and never one to begin anew. */
+/** Runs `read`. An I/O error is reported as a plain problem, so that the node stops instead of starting afresh. */
 const reading = <A>(directory: string, read: () => E.Either<StorageProblem, A>): E.Either<StorageProblem, A> => {
   try {
     return read();
@@ -101,25 +101,25 @@ const reading = <A>(directory: string, read: () => E.Either<StorageProblem, A>):
   }
 };
 
-/** What belongs to a state besides. */
+/** A checkpoint's header. */
 export interface StateHead {
   /** The node's clock when it was written. */
   readonly nowMs: number;
-  /** Of the state's form (`NodeDefinition.stateVersion`); absent: 1. */
+  /** The state's format version (`NodeDefinition.stateVersion`). Default 1. */
   readonly version?: number | undefined;
-  /** Of the node that wrote it, and the name that it gave the file; absent in those of earlier builds. */
+  /** The writer's incarnation ID, and the file's original name. Earlier builds wrote neither. */
   readonly life?: number;
   readonly name?: string;
   /** The protocol version whose form the state has; absent: 1. */
   readonly protocolVersion?: number;
 }
 
-/** What is said of a file that a node wrote and cannot do without. */
+/** The error text for a required file that is missing. */
 export const isMissing = 'is missing';
 
 const missing = (path: string): E.Either<Damage, never> => E.left(damaged(`${path} ${isMissing}`));
 
-/** Why a file that says so of itself does not belong at `path`. Lives are drawn: one tells cluster, birth and node. */
+/** Detects a renamed or foreign file. Incarnation IDs are random, so they also identify the cluster and the node. */
 const misplaced = (
   path: string,
   { life, name }: Pick<StateHead, 'life' | 'name'>,
@@ -130,7 +130,7 @@ const misplaced = (
   return name === undefined || name === basename(path) ? undefined : damaged(`${path} was written as ${name}`);
 };
 
-/** Where the last whole state stands. */
+/** The position of the newest complete checkpoint. */
 const lastState = ({ disk, directory }: RecordsParts): Place | undefined => {
   const places = disk.names(directory).flatMap((name) => statePlace(name) ?? []);
   return places.reduce<Place | undefined>((a, b) => (a !== undefined && isBefore(b, a) ? a : b), undefined);
@@ -139,7 +139,7 @@ const lastState = ({ disk, directory }: RecordsParts): Place | undefined => {
 const journalAt = ({ directory, owner }: RecordsParts, { incarnation, file }: Place): string =>
   join(directory, journalFileName(owner.node, incarnation, file));
 
-/** `undefined` for a file that is not there, or that had just been made, with nothing in it that was to last. */
+/** Reads a WAL header. Returns `undefined` if the file is missing, or was just created and has no durable block. */
 const headerOf = ({ disk }: RecordsParts, journal: string): E.Either<StorageProblem, JournalHeader | undefined> => {
   if (!disk.exists(journal)) return E.right(undefined);
   const header = readJournalHeader(journal, disk);
@@ -150,7 +150,7 @@ const headerOf = ({ disk }: RecordsParts, journal: string): E.Either<StorageProb
   return E.right(undefined);
 };
 
-/** The header of the records with which a node goes on from `place`; `undefined` where it never took part. */
+/** The header of the WAL file at `place`. It may be `undefined` only if the node never joined a cluster. */
 const headerAt = (
   parts: RecordsParts,
   identity: Identity,
@@ -164,7 +164,7 @@ const headerAt = (
     const foreign = misplaced(journal, { ...header.right, name: journalFileName(node, incarnation, file) }, identity);
     return foreign === undefined ? header : E.left(foreign);
   }
-  // Records are begun before their state is written, and before the node takes part.
+  // A WAL file is created before its checkpoint, and before the node joins. After joining, a missing file is damage.
   if (identity.birth === null) return header;
   if (parts.disk.exists(journal)) return E.left(damaged(`${journal} is damaged: it has no header`));
   const [later] = journalsAfter(parts, place);
@@ -173,7 +173,7 @@ const headerAt = (
   );
 };
 
-/** The places of the files of the journal that were begun after `place`, in their order. */
+/** The positions of the WAL files after `place`, in order. */
 const journalsAfter = ({ disk, directory }: RecordsParts, place: Place): readonly Place[] =>
   disk
     .names(directory)
@@ -181,13 +181,13 @@ const journalsAfter = ({ disk, directory }: RecordsParts, place: Place): readonl
     .filter((other) => isBefore(place, other))
     .sort((a, b) => (isBefore(a, b) ? -1 : 1));
 
-/** Of the files after `last`, the first of which something was on the disk: nothing leads to where it begins. */
+/** The first WAL file after `last` that has durable data. Replay did not reach it, so its checkpoint is missing. */
 const strayAfter = (parts: RecordsParts, last: Place): Place | undefined =>
   journalsAfter(parts, last).find((place) => durableBlocks(parts.disk, journalAt(parts, place), 0) !== undefined);
 
 /**
- * What the last records say of the cluster in which their steps were taken; `undefined` where there are none. `Left`:
- * one sentence.
+ * The header of the WAL to replay, which describes the cluster at the time of writing. Returns `undefined` if there is
+ * no WAL yet.
  */
 export const headerIn = (
   parts: RecordsParts,
@@ -215,9 +215,9 @@ const runThrough = <T extends HostTypes>(
   let firstEdit: string | undefined;
   for (let item = reader.next(); item.tag !== 'nothing'; item = reader.next()) {
     if (item.tag === 'fault') {
-      // Damage behind the last write that is known to have come to its end: of those steps nothing left.
+      // A torn tail, after the last write known to be durable. The packets of those steps were never sent.
       if (!reader.wasDurable) break;
-      // Asked second, so that a write which ends between the two questions is seen by this one.
+      // Check this second, so that it sees a write that completes between the two checks.
       if (mayRun === true && reader.wasOverwritten) break;
       return E.left(damaged(`${reader.path} is damaged: ${String(item.violation.evidence.why)}`));
     }
@@ -253,7 +253,7 @@ const runThrough = <T extends HostTypes>(
   return E.right({ state, lastMs });
 };
 
-/** Migrates a state of the replay's version to this build's, and gives it the constants of now. */
+/** Migrates a state from the replay's version to this build's, and applies the current constants. */
 const ofNow = <T extends HostTypes>(
   { definition, constants, me, directory }: FollowedParts<T>,
   replay: Replay,
@@ -367,8 +367,8 @@ export const pinProblem = <T extends HostTypes>(
 };
 
 /**
- * What the node was when it ended, or now, if it runs, in the form of this build. `replay`: the rules and constants
- * under which its last records were written; both may have changed since. `Left`: one sentence.
+ * Recovers the latest state of a stopped or running node, in this build's format. `replay` holds the rules and
+ * constants under which the WAL was written, since both may have changed.
  */
 export const recoveredFrom = <T extends HostTypes>(
   parts: FollowedParts<T>,

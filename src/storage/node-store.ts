@@ -1,7 +1,6 @@
 /**
- * What a node keeps on disk so that it can come back: who it is, the state in which it began, and each step since, as
- * in a journal (docs/adr/0014-a-node-comes-back-by-its-records.md). A node that starts again runs its protocol through
- * those steps.
+ * A node's durable storage: its identity, a checkpoint, and a WAL of every step since
+ * (docs/adr/0014-a-node-comes-back-by-its-records.md). On restart, the node replays those steps through its protocol.
  */
 import { join } from 'node:path';
 import type { Birth, Term } from '../birth/messages.js';
@@ -39,35 +38,33 @@ import { SnapshotWriter, writeSnapshot } from './snapshot.js';
 import { isStateDue, recordBytesDefault } from './state-due.js';
 import type { StorageProblem } from './storage-problem.js';
 
-/** What a store is made of. */
+/** The dependencies of a store. */
 export interface StoreParts<T extends HostTypes> extends FollowedParts<T> {
-  /** What decides what is executed. */
+  /** The cluster-wide settings. */
   readonly terms: readonly Term[];
-  /** Draws a life. */
+  /** Generates an incarnation ID. */
   readonly draw: () => number;
-  /** Milliseconds since some moment, the same for all processes of this node: since 1970. */
+  /** Unix time in milliseconds, which is comparable across restarts. */
   readonly wallMs: () => number;
-  /** Calls back after pending IO was taken in. */
+  /** Calls back after pending I/O has been handled. */
   readonly soon: (callback: () => void) => void;
-  /**
-   * Bytes of records after which a small state is written, so that a node need not run through all that it ever did.
-   */
+  /** The WAL size that triggers a checkpoint of a small state. It bounds the replay at the next start. */
   readonly recordBytesMax?: number;
 }
 
-/** The folder of one node. Errors of the disk are thrown as `JournalWriteError`. */
+/** A node's data directory. Failed writes throw a `JournalWriteError`, unless a method says otherwise. */
 export class NodeStore<T extends HostTypes> {
   readonly #parts: StoreParts<T>;
   readonly #disk: Disk;
   #identity: Identity;
-  /** The last clock reading in the records. */
+  /** The last clock reading in the WAL. */
   #lastMs = 0;
-  /** Whether a state is being written. */
+  /** Whether a checkpoint is in progress. */
   #isWriting = false;
-  /** The node takes no further step. */
+  /** Set at shutdown, to cancel a background checkpoint. */
   #isOver = false;
   readonly #recordBytesMax: number;
-  /** Of the last state that was written between steps: its size, and the node's clock then. */
+  /** The size of the last background checkpoint, and the node's clock when it started. */
   #stateBytes = 0;
   #stateAtMs = 0;
   #recoveredVersion: number | undefined;
@@ -82,8 +79,8 @@ export class NodeStore<T extends HostTypes> {
   }
 
   /**
-   * Opens the folder of its owner, or makes it, with the life that `draw` gives. `Left`: one sentence without its first
-   * words. Nothing is overwritten that is another's.
+   * Opens the data directory, or creates it with a new incarnation ID. Never overwrites another owner's files. A `Left`
+   * is the rest of an error sentence.
    */
   static open<T extends HostTypes>(parts: StoreParts<T>): E.Either<string, NodeStore<T>> {
     const { disk, directory, owner, terms, draw, wallMs } = parts;
@@ -102,7 +99,7 @@ export class NodeStore<T extends HostTypes> {
     return this.#identity;
   }
 
-  /** Where the WAL that `recover` read ends. */
+  /** The end of the WAL that `recover` read. */
   get recovered(): WalPosition {
     return this.#recovered;
   }
@@ -115,7 +112,7 @@ export class NodeStore<T extends HostTypes> {
     return this.#identity.birth;
   }
 
-  /** What all members must have alike: what its cluster's file says, and the snapshots from which it began. */
+  /** The cluster-wide settings, including the snapshot digest if the node was restored. */
   get terms(): readonly Term[] {
     return this.#identity.terms;
   }
@@ -125,7 +122,7 @@ export class NodeStore<T extends HostTypes> {
     return { lastMs: this.#lastMs, createdAtMs: this.#identity.clockSinceMs };
   }
 
-  /** The node takes part: on the disk when this returns. */
+  /** Durably stores the bootstrap record. */
   take(birth: Birth): void {
     this.#writeIdentity({ ...this.#identity, birth });
   }
@@ -134,7 +131,7 @@ export class NodeStore<T extends HostTypes> {
     return versionsIn(this.#identity);
   }
 
-  /** Stores higher protocol versions: on the disk when this returns. */
+  /** Durably stores higher protocol versions. */
   raiseVersions(versions: StoredVersions): void {
     this.#writeIdentity(withVersions(this.#identity, versions));
   }
@@ -154,17 +151,14 @@ export class NodeStore<T extends HostTypes> {
     this.#identity = identity;
   }
 
-  /**
-   * What its last records say of the cluster in which their steps were taken; `undefined` where there are none. `Left`:
-   * one sentence.
-   */
+  /** The header of the WAL to replay, or `undefined` if there is no WAL yet. */
   recordsHeader(): E.Either<StorageProblem, JournalHeader | undefined> {
     return headerIn(this.#parts, this.#identity);
   }
 
   /**
-   * What the node was when it ended; `undefined` where it never took a step. `replay`: the rules and constants
-   * under which its last records were written. `Left`: one sentence.
+   * Recovers the node's last state, or `undefined` if it has none. `replay` holds the rules and constants under which
+   * the WAL was written.
    */
   recover(replay: Replay): E.Either<StorageProblem, T['state'] | undefined> {
     const recovered = recoveredFrom(this.#parts, this.#identity, replay);
@@ -175,12 +169,12 @@ export class NodeStore<T extends HostTypes> {
     return E.right(recovered.right.state);
   }
 
-  /** The node goes on from `state`: on the disk when this returns, and what came before it gone. */
+  /** After a restart, durably checkpoints `state` and deletes the older files. Does nothing on the first start. */
   begin(writer: JournalWriter<T['action']>, state: T['state']): void {
     if (writer.incarnation > 1) this.beginIn(writer, state);
   }
 
-  /** As `begin`, where the node's first state is another than its protocol's; before its first step. */
+  /** Like `begin`, but always checkpoints. Call it before the first step if `state` is not the initial state. */
   beginIn(writer: JournalWriter<T['action']>, state: T['state']): void {
     const place = { incarnation: writer.incarnation, file: 1 };
     try {
@@ -192,8 +186,8 @@ export class NodeStore<T extends HostTypes> {
   }
 
   /**
-   * A step was appended. Where many were since the last state, writes `state`, the one after it, between the next
-   * steps. Where that fails `onNotWritten` hears of it. Throws a `JournalWriteError`.
+   * Call it after appending a step. If a checkpoint is due, writes `state()` in pieces between the following steps, and
+   * reports a failure to `onNotWritten`. Throws a `JournalWriteError` if the WAL cannot be rotated.
    */
   kept(
     { step, events }: StepRecord<T['action']>,
@@ -214,15 +208,15 @@ export class NodeStore<T extends HostTypes> {
     this.#isWriting = true;
     this.#stateAtMs = this.#lastMs;
     this.#write(place, now, (error) => {
-      // Where it failed, the records are all there: it is tried again later.
+      // After a failure the WAL is still complete, and a later checkpoint tries again.
       this.#isWriting = false;
       if (error !== undefined) onNotWritten(error);
     });
   }
 
   /**
-   * The node was stopped cleanly after step `step`, in `state`: on the disk when this returns, so that whoever starts
-   * it need not follow its steps, such as another build. Throws the system's error.
+   * Durably checkpoints `state` at a clean shutdown after `step`. The next process, which may be another build, then
+   * has no steps to replay. Throws on I/O errors.
    */
   rest(writer: JournalWriter<T['action']>, step: number, state: T['state']): void {
     this.#isOver = true;
@@ -235,7 +229,7 @@ export class NodeStore<T extends HostTypes> {
     this.#forgetBefore(place);
   }
 
-  /** Writes a state piece by piece, and then forgets what came before it. */
+  /** Writes a checkpoint in pieces, and then deletes the older files. */
   #write(place: Place, state: T['state'], done: (error: unknown) => void): void {
     const path = join(this.#parts.directory, stateFile(place));
     let snapshot: SnapshotWriter | undefined;

@@ -13,7 +13,7 @@ import { readSnapshot } from './snapshot.js';
 /** A copy of the first checkpoint of a restored node. */
 export const originFile = 'origin';
 
-/** The head of that file. */
+/** The header of the origin file. */
 export interface OriginHead extends Pick<StateHead, 'protocolVersion'> {
   /** The digest of the snapshots. */
   readonly snapshots: string | undefined;

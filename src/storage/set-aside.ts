@@ -58,7 +58,7 @@ export const pendingIdentity = (disk: Disk, directory: string): E.Either<string,
 
 /**
  * Completes the work for `next`, and returns the path of the subdirectory. `writeFirstFiles` must durably write the new
- * incarnation's WAL and checkpoint. Throws what it throws, and the system's error.
+ * incarnation's WAL and checkpoint. Its errors and I/O errors propagate.
  */
 export const finishSetAside = (disk: Disk, directory: string, next: Identity, writeFirstFiles: () => void): string => {
   const at = (name: string): string => join(directory, name);

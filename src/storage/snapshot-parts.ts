@@ -1,12 +1,12 @@
-/** What a system says of snapshots of its nodes. */
+/** The hooks through which a system supports saving and restoring snapshots. */
 import type { WrittenCluster } from '../refinement/definition.js';
 import { E } from '../spec/prelude.js';
 
-/** A node of a cluster that was. */
+/** A node of the old cluster, as its snapshot recorded it. */
 export interface NodeThen<S> {
-  /** Its place among the nodes of that cluster. */
+  /** Its index in the old cluster. */
   readonly index: number;
-  /** As it was; but what constants give is that of the node that begins. */
+  /** Its saved state, with the constant fields taken from the node being restored. */
   readonly state: S;
   /** Whether the state may lack acknowledged writes, because it comes from a minority of a group. */
   readonly incomplete?: boolean;
@@ -20,12 +20,12 @@ export interface StaleRange {
   readonly missing: boolean;
 }
 
-/** How a node of a new cluster begins. */
+/** The first state of a restored node. */
 export interface Beginning<S> {
   readonly state: S;
-  /** What clients were told before the snapshots were saved, and may be missing, in words; absent where nothing is. */
+  /** Describes the acknowledged data that may be missing. Absent if the restore is complete. */
   readonly lacks?: string;
-  /** Of a sharded system: the only keys to which `lacks` applies, ascending. */
+  /** For a sharded system: the only key ranges to which `lacks` applies, ascending. */
   readonly staleRanges?: readonly StaleRange[];
   /**
    * Whether release 0.2.0 made another state of these snapshots. Nodes with different first states would diverge, so
@@ -42,9 +42,9 @@ export interface ClockAtSave {
   readonly elapsedMs: number;
 }
 
-/** One optional part of a system (`defineSystem`). */
+/** A system's snapshot support, an optional part of `defineSystem`. */
 export interface SnapshotParts<S> {
-  /** What a state holds, for an operator: `17 keys`. */
+  /** Summarizes a state for an operator, such as `17 keys`. */
   readonly holds: (state: S) => string;
   /**
    * For a state that holds clock readings: converts them to a clock that reads 0 when the snapshot is saved. A restored
@@ -52,10 +52,11 @@ export interface SnapshotParts<S> {
    */
   readonly rebased?: (state: S, clock: ClockAtSave) => S;
   /**
-   * How a node of a new cluster begins whose first state is `initial`, from the nodes of which there are snapshots: all
-   * of the cluster `was`, each once, ascending by index. `lost`: the ids or addresses of others that are gone for
-   * good, so that what they alone had may be missing. Pure. `Left`: one sentence, which says what does not add up and
-   * how to mend it.
+   * Computes the first state of a restored node, whose state would otherwise be `initial`. Must be pure.
+   *
+   * `then` holds the snapshots, all from the cluster `was`, at most one per node, ascending by index. `lost` lists the
+   * IDs or addresses of permanently lost nodes; data that only they held may be missing. A `Left` is one sentence that
+   * says what is wrong and how to fix it.
    */
   readonly restored: (
     initial: S,
@@ -67,16 +68,16 @@ export interface SnapshotParts<S> {
   readonly portable?: PortableSnapshots<S>;
 }
 
-/** Where a restore puts the keys of a sharded store: where they were, evenly by size, or all on the first host. */
+/** How a restore distributes a sharded store's keys: as before, evenly by size, or all on the first host. */
 export type Placement = 'keep' | 'spread' | 'first';
 
-/** What a restore asks of a sharded store. */
+/** The placement options of a restore. */
 export interface PlacementRequest {
   /** At least one, in the order of preference. */
   readonly placements: readonly Placement[];
   /** The new hosts' quota, if the operator gave it. */
   readonly memoryBytesMax: number | undefined;
-  /** What a new host may hold, given what an old one could. */
+  /** The byte limit of a new host, given an old host's quota. */
   readonly limitFor: (oldQuotaBytes: number) => number;
 }
 
@@ -107,7 +108,7 @@ export interface PortableSnapshots<S> {
   readonly placed?: (initial: S, exported: unknown, request: PlacementRequest) => PlacedData;
 }
 
-/** How a node begins from what some system has exported. `Left`: one sentence. */
+/** Builds a node's first state from exported data. A `Left` is a one-sentence error. */
 export const importedBy = <S>(
   { imported, objection }: PortableSnapshots<S>,
   initial: S,

@@ -1,6 +1,6 @@
 /**
- * A protocol's state in a file: lines of JSON, the shape first, then each entry of its maps in a line of its own, so
- * that neither writing nor reading needs it as one text; the last line has the digest of all before it.
+ * The file format of checkpoints and snapshots, in JSON lines. The first line has the state's shape, and each map entry
+ * has its own line, so the file can be streamed. The last line is a digest of everything before it.
  */
 
 import { createHash } from 'node:crypto';
@@ -14,7 +14,7 @@ import { toPlain } from '../protocol/values/plain.js';
 import { E } from '../spec/prelude.js';
 import { type Allocate, type Entry, LineBuffer, readEntry, readValue } from './entry-line.js';
 
-/** The shape of a state: a map's entries stand in lines that name its number. */
+/** A state's structure. Each map is replaced by a number, to which the lines of its entries refer. */
 type Shape =
   | { readonly fields: Readonly<Record<string, Shape>> }
   | { readonly map: number; readonly ordered: boolean }
@@ -31,10 +31,10 @@ const shapeOf = (value: unknown, maps: Entries[]): Shape => {
   return { fields: Object.fromEntries(Object.entries(value).map(([name, part]) => [name, shapeOf(part, maps)])) };
 };
 
-/** Small: a node that writes a snapshot between its steps is not to be held up by a piece. */
+/** Pieces are small, so that writing one between steps does not stall the node. */
 const pieceBytes = 1 << 16;
 
-/** The lines of a state in pieces, each valid until the next. `head` is whatever else belongs to the state. */
+/** Serializes `head` and `state` in pieces. Each buffer is valid until the next is requested. */
 function* piecesOf(head: unknown, state: unknown): Generator<Buffer, Buffer> {
   const maps: Entries[] = [];
   const lines = new LineBuffer();
@@ -50,11 +50,11 @@ function* piecesOf(head: unknown, state: unknown): Generator<Buffer, Buffer> {
   return lines.take();
 }
 
-/** Writes a state into a file, piece by piece. Every call may throw the system's error; `abandon` it then. */
+/** Writes a state to a file in pieces. Any call may throw an I/O error; call `abandon` if it does. */
 export class SnapshotWriter {
   readonly #disk: Disk;
   readonly #path: string;
-  /** Where it is written. */
+  /** The path being written. */
   readonly #draft: string;
   readonly #pieces: Generator<Buffer, Buffer>;
   readonly #digest = createHash('sha256');
@@ -63,8 +63,8 @@ export class SnapshotWriter {
   bytes = 0;
 
   /**
-   * `head` is whatever else belongs to the state, which must not change any more. With `isNew` the place must be free,
-   * and is taken at once: who reads it before the end finds a file that is cut off.
+   * `head` is the file's metadata. `state` must not change during the write. With `isNew`, `path` must not exist and is
+   * written directly, so a concurrent reader sees a truncated file.
    */
   constructor(disk: Disk, path: string, head: unknown, state: unknown, isNew = false) {
     this.#disk = disk;
@@ -74,7 +74,7 @@ export class SnapshotWriter {
     this.#file = disk.open(this.#draft, isNew ? 'wx' : 'w');
   }
 
-  /** Writes one more piece; whether there are further ones. */
+  /** Writes the next piece, and returns whether more remain. */
   write(): boolean {
     const next = this.#pieces.next();
     this.#append(next.value);
@@ -83,8 +83,8 @@ export class SnapshotWriter {
   }
 
   /**
-   * Puts the whole file in its place, and calls back from another turn: with the system's error where that failed, and
-   * the place holds what it held. Whoever needs its name to be on the disk syncs the folder.
+   * Syncs the file, renames it into place, and calls back asynchronously. On failure, `done` gets the error and any
+   * previous file is intact. The caller must sync the directory to make the name durable.
    */
   finish(done: (error: unknown) => void): void {
     this.#disk.syncLater(this.#file, (error) => {
@@ -103,7 +103,7 @@ export class SnapshotWriter {
     });
   }
 
-  /** As `finish`, before it returns. */
+  /** The synchronous form of `finish`. */
   finishNow(): void {
     try {
       this.#disk.sync(this.#file);
@@ -114,7 +114,7 @@ export class SnapshotWriter {
     this.#place();
   }
 
-  /** Leaves nothing behind, where the disk still allows it; whoever calls knows already that something failed. */
+  /** Removes the partial file if possible. Ignores I/O errors, because the caller is already handling a failure. */
   abandon(): void {
     try {
       this.#disk.close(this.#file);
@@ -137,8 +137,8 @@ export class SnapshotWriter {
 }
 
 /**
- * Writes a whole state at once; on the disk when this returns. The bytes written. `isNew`: as of `SnapshotWriter`.
- * Throws the system's error.
+ * Writes and syncs a whole state, and returns its size in bytes. The caller must sync the directory. For `isNew`, see
+ * `SnapshotWriter`. Throws on I/O errors.
  */
 export const writeSnapshot = (disk: Disk, path: string, head: unknown, state: unknown, isNew = false): number => {
   const writer = new SnapshotWriter(disk, path, head, state, isNew);
@@ -179,17 +179,17 @@ const readLines = (disk: Disk, path: string, onLines: (lines: Buffer) => void): 
   }
 };
 
-/** What a file holds. */
+/** The contents of a state file. */
 export interface Snapshot {
   readonly head: unknown;
   readonly state: unknown;
-  /** Of all that stands in it, in hexadecimal digits. */
+  /** The digest of the contents, in hexadecimal. */
   readonly digest: string;
 }
 
 type Pairs = (readonly [MapKey, unknown])[];
 
-/** The entries that were read of each map, by its number. */
+/** The entries read so far, by map number. */
 type Collected = (Pairs | BytesMap)[];
 
 /** Starts a `BytesMap` wherever `model` has one. The file does not distinguish it from other maps. */
@@ -220,13 +220,13 @@ const built = (shape: Shape, maps: Collected): unknown => {
   return readValue(shape.plain);
 };
 
-/** What `readSnapshot` says of a file whose content is wrong. */
+/** The error that `readSnapshot` returns for a corrupt file. */
 export const damagedSnapshot = 'it is damaged or truncated';
 
 /**
- * Reads what `writeSnapshot` wrote. `allocate` provides the memory of short byte strings in maps. `model` is a state
- * of the same system, and shows which maps are `BytesMap`s. `Left`: why the file cannot be read, in one sentence
- * without its first words.
+ * Reads a file that `writeSnapshot` wrote. `allocate` provides the memory of short byte strings in maps. `model` is a
+ * state of the same system, and shows which maps are `BytesMap`s. A `Left` is the error text that follows the file's
+ * path.
  */
 export const readSnapshot = (
   disk: Disk,
@@ -253,7 +253,7 @@ export const readSnapshot = (
     if (first === undefined || last !== `${found}\n`) return E.left(damagedSnapshot);
     return E.right({ head: first.head, state: built(first.shape, maps), digest: found });
   } catch (error) {
-    // Whatever else is thrown comes from what stands in the file.
+    // Any error other than an I/O error comes from parsing the file's contents.
     return E.left(isSystemError(error) ? `it cannot be read (${error.code})` : damagedSnapshot);
   }
 };

@@ -1,24 +1,24 @@
 /**
- * When a node writes its state anew. Records are what it must run through when it starts, and a byte of them costs
- * more than a byte of a state does; but states that are written often take the node's time, and the disk's.
+ * The checkpoint policy. At startup, replaying a byte of WAL costs more than loading a byte of checkpoint. Frequent
+ * checkpoints, however, cost CPU time and disk bandwidth.
  */
 
 /**
- * Below so many bytes no state is worth its writes. Few, since a node that starts runs through them with code that is
- * not compiled yet: a megabyte of small requests took two fifths of its start.
+ * The smallest WAL that is worth an early checkpoint. It is low because replay runs before the JIT has warmed up: a
+ * megabyte of small requests took 40% of the startup time.
  */
 const recordBytesMin = 128 * 1024;
 
-/** After so many a small state is written however soon that is. */
+/** The WAL size at which a small state is checkpointed, however recent the last checkpoint is. */
 export const recordBytesDefault = 4 * 1024 * 1024;
 
-/** However small a state is, the node waits for its disk four times, and removes a file. */
+/** The minimum interval before an early checkpoint. Even a tiny state costs four syncs and a file removal. */
 const pauseMsMin = 1_000;
 
-/** A fortieth of the speed at which one state of 5 MB was written. */
+/** Limits early checkpoints to a fortieth of the write speed measured for a 5 MB state. */
 const stateBytesPerMs = 1_600;
 
-/** What happened since the last state was begun. */
+/** The last checkpoint's size, and the WAL bytes and time since it started. */
 export interface SinceState {
   readonly stateBytes: number;
   readonly recordBytes: number;
@@ -26,8 +26,8 @@ export interface SinceState {
 }
 
 /**
- * Once there are `least` bytes of records, and twice as many as of the state. Where there is time, a quarter as many
- * will do, from 128 KiB on.
+ * A checkpoint is due once the WAL reaches both `least` bytes and twice the state's size. If enough time has passed, it
+ * is due early: once the WAL reaches both 128 KiB and a quarter of the state's size.
  */
 export const isStateDue = ({ stateBytes, recordBytes, passedMs }: SinceState, least: number): boolean => {
   if (recordBytes >= Math.max(least, 2 * stateBytes)) return true;

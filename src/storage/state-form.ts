@@ -1,12 +1,12 @@
-/** Whether a state on disk is one of this build's: its version says so, unless it was forgotten. */
+/** Detects a stored state whose structure differs from this build's, in case the version was not raised. */
 import { isPlainObject, type PlainObject } from '../protocol/values/kind.js';
 
 const objectIn = (value: unknown): PlainObject | undefined =>
   typeof value === 'object' && value !== null && isPlainObject(value) ? value : undefined;
 
 /**
- * A field that only one of two states has, as a path with dots; `undefined` where there is none. What lies in fields of
- * the names `varying` may be anything or absent, and maps, lists and what is null in one of them are not looked into.
+ * Returns the dotted path of a field that only one of two states has, or `undefined`. Skips fields named in `varying`,
+ * and does not descend into maps, lists or values that are null in either state.
  */
 export const strangeField = (ours: unknown, theirs: unknown, varying: readonly string[]): string | undefined => {
   const [a, b] = [objectIn(ours), objectIn(theirs)];

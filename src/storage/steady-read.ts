@@ -1,16 +1,15 @@
-/** Reads the folder of a node that may be at work, without a lock: the node is not to wait for whoever reads. */
+/** Reads the data directory of a node that may be running. It takes no lock, so a reader never blocks the node. */
 import type { Disk } from '../host/disk.js';
 import { E } from '../spec/prelude.js';
 import { statePlace } from './node-records.js';
 
-/** A node replaces its state after megabytes of records: few readers meet that twice. */
+/** Checkpoints are infrequent, so few readers need more than one retry. */
 const triesMax = 20;
 
 /**
- * What `read` finds in a folder whose node wrote no state meanwhile: with each state it forgets the records before it,
- * so that what was read could end before what stood on the disk at the beginning. A fault counts where it is found
- * twice, for it may have been a record that was just being written. `Left`: one sentence, that of `read` too. Throws
- * what the system says of the folder.
+ * Repeats `read` until no checkpoint completes during it. A checkpoint deletes the earlier WAL, so an overlapping read
+ * could miss data that was already durable. An error counts only the second time, because the first may come from a
+ * record being written. A `Left` is a one-sentence error. Throws if the directory cannot be listed.
  */
 export const readSteadily = async <A>(
   disk: Disk,

@@ -33,7 +33,7 @@ import type { Replay } from './replay.js';
 import { beginSetAside, finishSetAside, highWaterFile, pendingIdentity, rolledBackFile } from './set-aside.js';
 import { type Damage, damaged, messageOf, type StorageProblem } from './storage-problem.js';
 
-/** What was set aside, and why. */
+/** Describes files that were set aside, and the reason. */
 export interface SetAside {
   readonly cause: Damage['cause'];
   readonly finding: string;
@@ -71,7 +71,7 @@ export class StorageGuard<T extends HostTypes> {
     this.peerMarks = new PeerMarks(this.#markParts);
   }
 
-  /** What peers are told about this process. Throws before `resume` has succeeded. */
+  /** The progress to report to peers. Throws before `resume` has succeeded. */
   get progress(): OwnProgress {
     if (this.#progress === undefined) throw new Error('the storage has not been recovered yet');
     return this.#progress;
@@ -96,7 +96,7 @@ export class StorageGuard<T extends HostTypes> {
     });
   }
 
-  /** As `KeptNode.resume`, and compares the end of the WAL with what is known to have been durable. Writes nothing. */
+  /** Like `KeptNode.resume`, but also checks the end of the WAL against the high-water mark. Writes nothing. */
   resume(store: NodeStore<T>, replay: Replay): E.Either<StorageProblem, KeptNode<T>> {
     const { directory, draw } = this.#parts;
     return this.#attempt<StorageProblem, KeptNode<T>>(() => {
@@ -176,7 +176,7 @@ export class StorageGuard<T extends HostTypes> {
     });
   }
 
-  /** May be called again. */
+  /** Idempotent. */
   close(): void {
     this.#highWater?.close();
     this.peerMarks.close();

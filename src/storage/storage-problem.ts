@@ -3,7 +3,7 @@
 /** Data that was durable is gone: files are corrupt or missing, or the directory is an older copy. */
 export interface Damage {
   readonly cause: 'damaged' | 'rolledBack';
-  /** What was found, and where. */
+  /** The problem and its location. */
   readonly finding: string;
   /** The cluster ID, if the evidence names it. A copy from before the bootstrap does not know it. */
   readonly birth?: number;

@@ -1,39 +1,39 @@
 /**
- * Holds back what steps send until their records are on the disk: a group commit (docs/reduction.md, "Durability").
- * While a slow disk writes, steps go on, and share its next write. On a quick one the next step waits, and takes all
- * that came in meanwhile at once: fewer steps for the same requests, each of which costs a write and a judgement. Since
- * nothing goes on beside a quick write, the process may as well wait for it: to hand it to another thread and to hear
- * back takes more processor time than the write.
+ * Group commit: holds back each step's packets until its WAL record is durable (docs/reduction.md, "Durability").
+ *
+ * On a slow disk, steps continue during a sync and share the next sync. On a fast disk, the next step waits and then
+ * handles all new packets at once. That means fewer steps, each of which costs a write and a refinement check. The node
+ * is idle during a fast sync, so it may as well block: a round trip to another thread costs more CPU time.
  */
 import type { ReleaseGate } from '../host/main-loop.js';
 
-/** What a gate needs of a journal: `JournalWriter.sync`. */
+/** The part of `JournalWriter` that a gate needs. */
 export interface Syncing {
   sync(done: (error: Error | undefined) => void, waits: boolean): void;
 }
 
-/** Steps whose packets may wait, unless told otherwise. */
+/** The default limit on steps whose packets are held. */
 const heldMaxDefault = 1024;
 
-/** Bytes that may wait: the answers of one step can be megabytes. */
+/** The limit on held bytes. A single step's replies can be megabytes. */
 const heldBytesMax = 1 << 26;
 
-/** A write that takes longer than so many milliseconds is slow. */
+/** A sync that takes longer than this counts as slow. */
 const quickMsMax = 2;
 
-/** What a gate needs of time. */
+/** A gate's clock and scheduling options. */
 export interface GateTime {
-  /** Calls back when the step that runs now has ended. */
+  /** Calls back after the current step. */
   readonly afterStep: (callback: () => void) => void;
   /** Whole milliseconds. */
   readonly nowMs: () => number;
-  /** Whether the process itself waits for a quick disk. */
+  /** Whether to sync on the main thread while the disk is fast. */
   readonly waits: boolean;
-  /** Steps whose packets may wait, before no further one is taken. */
+  /** The number of held steps at which the node pauses. */
   readonly heldMax?: number | undefined;
 }
 
-/** The gate of one node. */
+/** A node's group commit. */
 export class SyncGate implements ReleaseGate {
   readonly #journal: Syncing;
   readonly #time: GateTime;
@@ -41,12 +41,12 @@ export class SyncGate implements ReleaseGate {
   #held: (readonly [leave: () => void, bytes: number])[] = [];
   #heldBytes = 0;
   #isSyncing = false;
-  /** How long the last write took. */
+  /** The duration of the last sync. */
   #lastMs = 0;
   #isClosed = false;
   #onRoom: (() => void) | undefined;
 
-  /** `onFailure` is called once, where the disk fails: nothing that was held leaves any more. */
+  /** `onFailure` is called once if the disk fails. The held packets are then dropped. */
   constructor(journal: Syncing, time: GateTime, onFailure: (error: Error) => void) {
     this.#journal = journal;
     this.#time = time;
@@ -58,7 +58,7 @@ export class SyncGate implements ReleaseGate {
     return this.#held.length >= (this.#time.heldMax ?? heldMaxDefault) || (this.#isSyncing && this.#isQuick);
   }
 
-  /** Whether steps wait for the disk with what they send. */
+  /** Whether any step's packets are waiting for a sync. */
   get holds(): boolean {
     return this.#held.length > 0;
   }
@@ -79,7 +79,7 @@ export class SyncGate implements ReleaseGate {
     this.#onRoom = callback;
   }
 
-  /** Lets nothing out any more. */
+  /** Drops the held packets, and releases no more. */
   close(): void {
     this.#isClosed = true;
     this.#held = [];
