@@ -7,7 +7,7 @@ import { lockExploration } from './exploration.js';
 import { type LockMessage, lockSchema } from './messages.js';
 import { lockProtocol, type Node } from './protocol.js';
 
-/** A ring of `size` nodes which the lock goes round twice; `waitingMax` steps of each may wait for its disk. */
+/** A ring of `size` nodes, for two laps of the lock. Each node may have up to `waitingMax` unsynced steps. */
 export const lockCrashes = (size: number, waitingMax: number) => {
   const { constants, hosts } = lockExploration(size);
   const epochsMax = 2 * size + 1;

@@ -1,11 +1,10 @@
 /**
- * The lock as a model for the explorer: all states of small rings, for all epochs up to a bound.
+ * A model of the lock for the model checker: all states of a small ring, up to a bound on the epoch.
  *
- * The reduction: both periods are 0 and the clock always reads 0, so that a holder may grant, and a granter send again,
- * at any moment. It is sound for what is judged here, since time occurs in the protocol only as a guard of these two
- * steps and in the two due times that nothing else reads: set all times of a real behavior to 0, and it is a behavior
- * of the model, with the same epochs, roles and packets. (The model allows more than real time does, never less.) With
- * time gone, to send again changes nothing, as the packet is in the set already.
+ * The model abstracts time away. Both periods are 0 and the clock always reads 0, so a node may grant or retransmit at
+ * any moment. This is sound because the protocol uses time only to guard those two actions. Setting all times in a real
+ * behavior to 0 gives a behavior of the model with the same epochs, roles and packets. A retransmission then changes
+ * nothing, because its packet is already in the set of sent packets.
  */
 
 import { leadsTo, noDeadlock, type StateProperty, sometimes } from '../../src/checks/explorer/index.js';
@@ -27,7 +26,7 @@ const isGrantedIn =
   ({ history }: LockState): boolean =>
     history.holders.length >= epoch;
 
-/** Every grant arrives, if packets that are in the set for ever are delivered in the end. */
+/** Every grant arrives, assuming that sent packets are eventually delivered. */
 const grantsArrive = (epoch: number): StateProperty<LockState> =>
   leadsTo(
     `a grant of epoch ${epoch} leads to a holder in that epoch`,
@@ -44,7 +43,7 @@ export const lockExploration = (size: number, epochsMax = 2 * size + 1) => {
     name: `lock with ${size} nodes up to epoch ${epochsMax}`,
     constants,
     hosts: nodes,
-    // Somebody asks the first node how it stands.
+    // A client requests the first node's status.
     clientPackets: nodes.slice(0, 1).map((target) => ({
       source: endPoint('10.0.1.1:9000'),
       target,

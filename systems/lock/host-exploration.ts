@@ -1,7 +1,4 @@
-/**
- * Rings of the lock's real host code, for the explorer: every order in which their packets may arrive, each step
- * judged.
- */
+/** Runs the lock's real host code in the model checker, over every packet order. The judge checks each step. */
 import { always, noDeadlock, sometimes } from '../../src/checks/explorer/index.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import type { Node } from './protocol.js';

@@ -1,6 +1,6 @@
 /**
- * A node of the lock as a machine runs it: imperative, in step with the clock (IronFleet, SOSP 2015, section 3.4). It
- * is written from README.md alone; `refinement.ts` ties it to the protocol, step by step.
+ * The lock's imperative host (IronFleet, SOSP 2015, section 3.4). It is written from README.md, independently of the
+ * protocol. `refinement.ts` maps it to the protocol.
  */
 import type { Host } from '../../src/host/host.js';
 import type { StepIo } from '../../src/host/step/step-io.js';
@@ -10,7 +10,7 @@ import type { Packet } from '../../src/spec/packet.js';
 import type { LockConfiguration, Parameters } from './configuration.js';
 import type { LockMessage, Message } from './messages.js';
 
-/** What a node did, for the judge. `index` says which packet of the step it consumed, from 0. */
+/** An action that the host reports to the judge. `index` is the consumed packet's position in the step, from 0. */
 export type LockAction =
   | { readonly action: 'grant' }
   | { readonly action: 'resend' }
@@ -25,7 +25,7 @@ type Io = StepIo<LockMessage, LockAction>;
 /** The parts of a node's state in which it declares changes. */
 type Component = 'epoch' | 'role';
 
-/** The host of one node. Others may look at its state, and must not change it. */
+/** The host of one node. Callers may read its state, but must not change it. */
 export class LockHost implements Host<LockMessage, LockAction> {
   readonly ring: { readonly me: EndPoint; readonly before: EndPoint; readonly after: EndPoint };
   readonly parameters: Parameters;
@@ -35,10 +35,10 @@ export class LockHost implements Host<LockMessage, LockAction> {
   awaitsAnswer = false;
   /** The last epoch in which this node held the lock; 0 before the first. */
   epoch: number;
-  /** When a holder may grant, or a granter sends again; without meaning for others. */
+  /** When a holder may grant, or a granter retransmits. Meaningless for a waiting node. */
   dueMs = 0;
 
-  /** The node at `me` as it starts; throws where the configuration does not name it. */
+  /** Creates the node at `me` in its initial state. Throws if the configuration does not list it. */
   constructor({ nodes, parameters }: LockConfiguration, me: EndPoint) {
     const index = nodes.indexOf(me);
     if (index < 0) throw new Error(`${me} is not a node of this lock`);
@@ -49,7 +49,7 @@ export class LockHost implements Host<LockMessage, LockAction> {
     this.epoch = this.holds ? 1 : 0;
   }
 
-  /** One macro step: takes what came, then does what is due. */
+  /** One macro step: processes the received packets, then grants or retransmits if that is due. */
   next(io: Io): void {
     const packets = io.receiveAll(this.parameters.receiveMax);
     const now = io.clock();
@@ -79,7 +79,7 @@ export class LockHost implements Host<LockMessage, LockAction> {
       this.#become(io, 'holder', add(now, this.parameters.holdMs));
       io.send(this.ring.before, { tag: 'locked', epoch });
     } else if (epoch === this.epoch) {
-      // The granter sends again because the answer was lost; without another one it would go on for ever.
+      // The first acknowledgement may have been lost. Repeat it, so that the granter stops retransmitting.
       io.record({ action: 'answerAgain', index });
       io.send(this.ring.before, { tag: 'locked', epoch });
     } else io.record({ action: 'ignore', index });

@@ -1,4 +1,4 @@
-/** The lock: one lock that goes round between nodes. README.md says what it claims; each layer is a file. */
+/** A lock passed around a ring of nodes. README.md states its guarantees. Each layer has its own file. */
 export { defaultParameters, type LockConfiguration, type Parameters, parameterTable } from './configuration.js';
 export { lockConfiguration, lockRefinement, lockSteps, lockSystem, parameterRanges } from './deprecated.js';
 export { type LockAction, LockHost } from './host.js';

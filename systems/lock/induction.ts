@@ -1,7 +1,7 @@
 /**
- * The lock's invariants as an inductive whole: with the lemmas below they hold after every step from every state that
- * satisfies them, reachable or not. Judged over all such states of a small ring, with all epochs up to a bound, all
- * subsets of the packets that the invariants allow, and time reduced as in exploration.ts.
+ * Checks that the lock's invariants, with the lemmas below, are inductive: every step preserves them from every state
+ * that satisfies them, reachable or not. The check covers a small ring, all epochs up to a bound, and all subsets of
+ * the packets that the invariants allow. Time is abstracted as in exploration.ts.
  */
 
 import {
@@ -36,10 +36,10 @@ const ring = lemma('the history goes round the ring', ({ hosts, history: { holde
   holders.every((holder, i) => i === 0 || hosts.get(holders[i - 1] as EndPoint)?.place.next === holder),
 );
 
-/** What the invariants lack: each says something that a step relies on. */
+/** The lemmas that make the invariants inductive. */
 const lemmas: readonly Always[] = [
   ring,
-  // Otherwise a delayed grant of an earlier epoch could be taken.
+  // Otherwise a node could accept a delayed grant of an earlier epoch.
   lemma('a node was at least in every epoch that was granted to it, except the last', (s) =>
     s.history.holders.every((holder, i) => i === s.history.holders.length - 1 || epochOf(s, holder) >= i + 1),
   ),
@@ -49,7 +49,7 @@ const lemmas: readonly Always[] = [
       ({ source, message }) => message.tag !== 'locked' || epochOf(s, source) >= message.epoch,
     ),
   ),
-  // Otherwise a node could send again a grant that it never made.
+  // Otherwise a node could retransmit a grant that it never made.
   lemma('a granter held the lock before', ({ hosts }) =>
     [...hosts.values()].every(({ epoch, role }) => epoch > 0 || role.tag !== 'granting'),
   ),
@@ -64,7 +64,7 @@ const roles: readonly Role[] = [
   { tag: 'granting', resendAtMs: 0 },
 ];
 
-/** All lists with one item of each list. */
+/** The Cartesian product. */
 function* product<T>(lists: readonly (readonly T[])[]): Iterable<readonly T[]> {
   const [first, ...rest] = lists;
   if (first === undefined) yield [];
@@ -85,7 +85,7 @@ const packetsOf = (nodes: readonly Node[], epochsMax: number): readonly Packet<L
     ]).flat(),
   );
 
-/** The domain: histories, nodes and packets, cut down early to what the invariants allow. */
+/** Enumerates histories, node states and packets. Prunes combinations that violate the invariants early. */
 function* domain(
   initial: LockState,
   epochsMax: number,
@@ -120,14 +120,14 @@ const isTrue = ({ holds }: Always, state: LockState): boolean => {
   return typeof verdict === 'boolean' ? verdict : E.isRight(verdict);
 };
 
-/** Judges the lock's invariants and lemmas over all states of the ring of `model` with up to `epochsMax` epochs. */
+/** Checks that the invariants and lemmas are inductive on the ring of `model`, with up to `epochsMax` epochs. */
 export const lockInduction = <Step>(
   model: ActionModel<LockState, HostStep<Step>>,
   epochsMax: number,
   withLemmas = true,
 ): InductionResult => {
   const stated = model.properties.filter((p): p is Always => p.kind === 'always');
-  // What the service justifies rests on grants in flight, which the domain leaves out at will.
+  // The service state is derived from the sent grants, any of which the domain may omit.
   const protocol = stated.filter(({ name }) => name !== 'every packet sent is justified by the service');
   const invariants = [...protocol, ...(withLemmas ? lemmas : [])];
   const [initial] = [...model.init()] as [LockState];
@@ -137,5 +137,5 @@ export const lockInduction = <Step>(
   return judgeInduction({ model, invariants, states: domain(initial, epochsMax, isHistory, allowed) });
 };
 
-/** The lemmas as properties for the explorer: they hold in every reachable state too. */
+/** The lemmas as model checker properties, since they must also hold in every reachable state. */
 export const lockLemmas: readonly StateProperty<LockState>[] = lemmas.map(({ name, holds }) => always(name, holds));

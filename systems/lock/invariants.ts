@@ -1,6 +1,6 @@
 /**
- * Why the lock is safe: what is true of every reachable state of a cluster, weakest first, after the proof of
- * IronFleet's lock (SOSP 2015, section 3.3).
+ * The invariants that make the lock safe, weakest first. They follow the proof of IronFleet's lock (SOSP 2015, section
+ * 3.3).
  */
 import {
   type Change,
@@ -20,7 +20,7 @@ import type { LockMessage } from './messages.js';
 import type { Node } from './protocol.js';
 import { type Grant, type LockSpec, lockService } from './spec.js';
 
-/** Ghost: to whom the lock was granted, in order; in epoch `e` it was `holders[e - 1]`. A grant in flight counts. */
+/** Ghost state: the holder in epoch `e` is `holders[e - 1]`. A grant counts as soon as it is sent. */
 export interface LockHistory {
   readonly holders: EndPoint[];
 }
@@ -30,7 +30,7 @@ type LockInvariant = ClusterInvariant<Node, LockMessage, LockHistory>;
 
 const source = 'IronFleet, SOSP 2015: the invariants of the lock';
 
-/** The grants among `packets`, without those that strangers may have sent. */
+/** The grants among `packets`, excluding those from unauthorized senders. */
 const grantsIn = (
   packets: readonly Packet<LockMessage>[],
   nodes: { has(host: EndPoint): boolean },
@@ -39,10 +39,7 @@ const grantsIn = (
     message.tag === 'transfer' && nodes.has(granter) ? [{ epoch: message.epoch, holder: target }] : [],
   );
 
-/**
- * Extends the history by the grants of a change. A grant of any other epoch than the next one is left to the
- * invariants.
- */
+/** Appends a change's grant of the next epoch to the history. The invariants check grants of other epochs. */
 const remember = ({ holders }: LockHistory, change: Change<Node, LockMessage>, { hosts }: LockCluster): void => {
   for (const { epoch, holder } of grantsIn(change.sends, hosts)) if (epoch === holders.length + 1) holders.push(holder);
 };
@@ -90,7 +87,7 @@ const lastMayHold: LockInvariant = everyHost(
       : { node, epoch, holders: holders.length, last: holders.at(-1) },
 );
 
-/** The property that gives the lock its name. A grant in flight counts as no holder. */
+/** Mutual exclusion. While a grant is in flight, no node holds the lock. */
 const atMostOneHolder: LockInvariant = ofHistory(
   'at most one node holds the lock',
   'IronFleet, SOSP 2015, section 2',
@@ -100,7 +97,7 @@ const atMostOneHolder: LockInvariant = ofHistory(
   },
 );
 
-/** What retransmission adds. IronFleet's lock has no such invariant: there, a lost grant is the end. */
+/** The guarantee that retransmission adds. In IronFleet's lock, a lost grant stops the ring for good. */
 const lockIsNeverLost: LockInvariant = ofHistory(
   'the last node of the history holds the lock, or its granter still sends the grant',
   'retransmission (README.md)',
@@ -113,7 +110,7 @@ const lockIsNeverLost: LockInvariant = ofHistory(
   },
 );
 
-/** All of them. */
+/** All invariants of the lock, weakest first. */
 export const lockInvariants: readonly LockInvariant[] = [
   epochsGrow,
   epochsWereGranted,
@@ -124,7 +121,7 @@ export const lockInvariants: readonly LockInvariant[] = [
   lockIsNeverLost,
 ];
 
-/** What is stated over a whole cluster. */
+/** The cluster-level checks: ghost history, invariants, and refinement of the spec. */
 export const lockCluster = ({
   nodes,
 }: LockConfiguration): ClusterModel<Node, LockMessage, LockHistory, LockSpec, Grant> => ({

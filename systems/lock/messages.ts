@@ -6,22 +6,22 @@ import { schema, type TypeOf } from '../../src/network/codec/schema.js';
 /** Every message of the system. An epoch counts the holders of the lock: the first one holds it in epoch 1. */
 export const lockSchema = schema((S) =>
   S.sum('tag')({
-    /** A node to the next one: you hold the lock, in this epoch. */
+    /** Grants the lock to the next node, in this epoch. */
     transfer: S.struct({ tag: S.literal('transfer'), epoch: S.nat }),
-    /** The answer to the granter: I have held the lock in this epoch. */
+    /** Acknowledges the transfer of this epoch. */
     locked: S.struct({ tag: S.literal('locked'), epoch: S.nat }),
-    /** Anyone to a node: do you hold the lock? */
+    /** Requests a node's status. Any sender may do so. */
     statusRequest: S.struct({ tag: S.literal('statusRequest'), nonce: S.nat }),
-    /** The answer: whether I hold the lock now, and the last epoch in which I did (0: never). */
+    /** Whether the node holds the lock, and the last epoch in which it did (0 if never). */
     status: S.struct({ tag: S.literal('status'), nonce: S.nat, holds: S.boolean, epoch: S.nat }),
   }),
 );
 
-/** What nodes and clients say to each other; README.md has the table. */
+/** Any message of the lock. README.md has the table. */
 export type LockMessage = TypeOf<typeof lockSchema>;
 
-/** One message of a kind. */
+/** The message with tag `T`. */
 export type Message<T extends LockMessage['tag']> = Extract<LockMessage, { tag: T }>;
 
-/** The wire form. */
+/** Encodes and decodes the lock's messages. */
 export const lockCodec: Codec<LockMessage> = codecOf(lockSchema);

@@ -1,12 +1,11 @@
 /**
- * Known bugs of locks and leases, planted in the lock one at a time, controls, and a fault of the main loop. RC bugs
- * are in the host alone, and its judge must stop it; INV and LIVE bugs are in protocol and host alike, so that the host
- * refinement stays silent.
+ * Injected bugs for the lock, plus harmless controls and a main loop fault. RC bugs change only the host, so the judge
+ * must catch them. INV and LIVE bugs change both protocol and host, so the host still refines the protocol.
  */
 import type { Hunt, Plant } from '../../src/checks/plants/plant.js';
 import { crashPlants } from '../../src/checks/plants/storage.js';
 
-/** What plain `simulate` does. */
+/** The default settings of `simulate`. */
 const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
 
 const hostFile = 'systems/lock/host.js';
@@ -164,5 +163,5 @@ const checkFaults: readonly Plant[] = [
 /** The corpus for the lock. */
 export const plants: readonly Plant[] = [...bugs, ...controls, ...checkFaults];
 
-/** Those for the explorer, by model. */
+/** The plants for the model checker, by model. */
 export const explorationPlants = { 'lock-crashes': crashPlants(3, 2) };

@@ -1,6 +1,6 @@
 /**
- * The protocol of one node of the lock, after IronFleet (SOSP 2015, section 3.2), with retransmission: a granter sends
- * its grant again until it knows that it arrived, so that a lost packet does not end the service.
+ * The protocol of a lock node, after IronFleet (SOSP 2015, section 3.2). It adds retransmission: a granter resends its
+ * grant until it knows that the grant arrived, so a lost packet does not stop the service.
  */
 import { actionsOf, type StepOf, uncheckedProtocolOf } from '../../src/protocol/actions.js';
 import type { Successor } from '../../src/protocol/protocol.js';
@@ -10,7 +10,7 @@ import type { Packet } from '../../src/spec/packet.js';
 import type { LockConfiguration, Parameters } from './configuration.js';
 import type { LockMessage, Message } from './messages.js';
 
-/** What never changes: this node, and its place on the ring. */
+/** A node's constants: its address, its neighbors and the parameters. */
 export interface Place {
   readonly me: EndPoint;
   readonly previous: EndPoint;
@@ -18,13 +18,13 @@ export interface Place {
   readonly parameters: Parameters;
 }
 
-/** What a node is doing. */
+/** A node's current role. */
 export type Role =
-  /** It does not hold the lock, and nobody waits for word from it. */
+  /** It does not hold the lock, and has no unacknowledged grant. */
   | { readonly tag: 'waiting' }
   /** It holds the lock, in its epoch, and may grant it from `grantAtMs` on. */
   | { readonly tag: 'holding'; readonly grantAtMs: number }
-  /** It granted the lock to the next node, in the epoch after its own, and sends that again from `resendAtMs` on. */
+  /** It granted the lock to the next node for `epoch + 1`, and retransmits at `resendAtMs`. */
   | { readonly tag: 'granting'; readonly resendAtMs: number };
 
 /** The state of one node. */
@@ -53,33 +53,30 @@ const packetTo = (s: Node, target: EndPoint, message: LockMessage): Packet<LockM
   message,
 });
 
-/**
- * Passes the lock on, in the epoch after this node's own. A second such packet is the same: the set of sent packets
- * stays as it is.
- */
+/** Grants the lock for `epoch + 1`. A retransmission is identical, so it leaves the set of sent packets unchanged. */
 const granted = (s: Node, nowMs: number): Successor<Node, LockMessage> => {
   const role: Role = { tag: 'granting', resendAtMs: add(nowMs, s.place.parameters.resendMs) };
   return { state: { ...s, role }, sends: [packetTo(s, s.place.next, { tag: 'transfer', epoch: successor(s.epoch) })] };
 };
 
-// An epoch at or below its own is a grant that the node took before, delayed or sent again: to take it would make two
-// holders. No node but the previous one grants to this one.
+// A grant at or below the node's epoch is a duplicate, and accepting it would create a second holder. Only the previous
+// node may grant to this node.
 const isNewGrant = (s: Node, { source, message }: Packet<Message<'transfer'>>): boolean =>
   source === s.place.previous && s.role.tag !== 'holding' && message.epoch > s.epoch;
 
 const { on, onAt, at } = actionsOf<Node, LockMessage>();
 
-/** The protocol that judges every node. */
+/** The protocol against which every node is checked. */
 export const lockProtocol = uncheckedProtocolOf('lock', initNode, {
-  // To accept ends this node's own wait for an answer as well: the lock came round, so its grant arrived.
+  // Accepting also ends this node's retransmissions: the lock has come around, so its own grant arrived.
   accept: onAt('transfer', (s, packet, nowMs) => {
     if (!isNewGrant(s, packet)) return undefined;
     const { epoch } = packet.message;
     const role: Role = { tag: 'holding', grantAtMs: add(nowMs, s.place.parameters.holdMs) };
     return { state: { ...s, role, epoch }, sends: [packetTo(s, packet.source, { tag: 'locked', epoch })] };
   }),
-  // Answered once for each time that it comes, and never by itself, so that answers end. The granters of earlier epochs
-  // need none: each of them has seen the lock come round since.
+  // Acknowledgements are sent only as replies, so they stop when the duplicates do. An earlier epoch needs none,
+  // because the lock has since come around to its granter.
   answerAgain: on('transfer', (s, { source, message: { epoch } }) =>
     source === s.place.previous && epoch === s.epoch
       ? { state: s, sends: [packetTo(s, source, { tag: 'locked', epoch })] }

@@ -1,4 +1,4 @@
-/** How the host code of the lock is tied to its protocol. The only file that knows both. */
+/** Maps the lock's host code to its protocol. */
 import type { Component } from '../../src/refinement/host/host-refinement.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import type { LockConfiguration } from './configuration.js';
@@ -16,7 +16,7 @@ const placeOf = ({ ring, parameters }: LockHost): Place => ({
   parameters,
 });
 
-/** The host keeps two flags and one time where the protocol has a role; both flags at once are no role. */
+/** Derives the role from the host's two flags and timer. Having both flags set is invalid. */
 const roleOf = ({ holds, awaitsAnswer, dueMs }: LockHost): Role | undefined => {
   if (holds) return awaitsAnswer ? undefined : { tag: 'holding', grantAtMs: dueMs };
   return awaitsAnswer ? { tag: 'granting', resendAtMs: dueMs } : { tag: 'waiting' };

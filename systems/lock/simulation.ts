@@ -1,7 +1,4 @@
-/**
- * The lock under simulation: rings of all small sizes. The lock goes round by itself; somebody asks the nodes all the
- * time whether they hold it, and before they ever did.
- */
+/** Simulates small rings. The lock circulates by itself, while a client polls the nodes' status from the start. */
 import { type Healed, onceEach, type Progress } from '../../src/checks/simulator/progress.js';
 import type { Random } from '../../src/checks/simulator/random.js';
 import {
@@ -17,8 +14,8 @@ import type { LockMessage } from './messages.js';
 import type { Node } from './protocol.js';
 
 /**
- * Asks one node or another for its status; what it is answered the judge of the node compares. Sometimes it soon falls
- * silent: nodes are woken by their own timers then, or never.
+ * Polls random nodes; each node's judge checks the replies. In half of the runs it stops early, so that its packets
+ * cannot hide a missing timer by waking the nodes.
  */
 const watcher = (nodes: readonly EndPoint[]): ClientProgram<LockMessage> => ({
   start: (io: ClientIo<LockMessage>) => {
@@ -34,15 +31,15 @@ const watcher = (nodes: readonly EndPoint[]): ClientProgram<LockMessage> => ({
 });
 
 /**
- * What a clogged link held back comes at once after the heal, and a node may take one packet a step: the time, and the
- * steps, for that.
+ * The allowance for draining packets that a clogged link releases when it heals. A node may take only one packet per
+ * step.
  */
 const backlog = { steps: 3_000, ms: 3_000 };
 
 /**
- * The lock goes round the whole ring: every node holds it once more. A handover takes `holdMs`, a few milliseconds on
- * the way, and `resendMs` where the grant that was under way at the heal got lost; ten times that leaves room for
- * scheduling. A node takes about five steps a handover.
+ * The progress goal: every node holds the lock once more. A transfer takes `holdMs`, a few milliseconds of latency, and
+ * `resendMs` if the grant was lost before the network healed. A factor of ten allows for scheduling. A node takes about
+ * five steps per transfer.
  */
 const onceRound = ({ nodes, parameters }: LockConfiguration, { running, stateOf }: Healed<Node>): Progress => {
   const epochsBefore = new Map(running.map((host) => [host, stateOf(host).epoch]));
@@ -53,9 +50,7 @@ const onceRound = ({ nodes, parameters }: LockConfiguration, { running, stateOf 
   });
 };
 
-/**
- * How a seed draws a ring. Nobody can say that a node which stopped no longer holds the lock, so the ring ends there.
- */
+/** Generates a ring from a seed. Liveness is not claimed under crashes, because no node can declare a holder dead. */
 export const lockSimulation = {
   draw: (random: Random, options: DrawOptions) => {
     const hosts = drawNodes(random, options, 2, 5);

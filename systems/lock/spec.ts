@@ -1,6 +1,6 @@
 /**
- * What users of the lock may rely on: one holder after the other. Trusted: read it. (IronFleet, SOSP 2015, section 2,
- * figure 4.)
+ * The lock's spec: one holder after another (IronFleet, SOSP 2015, section 2, figure 4). The checks trust this file, so
+ * review it.
  */
 import { type Check, holds, violated } from '../../src/spec/check.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
@@ -8,7 +8,7 @@ import { O } from '../../src/spec/prelude.js';
 import type { Service } from '../../src/spec/service.js';
 import type { LockMessage } from './messages.js';
 
-/** Who held the lock, in order: in epoch `e` it was `history[e - 1]`. */
+/** The sequence of holders. The holder in epoch `e` is `history[e - 1]`. */
 export interface LockSpec {
   readonly history: readonly EndPoint[];
 }
@@ -35,7 +35,7 @@ export const lockService = (nodes: readonly EndPoint[]): Service<LockSpec, Grant
         return holds;
     }
   },
-  // Nobody asks for the lock: it goes round by itself.
+  // There are no client requests: the lock circulates by itself.
   asked: () => holds,
 });
 

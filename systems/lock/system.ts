@@ -1,4 +1,4 @@
-/** The lock as one value: what the command line, the checks and its tests are made from. */
+/** The lock's system definition, which the CLI, the checks and the tests use. */
 import { defineSystem } from '../../src/system/define-system.js';
 import { entry, hosts } from '../../src/system/exploration-entry.js';
 import { membersOf } from '../../src/system/members.js';
@@ -7,7 +7,7 @@ import { lockCluster } from './invariants.js';
 import { lockSchema } from './messages.js';
 import { lockProtocol } from './protocol.js';
 
-/** One lock that goes round between two nodes or more. */
+/** A lock passed around a ring of two or more nodes. */
 export const lock = defineSystem({
   ...membersOf(parameterTable, [2, 64]),
   protocol: lockProtocol,
@@ -23,7 +23,7 @@ export const lock = defineSystem({
       message.tag === 'status' && message.nonce === nonce ? { holds: message.holds, epoch: message.epoch } : undefined,
   },
   simulation: async () => (await import('./simulation.js')).lockSimulation,
-  // Its history is a list of holders, which nothing can shorten.
+  // The history is a list of all holders, and cannot be pruned.
   audit: async () => ({ clientMessages: ['statusRequest'], requestsIn: () => 0 }),
   explorations: (system) => ({
     lock: entry({

@@ -1,4 +1,4 @@
-/** What the lock adds to the command line: its watcher in `ironkeel plants --everywhere`. */
+/** The lock's workload for `ironkeel plants --everywhere`. */
 import { RecordedLoad } from '../../src/harness/recorded-load.js';
 import { serviceTimeoutMs } from '../../src/harness/service.js';
 import { monotonicNowMs } from '../../src/host/real-time.js';
