@@ -14,6 +14,7 @@ it.each([
   await serve(ids, ['--max-memory', '1MiB']);
   expect(await ask('wait')).toContain('returned a promise');
   expect(await ask('fail')).toMatch(/internal error: .*no such page/);
+  await expect.poll(() => nodes.get('a')?.stderr, patiently).toMatch(/no such page.*pages\.mjs/);
   await expect.poll(() => ask('add 400000'), patiently).toContain('OOM');
   const pages = await ask('size');
   // The search ends at the first length that overflows, where two executions are most likely to disagree.
