@@ -1,29 +1,29 @@
 /**
- * What a network may do to packets, as named values after Verdi (Wilcox et al., PLDI 2015, section 4): a system says
- * under which of them it claims to be safe, and under which to be live. In each, the packets ever sent are a set that
- * grows; these say which of them may still be delivered.
+ * Named network fault models, after Verdi (Wilcox et al., PLDI 2015, section 4). A system declares the models under
+ * which it is safe, and those under which it is live. The set of sent packets only grows; a model determines which of
+ * them may still be delivered.
  */
 import type { Packet } from '../spec/packet.js';
 
-/** The names of the networks, the kindest first. */
+/** The names of the network models, most reliable first. */
 export const networkNames = ['ordered', 'async', 'repeating', 'flaky', 'busy', 'partition', 'crash'] as const;
 
 /** One of `networkNames`. */
 export type NetworkName = (typeof networkNames)[number];
 
 /**
- * One network. Corruption and forged sources are in none of them: what fails a datagram's checks counts as lost. How
- * fast hosts and their clocks run is free in all of them.
+ * A network fault model. No model includes corruption or forged sources: a datagram that fails validation counts as
+ * lost. No model constrains the speed of hosts or clocks.
  */
 export interface NetworkSemantics {
   readonly name: NetworkName;
-  /** Packets of one source to one target may overtake each other. */
+  /** Packets with the same source and target may be reordered. */
   readonly reorders: boolean;
   /** A packet may never arrive. */
   readonly drops: boolean;
   /** A packet may arrive again, at any later time. */
   readonly duplicates: boolean;
-  /** Hosts may not hear each other for a while, in one direction or both. To a protocol that is the same as drops. */
+  /** Links may fail temporarily, in one direction or both. To a protocol, this looks like packet loss. */
   readonly partitions: boolean;
   /** A minority of the nodes may stop permanently, or lose their state, which looks the same to the others. */
   readonly crashes: boolean;
@@ -37,25 +37,25 @@ export const ordered: NetworkSemantics = { ...kindest, name: 'ordered' };
 /** Every packet arrives once, in any order. */
 export const async: NetworkSemantics = { ...ordered, name: 'async', reorders: true };
 
-/** Every packet arrives once or often, in any order. */
+/** Every packet arrives at least once, in any order. */
 export const repeating: NetworkSemantics = { ...async, name: 'repeating', duplicates: true };
 
-/** Every packet arrives once or never, in any order. */
+/** Every packet arrives at most once, in any order. */
 export const flaky: NetworkSemantics = { ...async, name: 'flaky', drops: true };
 
-/** What UDP may do: every packet arrives never, once or often, in any order. */
+/** UDP's behavior: packets may be lost, duplicated and reordered. */
 export const busy: NetworkSemantics = { ...flaky, name: 'busy', duplicates: true };
 
-/** As busy; and links between hosts go dead for a while. */
+/** Like `busy`, with temporary link failures. */
 export const partition: NetworkSemantics = { ...busy, name: 'partition', partitions: true };
 
-/** As busy; and a minority of the hosts crashes for good. */
+/** Like `busy`, and a minority of the hosts may crash permanently. */
 export const crash: NetworkSemantics = { ...busy, name: 'crash', crashes: true };
 
 /** All network models, from the most reliable to the least. */
 export const networks: readonly NetworkSemantics[] = [ordered, async, repeating, flaky, busy, partition, crash];
 
-/** Of the packets in flight, oldest first, the indices of those that may be delivered next. */
+/** The indices of the packets that may be delivered next. `inFlight` must be ordered oldest first. */
 export const deliverable = <M>(network: NetworkSemantics, inFlight: readonly Packet<M>[]): readonly number[] => {
   if (network.reorders) return [...inFlight.keys()];
   const seen = new Set<string>();

@@ -3,21 +3,21 @@ import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 import type { O } from '../spec/prelude.js';
 
-/** Where a step leads: the next state, and the packets that it sends. */
+/** The result of a step: the next state, and the packets to send. */
 export interface Successor<S, M> {
   readonly state: S;
   readonly sends: readonly Packet<M>[];
 }
 
 /**
- * The protocol of one host. `C` are the constants of the cluster, `S` the state, `M` the messages, `Step` a tagged
- * union of every way to act, in which every existential of the relation is a witness, so that no check needs a search.
- * States are immutable: plain readonly objects, and `PersistentMap` or `OrderedMap` for whatever can grow.
+ * The protocol of a host. `C` is the type of the cluster's constants, `S` the state and `M` the messages. `Step` is a
+ * tagged union of all actions. It carries a witness for every nondeterministic choice, so no check needs to search.
+ * States are immutable: use plain objects, and `PersistentMap` or `OrderedMap` for anything that can grow.
  */
 export interface ProtocolHost<C, S, M, Step> {
   readonly name: string;
   readonly init: (constants: C, me: EndPoint) => S;
-  /** Where `step` leads from `state`; `none` where it is not enabled. */
+  /** Applies `step` to `state`. Returns `none` if the step is not enabled. */
   readonly step: (state: S, step: Step) => O.Option<Successor<S, M>>;
   /** The packet that the step consumes, if it consumes one. */
   readonly consumes: (step: Step) => Packet<M> | undefined;

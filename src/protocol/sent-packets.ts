@@ -10,15 +10,13 @@ export const listed = <K, V>(lists: Map<K, V[]>, key: K, value: V): void => {
   else list.push(value);
 };
 
-/**
- * A mutable set of packets by value: source, target and the message's bytes. Iterates in the order of first sending.
- */
+/** A mutable set of packets, compared by source, target and encoded message. Iterates in insertion order. */
 export class SentPackets<M extends { readonly tag: string }> implements SentSet<M> {
   readonly #encode: (message: M) => Uint8Array;
   readonly #byKey = new Map<string, Packet<M>>();
   readonly #byTag = new Map<string, Packet<M>[]>();
   readonly #bySource = new Map<EndPoint, Packet<M>[]>();
-  /** The last message encoded: the packets of a broadcast share theirs. */
+  /** Caches the last encoding, because the packets of a broadcast share one message. */
   #lastMessage: M | undefined;
   #lastText = '';
 
@@ -48,14 +46,14 @@ export class SentPackets<M extends { readonly tag: string }> implements SentSet<
     return this.#byKey.values();
   }
 
-  /** The packets of one kind, in the order of first sending. The array is the set's own: not to be changed. */
+  /** The packets with message tag `tag`, in insertion order. Do not modify the result. */
   tagged<T extends M['tag']>(tag: T): readonly Packet<M & { readonly tag: T }>[];
   tagged(tag: M['tag']): readonly Packet<M>[];
   tagged(tag: M['tag']): readonly Packet<M>[] {
     return this.#byTag.get(tag) ?? [];
   }
 
-  /** The packets of one source, in the order of first sending. The array is the set's own: not to be changed. */
+  /** The packets from `source`, in insertion order. Do not modify the result. */
   from(source: EndPoint): readonly Packet<M>[] {
     return this.#bySource.get(source) ?? [];
   }

@@ -1,7 +1,7 @@
 /**
- * Immutable maps with structural sharing, for whatever can grow in a protocol's state (log, votes, sessions, tables):
- * a hash array mapped trie (Bagwell, Ideal Hash Trees, 2001) in canonical form. Its structural `diff` is why this is
- * not a library: docs/adr/0003-persistent-map.md.
+ * Immutable maps with structural sharing, for the parts of a protocol's state that can grow, such as logs and sessions.
+ * Each is a hash array mapped trie (Bagwell, Ideal Hash Trees, 2001) in canonical form. No library is used because the
+ * judge needs a structural `diff` (docs/adr/0003-persistent-map.md).
  */
 import { beforeDeepComparison, type ChangedKeys, MapValue, type OnReplaced } from './map-value.js';
 import { hashOf, type MapKey } from './persistent-map/hash.js';
@@ -12,27 +12,27 @@ import { diffTries, equalTries, mapTrie, partAt, Walk } from './persistent-map/w
 
 export type { MapKey } from './persistent-map/hash.js';
 
-/** A map under change inside `withMutations`. Every use after that throws. */
+/** The mutable view that `withMutations` provides. Any use after that call throws. */
 export interface MapDraft<K extends MapKey, V> {
   readonly size: number;
   get(key: K): V | undefined;
   has(key: K): boolean;
   set(key: K, value: V): void;
   delete(key: K): void;
-  /** What the draft holds now, as an array of the caller's own; in time as long as it. */
+  /** Copies the draft's current entries into a new array, in linear time. */
   entries(): readonly (readonly [K, V])[];
 }
 
-/** Positions in a map, by the hashes of its keys. */
+/** The number of cursor positions for `PersistentMap.partFrom`. A key's hash determines its position. */
 export const positions = 32 ** (bucketLevel - 1);
 
-/** A part of a map, and where the next one begins. */
+/** A batch of entries, and the position of the next batch, or `null` after the last. */
 export interface MapPart<K extends MapKey, V> {
   readonly entries: Iterable<readonly [K, V]>;
   readonly next: number | null;
 }
 
-/** Writes that a map puts off, at most. */
+/** The maximum number of writes that a map defers. */
 const deferredMax = 1024;
 
 /**
@@ -44,15 +44,15 @@ let writeCount = 0;
 
 const slotOf = (hash: number): number => hash & (lastWrites.length - 1);
 
-/** A write that is not in the trie yet, behind the earlier ones. */
+/** A write that is not in the trie yet, linked to the earlier ones. */
 class Deferred<K extends MapKey, V> {
   readonly hash: number;
   readonly key: K;
   readonly value: V;
   readonly earlier: Deferred<K, V> | undefined;
-  /** How many they are, with this one. */
+  /** The length of the list, including this write. */
   readonly length: number;
-  /** The number of the earliest. */
+  /** The sequence number of the earliest write in the list. */
   readonly first: number;
 
   constructor(key: K, value: V, earlier: Deferred<K, V> | undefined) {
@@ -73,7 +73,7 @@ class Deferred<K extends MapKey, V> {
  * unchanging snapshot, so a large map can be traversed in several steps.
  */
 export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
-  /** With `count` its entries, once nothing is `deferred` any more. */
+  /** `trie` and `count` exclude the `deferred` writes. */
   private trie: Node<K, V>;
   private count: number;
   private deferred: Deferred<K, V> | undefined;
@@ -85,7 +85,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     this.deferred = deferred;
   }
 
-  /** How many entries it has. */
+  /** The number of entries. */
   get size(): number {
     if (this.deferred !== undefined) this.writeDeferred(this.deferred);
     return this.count;
@@ -166,9 +166,9 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   }
 
   /**
-   * As `set`, for writes between which nobody reads: they are done together, on one draft, when the map is first looked
-   * into. Always gives another map. Until then up to 1,024 values that were replaced stay in memory, and the map must
-   * not be given to `Object.freeze`.
+   * Like `set`, but faster for a series of writes without reads: they are applied in one batch at the next read. Always
+   * returns a new map. Until that read, up to 1,024 replaced values stay in memory, and the map must not be passed to
+   * `Object.freeze`.
    */
   put(key: K, value: V): PersistentMap<K, V> {
     if (value === undefined) throw new TypeError(`the value at ${key} is undefined`);
@@ -176,7 +176,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return new PersistentMap(this.trie, this.count, new Deferred(key, value, this.deferred));
   }
 
-  /** The map without `key`; this very map if it has no such key. */
+  /** Returns a map without `key`, or this map if the key is absent. */
   delete(key: K): PersistentMap<K, V> {
     single.growth = 0;
     const root = remove(this.root, 0, hashOf(key), key, single);
@@ -184,8 +184,8 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   }
 
   /**
-   * The map after all that `change` did to the draft; this map stays as it is, and is returned itself if nothing
-   * changed. Cheaper than single changes: a node is copied once, and changed in place from then on.
+   * Returns a map with the edits that `change` makes to a draft, or this map if there are none. It is cheaper than
+   * separate updates, because the draft can mutate the nodes that it has already copied.
    */
   withMutations(change: (draft: MapDraft<K, V>) => void): PersistentMap<K, V> {
     const draft = new Draft(this.root, this.size);
@@ -198,7 +198,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return root === this.root ? this : new PersistentMap(root, draft.finalSize);
   }
 
-  /** As of every map; what both share costs nothing. */
+  /** Like `MapValue.diff`, but skips the subtrees that both maps share. */
   override diff(other: MapValue<K, V>): readonly K[] {
     if (!(hasTrie(this) && hasTrie(other))) return super.diff(other);
     const keys: K[] = [];
@@ -228,8 +228,8 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   }
 
   /**
-   * The entries that `entries` gives after that of `key`, or all where `key` is `undefined`; costs a look-up to start.
-   * `undefined` where the map has no such key: where an absent key would stand depends on what else the map holds.
+   * Resumes `entries` after `key`, at the cost of one lookup, or starts from the beginning if `key` is `undefined`.
+   * Returns `undefined` if the key is absent, because its position would depend on the other entries.
    */
   entriesAfter(key: K | undefined): IterableIterator<readonly [K, V]> | undefined {
     const walk = new Walk(this.root, pickEntry<K, V>);
@@ -237,17 +237,17 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   }
 
   /**
-   * One part of the entries, another at each `turn`, so that all had theirs after as many turns as there are parts: 1,
-   * 32, 1024 and so on, as few as make them about `most` long. A function of the contents; costs what the part costs.
+   * Splits the entries by hash into 1, 32, 1024 or more parts, the fewest that average at most `most` entries, and
+   * returns the part for `turn`. Successive turns cycle through all parts. The result depends only on the map's
+   * contents, and the cost only on the part's size.
    */
   part(turn: number, most: number): IterableIterator<readonly [K, V]> {
     return new Walk(partAt(this.root, turn, this.levelsFor(most)), pickEntry<K, V>);
   }
 
   /**
-   * The part of about `most` entries that lies at `position`, below `positions`, and the position of the next one,
-   * `null` behind the last. Whoever begins at 0 and goes on so, while the map changes, meets every key that it has all
-   * the while.
+   * Returns up to about `most` entries at `position`, which must be below `positions`, and the next position. As with
+   * Redis's SCAN, a full scan from 0 visits every key that is present throughout, even if the map changes.
    */
   partFrom(position: number, most: number): MapPart<K, V> {
     const levels = this.levelsFor(most);
@@ -284,7 +284,7 @@ beforeDeepComparison(PersistentMap.prototype, (map) => map.size);
 const hasTrie = <K extends MapKey, V>(map: MapValue<K, V>): map is PersistentMap<K, V> =>
   map.constructor === PersistentMap;
 
-/** The edit of single changes. One serves all: no change runs foreign code, so no two are ever under way at once. */
+/** Shared by all updates outside drafts. That is safe because an update calls no user code, so none can overlap. */
 const single = new Edit(false);
 
 const pickEntry = <K, V>(key: K, value: V): readonly [K, V] => [key, value];

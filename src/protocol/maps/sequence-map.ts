@@ -1,12 +1,12 @@
 /** The items of a queue, by position (docs/adr/0003-persistent-map.md, "Queues"). */
 import { beforeDeepComparison, MapValue } from './map-value.js';
 
-/** Positions of a page. */
+/** The number of positions in a page. */
 const width = 128;
 
 const pageOf = (position: number): number => Math.floor(position / width);
 
-/** Versions share it. It only grows, so each finds at its own positions what it has put there. */
+/** Shared between versions. A page is append-only, so no version can overwrite another's values. */
 type Page<V> = (V | undefined)[];
 
 /** Adds the numbers from `from` up to `to`. */
@@ -15,15 +15,15 @@ const addRange = (keys: number[], from: number, to: number): void => {
 };
 
 /**
- * An immutable map whose keys are the natural numbers from `first` up to `next`. It grows at its end and shrinks at its
- * beginning, without hashing, and keeps nothing alive that it has dropped.
+ * An immutable map whose keys are the natural numbers from `first` up to `next`. It grows at the end and shrinks at the
+ * start, without hashing, and holds no references to dropped values.
  */
 export class SequenceMap<V> extends MapValue<number, V> {
-  /** The lowest key; `next` where there is none. */
+  /** The lowest key, or `next` if the map is empty. */
   readonly first: number;
   /** The key that the next value gets. */
   readonly next: number;
-  /** From that of `first` on. */
+  /** Starts with the page that contains `first`. */
   readonly #pages: readonly Page<V>[];
 
   private constructor(first: number, next: number, pages: readonly Page<V>[]) {
@@ -33,7 +33,7 @@ export class SequenceMap<V> extends MapValue<number, V> {
     this.#pages = pages;
   }
 
-  /** The map of `values`, in their order from the key `first` on. */
+  /** A map of `values` under consecutive keys, starting at `first`. */
   static of<V>(first: number, values: readonly V[] = []): SequenceMap<V> {
     return values.reduce((map, value) => map.appended(value), new SequenceMap<V>(first, first, []));
   }
@@ -57,13 +57,13 @@ export class SequenceMap<V> extends MapValue<number, V> {
       shared.push(value);
       return new SequenceMap(first, next + 1, this.#pages);
     }
-    // There is no page yet, or another version has taken the place.
+    // There is no page yet, or another version has already appended at this position.
     const own: Page<V> = shared?.slice(0, place) ?? new Array<undefined>(place).fill(undefined);
     own.push(value);
     return new SequenceMap(first, next + 1, [...this.#pages.slice(0, pageOf(next) - pageOf(first)), own]);
   }
 
-  /** The map without its `count` first values, which it must have: else it throws. */
+  /** Returns a map without the first `count` values. Throws if there are fewer. */
   dropped(count: number): SequenceMap<V> {
     if (count > this.size) throw new RangeError(`cannot drop ${count} of ${this.size} values`);
     const { next } = this;
@@ -75,7 +75,7 @@ export class SequenceMap<V> extends MapValue<number, V> {
     return new SequenceMap(first, next, pages);
   }
 
-  /** As of every map; a page that both share costs one look. */
+  /** Like `MapValue.diff`, but skips the pages that both maps share. */
   override diff(other: MapValue<number, V>): readonly number[] {
     if (!(other instanceof SequenceMap)) return super.diff(other);
     const keys: number[] = [];

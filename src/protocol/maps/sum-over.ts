@@ -1,11 +1,10 @@
-/** Sums over the values of a persistent map, for guards that ask for one again and again. */
+/** Incremental sums over the values of a persistent map, for guards that need them repeatedly. */
 import type { MapValue } from './map-value.js';
 import { PersistentMap } from './persistent-map.js';
 
 /**
- * The function that adds up `weigh`, a whole number that depends on the value alone, over a map. Its result depends on
- * that map alone. It keeps the last map that it was given, and takes time for the entries that differ from it: so make
- * one for each table.
+ * Returns a function that sums `weigh` over a map. `weigh` must be pure and return integers. The function caches the
+ * last map and visits only the entries that differ from it, so create one for each table.
  */
 export const sumOver = <K extends string | number, V>(
   weigh: (value: V) => number,

@@ -1,22 +1,22 @@
 /**
- * Digests of values, by which copies of one state are compared while it is in use. They tell apart what differs by
- * accident, and are not made to withstand an adversary. Of a large `PersistentMap` or byte string a digest takes in one
- * part, another each turn, so that it costs the same however much there is. Arrays and ordered maps are taken whole.
+ * Digests for comparing replicas of a live state. They detect accidental differences, and are not cryptographic. To
+ * bound the cost, each turn covers a different part of a large `PersistentMap` or byte string. Arrays and ordered maps
+ * are always hashed in full.
  */
 import { BytesMap } from './bytes-map.js';
 import { MapValue } from './map-value.js';
 import { PersistentMap } from './persistent-map.js';
 
-/** Digests are whole numbers below this; two of them have a safe sum. */
+/** Digests are integers below this, so the sum of two is a safe integer. */
 const range = 2 ** 52;
 
-/** The digest of two things together, in any order. */
+/** Combines two digests. The order does not matter. */
 export const bothDigests = (a: number, b: number): number => (a + b < range ? a + b : a + b - range);
 
 const number = new Float64Array(1);
 const halves = new Uint32Array(number.buffer);
 
-/** Two lanes of 32 bits, mixed as in MurmurHash3: what a leaf is fed into. */
+/** The hash state of a leaf value: two 32-bit lanes, mixed as in MurmurHash3. */
 class Lanes {
   #a = 0;
   #b = 0;
@@ -33,7 +33,7 @@ class Lanes {
     this.#b ^= this.#b >>> 13;
   }
 
-  /** As `feed` for each four bytes from `from` up to `to`, the first one lowest; the lanes stay in registers. */
+  /** Like `feed` on each little-endian word from `from` up to `to`, but keeps the lanes in registers. */
   feedWords(bytes: Uint8Array, from: number, to: number): void {
     let a = this.#a;
     let b = this.#b;
@@ -64,7 +64,7 @@ class Lanes {
     this.#b = b;
   }
 
-  /** Of the path to an entry. */
+  /** The hash of the path to an entry. */
   get salt(): number {
     return Math.imul(this.#a ^ (this.#a >>> 16), 0xc2b2ae35) ^ this.#b;
   }
@@ -84,16 +84,16 @@ const feedText = (text: string): void => {
 };
 
 const feedNumber = (value: number): void => {
-  // There is one zero: a state that was written and read again may have lost the other.
+  // Normalize -0 to 0, because serializing a state may lose the sign.
   number[0] = value + 0;
   lanes.feed(halves[0] as number);
   lanes.feed(halves[1] as number);
 };
 
-/** In place of a turn: takes in all of a value, however large it is. */
+/** Pass this as the turn to hash a whole value, however large. */
 export const everyTurn = -1;
 
-/** Bytes of a byte string that one turn takes in. */
+/** The number of bytes of a byte string that one turn covers. */
 const windowBytes = 256;
 
 const feedBytes = (bytes: Uint8Array, turn: number): void => {
@@ -140,26 +140,26 @@ const storedTextDigest = (text: string, salt: number): number => {
   return lanes.digest;
 };
 
-/** Entries of a map that one turn takes in, about. */
+/** The approximate limit on the map entries that one turn covers. */
 const entriesPerTurn = 1024;
 
-/** All maps of one kind with equal contents give the same entries at one turn. */
+/** Equal maps of the same class return the same entries for a given turn. */
 const entriesAt = (map: MapValue<string | number, unknown>, turn: number) =>
   map instanceof PersistentMap && turn !== everyTurn ? map.part(turn, entriesPerTurn) : map;
 
 const isLeaf = (value: unknown): boolean => typeof value !== 'object' || value === null || value instanceof Uint8Array;
 
-/** A map, an array or an object of which some entries are still to be taken in. */
+/** A partly hashed map, array or object. */
 interface Begun {
   readonly entries: Iterator<readonly [string | number, unknown]>;
   readonly salt: number;
   readonly kind: 'fields' | 'map' | 'storedBytes';
 }
 
-/** `valueDigest` in instalments, for who must not pause for all of it. The value must not change meanwhile. */
+/** An incremental `valueDigest`, for callers that must not block. The value must not change in the meantime. */
 export class Digestion {
   readonly #turn: number;
-  /** The innermost last. */
+  /** A stack, with the innermost container on top. */
   readonly #begun: Begun[] = [];
   #sum = 0;
 
@@ -168,7 +168,7 @@ export class Digestion {
     this.#takeIn(value, 0);
   }
 
-  /** Takes in `entriesMax` more entries at most, of whatever depth; the digest once none is left. */
+  /** Hashes up to `entriesMax` more entries, at any depth. Returns the digest once none are left. */
   advance(entriesMax: number): number | undefined {
     for (let left = entriesMax; ; left--) {
       const begun = this.#begun.at(-1);
@@ -178,7 +178,7 @@ export class Digestion {
       if (done === true) this.#begun.pop();
       else if (begun.kind === 'storedBytes' && typeof entry[1] === 'string')
         this.#sum = bothDigests(this.#sum, storedTextDigest(entry[1], saltOf(begun.salt, entry[0])));
-      // A field without a value is none, as in most forms in which a state travels.
+      // An `undefined` field counts as absent, as it does in most serialized forms of a state.
       else if (begun.kind !== 'fields' || entry[1] !== undefined) this.#takeIn(entry[1], saltOf(begun.salt, entry[0]));
     }
   }
@@ -187,7 +187,7 @@ export class Digestion {
     this.#sum = bothDigests(this.#sum, leafDigest(isLeaf(value) ? value : this.#begin(value, salt), salt, this.#turn));
   }
 
-  /** What stands for `value` itself, beside its entries. */
+  /** Pushes a container, and returns the label that is hashed in addition to its entries. */
   #begin(value: unknown, salt: number): string {
     if (value instanceof MapValue) {
       const map = value instanceof BytesMap ? value.asStored() : value;
@@ -201,8 +201,8 @@ export class Digestion {
 }
 
 /**
- * The digest, a natural below 2^52, of that part of `value` whose turn it is: of primitives, byte strings, plain
- * objects, arrays and maps of such values. Maps and byte strings that are small are always taken in as a whole.
+ * The digest, a natural number below 2^52, of the part of `value` that `turn` selects. Supports primitives, byte
+ * strings, plain objects, arrays and maps. Small maps and byte strings are always hashed in full.
  */
 export const valueDigest = (value: unknown, turn: number): number =>
   isLeaf(value) ? leafDigest(value, 0, turn) : (new Digestion(value, turn).advance(Infinity) as number);

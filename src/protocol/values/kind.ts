@@ -1,7 +1,7 @@
 /** The kinds of values that a protocol is made of. */
 import { MapValue } from '../maps/map-value.js';
 
-/** A plain object, looked at by its own enumerable keys. */
+/** A plain object. Only its own enumerable keys count. */
 export type PlainObject = Readonly<Record<string, unknown>>;
 
 /** A value with its kind. */
@@ -14,12 +14,12 @@ export type Kinded =
 
 export type Primitive = string | number | bigint | boolean | null | undefined;
 
-/** A value that no check can look into: a native Map or Set, an instance of a class, a function, a symbol. */
+/** Thrown for a value that the checks cannot inspect: a native Map or Set, a class instance, a function or a symbol. */
 export class UnsupportedValue extends Error {
   override readonly name = 'UnsupportedValue';
 }
 
-/** Whether `value` is an object without a class of its own. */
+/** Whether the prototype of `value` is `Object.prototype` or null. */
 export const isPlainObject = (value: object): value is PlainObject => {
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === Object.prototype || prototype === null;
@@ -34,7 +34,7 @@ export const unsupported = (value: unknown): UnsupportedValue => {
   );
 };
 
-/** The kind of `value`; none if it is no protocol value. */
+/** The kind of `value`, or `undefined` if it is not a protocol value. */
 export const kindIfAny = (value: unknown): Kinded | undefined => {
   if (typeof value !== 'object') {
     return typeof value === 'function' || typeof value === 'symbol'

@@ -1,9 +1,8 @@
 /**
- * Protocol values in a form that JSON can carry, for traces and journals. What JSON lacks stands in an object with one
- * tagged key, after the ITF format of Apalache and Quint: `{"#map": [[key, value], ...]}`, `{"#ordered": ...}` for an
- * `OrderedMap`, `{"#bytes": base64}`, `{"#bigint": digits}`, `{"#number": "NaN"}`, `{"#undefined": true}`; an object
- * with a key of its own that starts with `#` is written as `{"#object": [[key, value], ...]}`. -0 is written as 0,
- * which equals it.
+ * A JSON form of protocol values, for traces and journals. As in the ITF format of Apalache and Quint, types that JSON
+ * lacks become objects with one tagged key: `{"#map": [[key, value], ...]}`, `{"#ordered": ...}` for an `OrderedMap`,
+ * `{"#bytes": base64}`, `{"#bigint": digits}`, `{"#number": "NaN"}` and `{"#undefined": true}`. An object with a key
+ * that starts with `#` becomes `{"#object": [[key, value], ...]}`. -0 is written as 0, which equals it.
  */
 
 import { E } from '../../spec/prelude.js';
@@ -12,8 +11,8 @@ import { type MapKey, PersistentMap } from '../maps/persistent-map.js';
 import { kindOf, type Primitive } from './kind.js';
 
 /**
- * `value` in its plain form: `fromPlain(JSON.parse(JSON.stringify(toPlain(v))))` is a value equal to `v`. Shares no
- * memory with it.
+ * Converts `value` to a JSON-compatible form that shares no memory with it.
+ * `fromPlain(JSON.parse(JSON.stringify(toPlain(v))))` restores a value equal to `v`.
  */
 export const toPlain = (value: unknown): unknown => {
   const v = kindOf(value);
@@ -39,7 +38,7 @@ export const toPlain = (value: unknown): unknown => {
   }
 };
 
-/** `JSON.stringify(toPlain(value))`. Bytes, which most of a large state is, need no search for what to escape. */
+/** `JSON.stringify(toPlain(value))`, with a fast path for bytes, which dominate large states and need no escaping. */
 export const plainText = (value: unknown): string =>
   value instanceof Uint8Array ? `{"#bytes":"${base64Of(value)}"}` : JSON.stringify(toPlain(value));
 
@@ -53,9 +52,7 @@ const plainPrimitive = (value: Primitive): unknown => {
   return value === 0 ? 0 : value;
 };
 
-/**
- * The value of a plain form; `Left` says what is wrong with it. For foreign input: never throws, whatever JSON held.
- */
+/** The inverse of `toPlain`. Safe for untrusted JSON: it never throws, and `Left` describes the problem. */
 export const fromPlain = (plain: unknown): E.Either<string, unknown> => read(plain, depthMax);
 
 /** Deeper nesting is refused: no protocol value has it, and it would exhaust the stack. */

@@ -1,4 +1,4 @@
-/** Walks over the tree of an `OrderedMap`: in order, and over what two of them do not share. */
+/** Traversals of an `OrderedMap`'s tree: in key order, and over the parts that two trees do not share. */
 import {
   type Branch,
   childFor,
@@ -14,21 +14,21 @@ import {
   sizeOf,
 } from './node.js';
 
-/** Puts the children of a branch from the one at `rank` on on a stack, the lowest last. */
+/** Pushes a branch's children, starting at index `rank`, so that the lowest ends up on top of the stack. */
 const pushFrom = <V>(stack: Node<V>[], { children }: Branch<V>, rank: number): void => {
   for (let i = children.length - 1; i >= rank; i--) stack.push(children[i] as Node<V>);
 };
 
-/** The leaves of the keys at or above `from`, ascending, each with the position of the first of them in it. */
+/** Yields the leaves with keys at or above `from`, ascending, each with the index of its first such key. */
 export function* leavesFrom<V>(root: Node<V>, from: string): Generator<{ leaf: Leaf<V>; at: number }, undefined> {
   const first = leafNear(root, from).keys[0];
   if (first === undefined) return undefined;
   const place = first === from ? Number.POSITIVE_INFINITY : criticalPlace(first, from);
-  // Parts that are wholly above `from` and still to come, the lowest last.
+  // A stack of unvisited subtrees that lie entirely above `from`, with the lowest on top.
   const later: Node<V>[] = [];
   let at: Node<V> = root;
   while (isBranch(at) && at.place < place) {
-    // All of the branch agrees with `from` up to here, and so does one of its children.
+    // The branch's prefix matches `from`, and one child matches its next digit.
     const rank = rankIn(at.digits, digitAt(from, at.place));
     pushFrom(later, at, rank + 1);
     at = at.children[rank] as Node<V>;
@@ -110,10 +110,10 @@ const flat = <V>(node: Node<V>): Leaf<V> => {
 
 const none = new Leaf<never>(undefined, [], []);
 
-// `Object.is` comes first wherever most of what is compared is the same: `===` looks into objects before it says so,
-// and most of these, beside what changed, lie cold in memory.
+// Comparisons of mostly identical values use `Object.is` first. `===` dereferences objects, and the unchanged ones are
+// unlikely to be in the CPU cache.
 
-/** Puts the pairs of children of two branches of one place that are not the same on a stack, flat. */
+/** Pushes each pair of children that differ. Both branches must split at the same place. */
 const pushDiffering = <V>(stack: Node<V>[], x: Branch<V>, y: Branch<V>): void => {
   if (x.digits === y.digits) {
     for (let i = 0; i < x.children.length; i++) {
@@ -134,16 +134,16 @@ const pushDiffering = <V>(stack: Node<V>[], x: Branch<V>, y: Branch<V>): void =>
 
 /** Adds the keys at which two trees differ to `into`. Parts that they share cost nothing. */
 export const diffTrees = <V>(a: Node<V>, b: Node<V>, into: string[]): void => {
-  // Pairs of parts that are still to be compared, flat.
+  // The pairs of subtrees still to compare, flattened.
   const later: Node<V>[] = [a, b];
   for (let y = later.pop(), x = later.pop(); x !== undefined && y !== undefined; y = later.pop(), x = later.pop()) {
     if (x === y) continue;
     if (!isBranch(x) || !isBranch(y)) {
-      // Of a branch nearly all is gone, so that to look at all of it costs no more than what changed.
+      // One side is a leaf, so most keys of a large branch differ, and flattening it costs no more than the change.
       diffLeaves(flat(x), flat(y), into);
     } else if (x.place === y.place) pushDiffering(later, x, y);
     else {
-      // All of the one lies beside or in one child of the other.
+      // The narrower subtree overlaps at most one child of the wider one.
       const [wide, narrow] = x.place < y.place ? [x, y] : [y, x];
       const met = childFor(wide, lowestLeaf(narrow).keys[0] as string);
       for (const child of wide.children) if (child !== met) later.push(child, none);
@@ -152,7 +152,7 @@ export const diffTrees = <V>(a: Node<V>, b: Node<V>, into: string[]): void => {
   }
 };
 
-/** Whether two trees have the same keys, with values that are identical or `equal`: then they have one shape. */
+/** Whether two trees have the same keys, with identical or `equal` values. Equal keys imply an equal shape. */
 export const equalTrees = <V>(a: Node<V>, b: Node<V>, equal: (a: V, b: V) => boolean): boolean => {
   const pairs: Node<V>[] = [b, a];
   for (let x = pairs.pop(), y = pairs.pop(); x !== undefined && y !== undefined; x = pairs.pop(), y = pairs.pop()) {

@@ -1,6 +1,6 @@
 /**
- * Changes of one node of the trie: in place where the node belongs to the draft at work and keeps its length, on a copy
- * everywhere else. No node comes from a literal: V8 makes those among the old objects once many of them survived.
+ * Updates of a single trie node. A node is mutated in place if the current draft owns it and its length stays the same,
+ * and is copied otherwise. Array literals are avoided, because V8 pretenures them once many have survived.
  */
 import type { MapKey } from './hash.js';
 import {
@@ -16,7 +16,7 @@ import {
   valueAt,
 } from './node.js';
 
-/** A new array as a node of `edit`. */
+/** Turns a new array into a node owned by `edit`. */
 const made = <K extends MapKey, V>(parts: unknown[], edit: Edit, entries: number, children: number): Node<K, V> => {
   parts[0] = edit;
   parts[1] = entries;
@@ -24,7 +24,7 @@ const made = <K extends MapKey, V>(parts: unknown[], edit: Edit, entries: number
   return parts as Node<K, V>;
 };
 
-/** `node` with another value or child at this place. */
+/** `node` with the value or child at index `at` replaced. */
 export const withPart = <K extends MapKey, V>(
   node: Node<K, V>,
   at: number,
@@ -37,12 +37,12 @@ export const withPart = <K extends MapKey, V>(
   return own;
 };
 
-/** `node` with the value of the entry at this place replaced. */
+/** `node` with a new value for the entry at index `at`. */
 export const withValue = <K extends MapKey, V>(node: Node<K, V>, at: number, value: V, edit: Edit): Node<K, V> =>
-  // In this order `Object.is` does not look into what is replaced, which lies cold in memory; `===` would.
+  // With this argument order, `Object.is` avoids dereferencing the old value, a likely cache miss. `===` does not.
   Object.is(value, valueAt(node, at)) ? node : withPart(node, at + 1, value, edit);
 
-/** `node` with a new entry at this place. */
+/** `node` with a new entry at index `at`. */
 export const withEntry = <K extends MapKey, V>(
   node: Node<K, V>,
   bit: number,
@@ -52,7 +52,7 @@ export const withEntry = <K extends MapKey, V>(
   edit: Edit,
 ): Node<K, V> => made(node.toSpliced(at, 0, key, value), edit, dataMap(node) | bit, nodeMap(node));
 
-/** `node` without the entry at this place. */
+/** `node` without the entry at index `at`. */
 export const withoutEntry = <K extends MapKey, V>(node: Node<K, V>, bit: number, at: number, edit: Edit): Node<K, V> =>
   made(node.toSpliced(at, 2), edit, dataMap(node) & ~bit, nodeMap(node));
 

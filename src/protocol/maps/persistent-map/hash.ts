@@ -9,9 +9,7 @@ export type MapKey = string | number;
 
 const two32 = 0x1_0000_0000;
 
-/**
- * The hash of `key`, a 32-bit integer; throws on a number that is not a natural (and on -0, which would be a second 0).
- */
+/** The 32-bit hash of `key`. Throws for a number that is not a safe natural, including -0, which would duplicate 0. */
 export const hashOf = (key: MapKey): number => {
   if (typeof key === 'string') return hashOfText(key);
   if (key >>> 0 === key && !Object.is(key, -0)) return hashOfLow(key);
@@ -19,19 +17,14 @@ export const hashOf = (key: MapKey): number => {
   return hashOfLow(key ^ Math.imul(Math.floor(key / two32), 0x85ebca60));
 };
 
-/**
- * A permutation of the 32-bit numbers: ten bits for the block of 32, five for the place in it, the block's other bits.
- */
+/** A 32-bit permutation: 10 bits of the hashed block number, 5 for the offset in the block, then the other 17. */
 const hashOfLow = (low: number): number => {
   // 2^27 times the golden ratio, odd: multiplying by it permutes the 27 bits of the block's number.
   const block = Math.imul(low >>> 5, 0x4f1bbcd);
   return ((block >>> 17) << 22) | ((low & 31) << 17) | (block & 0x1ffff);
 };
 
-/**
- * FNV-1a over the UTF-16 units of `text`, then the finalizer of MurmurHash3, since FNV leaves the top bits of short
- * texts poor.
- */
+/** FNV-1a over UTF-16 code units, then MurmurHash3's finalizer, because FNV mixes short strings' top bits poorly. */
 const hashOfText = (text: string): number => {
   let h = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193);
@@ -40,7 +33,7 @@ const hashOfText = (text: string): number => {
   return h ^ (h >>> 16);
 };
 
-/** The order of keys with one hash: numbers first, then strings by UTF-16 units. Negative, zero or positive. */
+/** Orders keys whose hashes collide: numbers first, then strings by UTF-16 code units. */
 export const compareKeys = (a: MapKey, b: MapKey): number => {
   if (typeof a !== typeof b) return typeof a === 'number' ? -1 : 1;
   return a < b ? -1 : a > b ? 1 : 0;

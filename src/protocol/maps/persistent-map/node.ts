@@ -1,17 +1,15 @@
 /**
  * The trie behind `PersistentMap`: a hash array mapped trie (Bagwell, Ideal Hash Trees, 2001) in the canonical form of
- * CHAMP (Steindorfer and Vinju, OOPSLA 2015), so that its shape, and with it the order of iteration, is a function of
- * the contents alone.
+ * CHAMP (Steindorfer and Vinju, OOPSLA 2015). Its shape and iteration order depend only on its contents.
  *
- * A node at level 0 to 6 takes the next five bits of the hash (the top bits of what is left of it; a caller hands on
- * `hash << 5`). At level 7 the hash is used up and the node is a bucket: its keys have one hash and are kept sorted.
- * Below the root no node holds fewer than two entries.
+ * A node at levels 0 to 6 consumes the top five bits of the remaining hash, and passes `hash << 5` down. A node at
+ * level 7 is a bucket of colliding keys, kept sorted. Every subtree below the root has at least two entries.
  */
 import { compareKeys, type MapKey } from './hash.js';
 
 /**
- * One change, or the changes of one draft. Nodes made by a draft are its own: it changes them in place. Nodes made by a
- * single change are never changed again. The fields are private, so that a deep comparison of two maps ignores them.
+ * The context of a single update or of a draft. A draft owns the nodes that it creates, and mutates them in place.
+ * Nodes from a single update never change. The fields are private, so that a deep comparison of two maps ignores them.
  */
 export class Edit {
   #growth = 0;
@@ -25,7 +23,7 @@ export class Edit {
     return this.#inPlace;
   }
 
-  /** How many entries the changes have added, less those removed. */
+  /** The number of entries added, minus the number removed. */
   get growth(): number {
     return this.#growth;
   }
@@ -36,13 +34,12 @@ export class Edit {
 }
 
 /**
- * One node is one array, so that a step down reads one place in memory and a copy is one allocation: who made it, the
- * bits of its entries and of its children, each entry as key and value, and from the end backwards the children, both
- * in the order of their bits.
+ * A node is a single array, for locality and so that a copy is one allocation. It holds the owner, the entry bitmap,
+ * the child bitmap, the keys and values in bit order, and the children in reverse bit order.
  */
 export type Node<K extends MapKey, V> = [owner: Edit, dataMap: number, nodeMap: number, ...(K | V | Node<K, V>)[]];
 
-/** The place of a node's first key. */
+/** The index of a node's first key. */
 export const firstEntry = 3;
 
 /** The level at which the 32 bits of a hash are used up. */
@@ -51,10 +48,10 @@ export const bucketLevel = 7;
 /** The root of every empty map. */
 export const emptyNode: Node<never, never> = [new Edit(false), 0, 0];
 
-/** What is left of `hash` at `level`; nothing at the bucket level. */
+/** The bits of `hash` that remain at `level`; 0 at the bucket level. */
 export const restOf = (hash: number, level: number): number => (level >= bucketLevel ? 0 : hash << (5 * level));
 
-/** The bit of a node's maps that stands for the top five bits of `hash`. */
+/** The bitmap bit that the top five bits of `hash` select. */
 export const bitOf = (hash: number): number => 1 << (hash >>> 27);
 
 const bitCount = (map: number): number => {
@@ -74,28 +71,25 @@ export const nodeMap = (node: AnyNode): number => node[2];
 /** Whether both have entries, and children, at the same bits. */
 export const isShapedLike = (a: AnyNode, b: AnyNode): boolean => dataMap(a) === dataMap(b) && nodeMap(a) === nodeMap(b);
 
-/** The place of the key that `node` has, or would have, at `bit`; its value stands behind it. */
+/** The index at which `node` has, or would insert, the key for `bit`. The value follows the key. */
 export const entryPlace = (node: AnyNode, bit: number): number => firstEntry + 2 * bitCount(dataMap(node) & (bit - 1));
 
-/** The place of the child at `bit`. */
+/** The index of the child for `bit`. */
 export const childPlace = (node: AnyNode, bit: number): number => node.length - 1 - bitCount(nodeMap(node) & (bit - 1));
 
-/** The place behind the last entry, from which on children stand. */
+/** The index after the last entry, at which the children start. */
 export const entriesEnd = (node: AnyNode): number => node.length - bitCount(nodeMap(node));
 
-/** The key of the entry at a place. */
+/** The key of the entry at index `at`. */
 export const keyAt = <K extends MapKey, V>(node: Node<K, V>, at: number): K => node[at] as K;
 
-/** The value of the entry at a place. */
+/** The value of the entry at index `at`. */
 export const valueAt = <K extends MapKey, V>(node: Node<K, V>, at: number): V => node[at + 1] as V;
 
-/** The child at a place. */
+/** The child at index `at`. */
 export const childAt = <K extends MapKey, V>(node: Node<K, V>, at: number): Node<K, V> => node[at] as Node<K, V>;
 
-/**
- * The value at `key` in the subtree `from` at `level`, `undefined` where there is none; `hash` is what is left of its
- * hash.
- */
+/** Looks up `key` in the subtree `from` at `level`. `hash` holds the key's remaining hash bits. */
 export const lookup = <K extends MapKey, V>(from: Node<K, V>, level: number, hash: number, key: K): V | undefined => {
   let node = from;
   let rest = hash;
@@ -113,7 +107,7 @@ export const lookup = <K extends MapKey, V>(from: Node<K, V>, level: number, has
   return node[at] === key ? valueAt(node, at) : undefined;
 };
 
-/** Where `key` is, or belongs, in a bucket. By halving: colliding keys can be chosen by a stranger. */
+/** The index or insertion point of `key` in a bucket. Uses binary search, because a client can craft collisions. */
 export const placeInBucket = (bucket: AnyNode, key: MapKey): number => {
   let low = 0;
   let high = (bucket.length - firstEntry) / 2;

@@ -1,18 +1,18 @@
 /**
- * The changes of two tries, in one walk over both and what they were before. Tries of equal keys have one shape, so a
- * value that was replaced stands at the same place in all four, and nothing is hashed or looked up.
+ * Diffs two tries against their earlier versions in a single traversal. Tries with equal keys have the same shape, so a
+ * replaced value has the same position in all four, and needs no hashing or lookup.
  */
 import type { OnReplaced } from '../map-value.js';
 import type { MapKey } from './hash.js';
 import { bucketLevel, childAt, entriesEnd, firstEntry, isShapedLike, keyAt, type Node, valueAt } from './node.js';
 import { diffTries } from './walk.js';
 
-/** Whether both have the same at a place. By `Object.is`: `===` of two objects reads both, which may lie cold. */
+/** Whether both nodes hold the same thing at index `at`. `===` would dereference both objects, a likely cache miss. */
 const share = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, at: number): boolean => Object.is(a[at], b[at]);
 
 /** One walk; see `MapValue.diffBeside`. */
 export class PairedDiff<K extends MapKey, V> {
-  /** Keys that changed on either side, and of which `onReplaced` was not told. */
+  /** The changed keys on each side that were not passed to `onReplaced`. */
   readonly aKeys: K[] = [];
   readonly bKeys: K[] = [];
   readonly #onReplaced: OnReplaced<V>;
@@ -21,7 +21,7 @@ export class PairedDiff<K extends MapKey, V> {
     this.#onReplaced = onReplaced;
   }
 
-  /** Goes through four nodes of one place; `false` where `onReplaced` said so. */
+  /** Traverses four corresponding nodes. Returns `false` as soon as `onReplaced` does. */
   walk(aBefore: Node<K, V>, a: Node<K, V>, bBefore: Node<K, V>, b: Node<K, V>, level: number): boolean {
     if (level === bucketLevel || !(isShapedLike(a, aBefore) && isShapedLike(a, b) && isShapedLike(b, bBefore))) {
       diffTries(a, aBefore, level, this.aKeys);

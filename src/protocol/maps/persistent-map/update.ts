@@ -18,12 +18,12 @@ import {
   valueAt,
 } from './node.js';
 
-/** The bit for what is left of a hash at `level`; a bucket has none. */
+/** The bitmap bit for the remaining hash at `level`; 0 in a bucket. */
 const bitAt = (level: number, hash: number): number => (level === bucketLevel ? 0 : bitOf(hash));
 
 /**
- * The trie with `key` at `value`; the same node if it was there already. A new key raises
- * `edit.growth`. `hash` is what is left of the key's hash at `level`.
+ * Sets `key` to `value`, and returns `node` if nothing changes. A new key increments `edit.growth`. `hash` holds the
+ * key's remaining hash bits at `level`.
  */
 export const insert = <K extends MapKey, V>(
   node: Node<K, V>,
@@ -71,7 +71,7 @@ export const remove = <K extends MapKey, V>(
   const at = childPlace(node, bit);
   const child = childAt(node, at);
   const next = remove(child, level + 1, hash << 5, key, edit);
-  // An entry that is alone in its node moves up: a trie that never held the other entry has it there.
+  // Move a lone entry up to keep the canonical form: it would be there had the removed key never existed.
   if (next.length === firstEntry + 2 && nodeMap(next) === 0) return childToEntry(node, bit, next, edit);
   return next === child ? node : withPart(node, at, next, edit);
 };

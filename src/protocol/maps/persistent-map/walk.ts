@@ -23,9 +23,9 @@ import {
   valueAt,
 } from './node.js';
 
-/** Every entry below `root`, as `pick` shows it: the entries of a node before those of its children, both by hash. */
+/** Iterates over the entries below `root`, mapped by `pick`. A node's entries precede its children, in hash order. */
 export class Walk<K extends MapKey, V, T> implements IterableIterator<T> {
-  /** The nodes that are still to come, the next one last. */
+  /** A stack of unvisited nodes. */
   private readonly later: Node<K, V>[] = [];
   private readonly pick: (key: K, value: V) => T;
   private node: Node<K, V>;
@@ -53,7 +53,7 @@ export class Walk<K extends MapKey, V, T> implements IterableIterator<T> {
     return this;
   }
 
-  /** Goes on behind `key`, on a walk that has not begun; whether the key is there. Costs what a change costs. */
+  /** Positions a fresh iterator after `key`, in one descent. Returns whether the key exists. */
   skipTo(key: K): boolean {
     let rest = hashOf(key);
     for (let level = 0; level < bucketLevel; level++, rest <<= 5) {
@@ -72,7 +72,7 @@ export class Walk<K extends MapKey, V, T> implements IterableIterator<T> {
     return this.node[at] === key;
   }
 
-  /** The node's children before this place come later. */
+  /** Pushes the current node's children below index `end`, to visit them later. */
   private putOff(end: number): void {
     for (let at = entriesEnd(this.node); at < end; at++) this.later.push(childAt(this.node, at));
   }
@@ -125,12 +125,12 @@ export const diffTries = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, lev
   } else diffBits(a, b, level, out);
 };
 
-// Most parts are shared, and `===` alone would read each of them, which may lie cold in memory.
+// Most children are shared. `===` alone would dereference each of them, a likely cache miss.
 const diffChildren = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, level: number, out: K[]): void => {
   if (!Object.is(a, b)) diffTries(a, b, level + 1, out);
 };
 
-/** Two entries of one bit. */
+/** Compares two entries in the same slot. */
 const diffEntries = <K extends MapKey, V>(a: Node<K, V>, i: number, b: Node<K, V>, j: number, out: K[]): void => {
   if (!Object.is(keyAt(a, i), keyAt(b, j))) out.push(keyAt(a, i), keyAt(b, j));
   else if (!Object.is(valueAt(a, i), valueAt(b, j)) && valueAt(a, i) !== valueAt(b, j)) out.push(keyAt(a, i));
@@ -178,7 +178,7 @@ const addKeys = <K extends MapKey, V>(node: Node<K, V>, out: K[]): void => {
   for (let at = node.length - 1; at >= end; at--) addKeys(childAt(node, at), out);
 };
 
-/** Both buckets are sorted, so one merge finds what is in one only. */
+/** Both buckets are sorted, so a single merge finds the differences. */
 const diffBuckets = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, out: K[]): void => {
   let i = firstEntry;
   let j = firstEntry;
@@ -191,10 +191,7 @@ const diffBuckets = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, out: K[]
   }
 };
 
-/**
- * The entries below `root` whose hashes begin with the `levels` times five bits that have their turn, as a trie of
- * their own.
- */
+/** A trie of the entries below `root` whose first `5 * levels` hash bits equal `turn`, modulo the number of parts. */
 export const partAt = <K extends MapKey, V>(root: Node<K, V>, turn: number, levels: number): Node<K, V> => {
   let node = root;
   let rest = turn % 32 ** levels;
@@ -206,7 +203,7 @@ export const partAt = <K extends MapKey, V>(root: Node<K, V>, turn: number, leve
       continue;
     }
     if ((dataMap(node) & bit) === 0) return emptyNode;
-    // The only one here, which has its turn by its own hash: wherever others let it stand, it is passed over by none.
+    // Assign a lone entry by its own hash. Its depth changes with other keys, and a scan could otherwise miss it.
     const at = entryPlace(node, bit);
     const own = Math.floor((hashOf(keyAt(node, at)) >>> 0) / 2 ** (32 - 5 * levels));
     if (own !== turn % 32 ** levels) return emptyNode;
