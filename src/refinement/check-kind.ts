@@ -1,7 +1,7 @@
-/** Of which kind the check is that reported a violation (docs/violations.md). */
+/** Maps violation codes to the kind of check that reports them (docs/violations.md). */
 import type { CheckKind, Violation } from '../spec/check.js';
 
-/** The framework's own codes. Those of a system have the kind of the check that it was asked for. */
+/** The built-in codes. A system-defined code gets its kind from the check that called the system. */
 const kinds: Readonly<Record<string, CheckKind>> = {
   REDUCTION_OBLIGATION: 'RED',
   INVALID_MESSAGE: 'RC',
@@ -82,10 +82,10 @@ export const checkName = (kind: string): string => (Object.hasOwn(checkNames, ki
 /** The code of a check that gave up. The checkers report it as inconclusive, not as a violation. */
 export const outOfBudget = 'OUT_OF_BUDGET';
 
-/** The check that reports `code`, or of which kind it says to be; a code that nobody knows is a fault of the judge. */
+/** Returns `kind` if given, and otherwise the check that reports `code`. An unknown code is a judge failure. */
 export const checkOf = (code: string, kind?: CheckKind): CheckKind => kind ?? kinds[code] ?? 'JUDGE';
 
-/** A violation as it is told: with the check that reported it. */
+/** A violation as it appears in reports, with the kind of check that found it. */
 export const reported = ({ kind, ...violation }: Violation): Violation & { readonly check: CheckKind } => ({
   ...violation,
   check: checkOf(violation.code, kind),

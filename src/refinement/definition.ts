@@ -1,4 +1,4 @@
-/** A system as the node and the simulator take it: its protocol, and who acts by it. */
+/** The definition of a system that nodes and the simulator use: its protocol, and the code that implements it. */
 import type { ActionRecord } from '../host/action-record.js';
 import type { Codec } from '../network/codec/codec.js';
 import type { ActionProtocol } from '../protocol/actions.js';
@@ -16,11 +16,11 @@ import type { HostOf, HostTypes } from './system-types.js';
 import type { UserCode } from './user-code.js';
 import { copied } from './values/index.js';
 
-/** A node as the cluster's file names it. */
+/** A node's entry in the cluster configuration. */
 export interface ClusterNode<A = EndPoint> {
   readonly id: string;
   readonly address: A;
-  /** Whether it came after the cluster had begun. Such nodes stand behind all others. */
+  /** Whether the node was added after bootstrap. Such nodes are listed after all others. */
   readonly joined?: boolean;
   /** Absent: the node has every role of its system. */
   readonly roles?: readonly string[];
@@ -28,7 +28,7 @@ export interface ClusterNode<A = EndPoint> {
   readonly group?: string;
 }
 
-/** As it stands in what a node writes down. */
+/** The stored form of a node's entry, without unset or unknown fields. */
 export const writtenNode = ({ id, address, joined, roles, group }: ClusterNode<string>): ClusterNode<string> => ({
   id,
   address,
@@ -37,23 +37,23 @@ export const writtenNode = ({ id, address, joined, roles, group }: ClusterNode<s
   ...(group !== undefined && { group }),
 });
 
-/** Those with which a cluster began. */
+/** The nodes that bootstrapped the cluster. */
 export const foundersOf = <A>(nodes: readonly ClusterNode<A>[]): readonly ClusterNode<A>[] =>
   nodes.filter(({ joined }) => joined !== true);
 
 /**
- * The nodes that any of `files` names, each address once. Files of one cluster begin alike, and differ in which of
- * those that joined they name.
+ * The union of the nodes in `files`, by address. A cluster's files all list the same initial nodes, but may list
+ * different joined nodes.
  */
 export const nodesOfAll = (files: readonly Pick<WrittenCluster, 'nodes'>[]): readonly ClusterNode<string>[] => [
   ...new Map(files.flatMap(({ nodes }) => nodes.map((node) => [node.address, node] as const))).values(),
 ];
 
-/** A cluster as its configuration file describes it, before a system has looked at its application and parameters. */
+/** A cluster configuration, before the system has validated its application and parameters. */
 export interface ClusterDescription {
   readonly nodes: readonly ClusterNode[];
   readonly application: string | undefined;
-  /** Who may give the nodes orders; absent where the system knows no such role. */
+  /** The clients that may send admin commands. Absent if the system has no administrators. */
   readonly administrators?: readonly EndPoint[];
   readonly parameters: Readonly<Record<string, number>>;
 }
@@ -66,7 +66,7 @@ export interface WrittenCluster {
   readonly parameters: Readonly<Record<string, number>>;
 }
 
-/** The cluster that was written. Its addresses were valid then. */
+/** Converts a stored cluster to a description. It trusts the addresses, which were valid when they were written. */
 export const clusterIn = ({ nodes, application, administrators, parameters }: WrittenCluster): ClusterDescription => ({
   nodes: nodes.map((node) => writtenNode(node) as ClusterNode),
   application: application ?? undefined,
@@ -74,33 +74,33 @@ export const clusterIn = ({ nodes, application, administrators, parameters }: Wr
   parameters,
 });
 
-/** Who has constants of its own in a node. */
+/** The parts of a node that each get a separate copy of the constants. */
 export type Side = 'host' | 'judge' | 'service';
 
-/** Makes the constants of one side. `Left`: one sentence for each mistake, saying what to mend. */
+/** Builds the constants for `side`. `Left` has one sentence for each mistake, saying what to fix. */
 export type ConstantsFor<C> = (cluster: ClusterDescription, side: Side) => Promise<E.Either<readonly string[], C>>;
 
-/** What a node knows of who takes part, where its system lets nodes in and out. `S`: its protocol's state or host. */
+/** A node's view of the membership, in a system with membership changes. `S` is the protocol state or the host. */
 export interface KnownMembers<S> {
-  /** Whether the node, in the life that it has, is counted on by the others. */
+  /** Whether the node's current incarnation is a full member. */
   readonly isIn: (state: S) => boolean;
-  /** Whether the node was removed, and the others can do without what it knows. */
+  /** Whether the node was removed, and the other nodes no longer need its data. */
   readonly hasLeft: (state: S) => boolean;
-  /** The nodes whose public keys came after the cluster had begun. The same value as long as nothing changed. */
+  /** The nodes whose public keys were added after bootstrap. Must return the same object until they change. */
   readonly newcomers: (state: S) => readonly { readonly address: EndPoint; readonly key: string }[];
-  /** The parameters that change while the cluster runs. The same value as long as none did. */
+  /** The parameters that can change at run time. Must return the same object until they change. */
   readonly parameters?: (state: S) => Readonly<Record<string, number>>;
 }
 
-/** How a node takes part that is new, or lost its memory: in a life that the others let in. */
+/** How a node that is new or has lost its state joins: as a new incarnation, which the other members admit. */
 export interface Returning<S> extends KnownMembers<S> {
-  /** Whether only new nodes are let in: what a node had that lost its memory, nobody else has. */
+  /** Set if only new nodes may join, because a lost state has no replica to restore it from. */
   readonly onlyNew?: true;
-  /** The first state of that life. */
+  /** The initial state of a node that joins with the incarnation ID `life`. */
   readonly from: (initial: S, life: number) => S;
 }
 
-/** Whether a system lets nodes in again that lost their memory. */
+/** Whether a system lets a node rejoin after it has lost its state. */
 export const letsForgottenIn = ({
   returning,
 }: {
@@ -179,14 +179,14 @@ export interface NodeDefinition<T extends HostTypes> {
   readonly codec: Codec<T['message']>;
   /** The name in its datagrams, if that is not the protocol's. Systems that share one serve the same clients. */
   readonly wireName?: string;
-  /** `Left`: one sentence for each mistake, saying what to mend. */
+  /** Builds the constants. `Left` has one sentence for each mistake, saying what to fix. */
   readonly constants: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>;
   /**
-   * The constants with a copy of every module that they need: who judges knows none of those that he judges, and what
-   * a module keeps or draws is common to nobody. By default `constants`, for systems that load nothing.
+   * Builds the constants with a separate instance of every module that they load, so that the host and its checkers
+   * share no module state. Defaults to `constants`, which suffices for systems that load no modules.
    */
   readonly constantsFor?: ConstantsFor<T['constants']>;
-  /** What of the constants all members must have alike, and no parameter says: values by name. */
+  /** Named values, other than parameters, that must be identical on all members. */
   readonly agreed?: (constants: T['constants']) => Readonly<Record<string, string>>;
   /** Set by the engines, `raft`, `primaryBackup` and `handlers`, whose nodes refuse undeclared edits of a user's code. */
   readonly userCode?: UserCode<T['constants'], T['state'], T['host']>;
@@ -195,9 +195,9 @@ export interface NodeDefinition<T extends HostTypes> {
   /** Replaces `fixed` for a state whose fixed fields are nested: removes them from a state, and puts them back. */
   readonly stored?: HostRefinement<T>['trace'];
   readonly stepInvariants?: readonly StepInvariant<T['state']>[];
-  /** The key that a message says its sender has, empty for none; `undefined` where it says nothing of it. */
+  /** The public key that a message claims for its sender: empty for no key, `undefined` if it makes no claim. */
   readonly openerOf?: ((message: T['message']) => string | undefined) | undefined;
-  /** Absent where a node that lost its memory can never take part again. */
+  /** How nodes join a running cluster. If absent, a node that has lost its state can never rejoin. */
   readonly returning?: Returning<T['state']>;
   /** Absent: the protocol is at version 1. */
   readonly versions?: Versions<T['constants'], T['state'], T['message']>;
@@ -207,9 +207,9 @@ export interface NodeDefinition<T extends HostTypes> {
    */
   readonly stateVersion?: number;
   /**
-   * Says that objects of its state always have the same fields, except in fields of these names, such as an
-   * application's, which may also be absent. A state on disk that has others is refused, for who forgot to raise
-   * `stateVersion`.
+   * Declares that the state's objects always have the same fields. Fields with these names, such as an application's
+   * state, are exempt and may be absent. A checkpoint with a different shape is then refused, which catches a forgotten
+   * increase of `stateVersion`.
    */
   readonly varying?: readonly string[];
   /**
@@ -222,15 +222,15 @@ export interface NodeDefinition<T extends HostTypes> {
    * load and smaller. Code that uses `bytes.buffer` must then respect `byteOffset` and `length`. The default is no.
    */
   readonly acceptsByteViews?: (constants: T['constants']) => boolean;
-  /** What operators are told of a node, from its protocol's state. */
+  /** Computes the node's health report from its protocol state. */
   readonly health?: (state: T['state']) => NodeHealth;
   /**
-   * For a node whose protocol acts by itself: whether others wait for what these packets of one step make it send, and
-   * not for its actions. These then follow in a later step, and a few more such packets may come between. It changes no
-   * step of the protocol, only their order. The packets must not be changed. Absent: it acts in every step.
+   * For a node that runs the protocol directly: whether the replies to these packets are more urgent than its
+   * spontaneous actions. If so, the actions move to a later step, possibly after a few more such packets. This affects
+   * only the order of protocol steps. It must not modify the packets. By default, the actions run in every step.
    */
   readonly answersFirst?: AnswersFirst<T['message']>;
-  /** What the spec says of a step of the protocol, as far as one node can tell. */
+  /** Checks a protocol step against the spec, as far as a single node can. */
   readonly service?: (constants: T['constants']) => ServiceCheck<T>;
 }
 
@@ -239,7 +239,7 @@ export interface ActionTypes extends HostTypes {
   readonly action: ActionRecord;
 }
 
-/** Host code, and what ties it to the protocol: whoever makes this value alone knows both. */
+/** Host code and its mapping to the protocol. Only the module that builds this value needs to import both. */
 export interface Hosted<T extends HostTypes> {
   readonly createHost: (constants: T['constants'], me: EndPoint) => HostOf<T>;
   /** The abstraction function, in parts: together they cover the protocol's state. */
@@ -250,19 +250,19 @@ export interface Hosted<T extends HostTypes> {
    * Without `restore`, a restarted node runs the protocol instead of the host.
    */
   readonly restore?: (host: T['host'], state: T['state']) => void;
-  /** As `Returning` says it of the protocol's state: where nobody keeps that, the host alone knows. */
+  /** The host's view of the membership, for a node that keeps no protocol state. See `Returning`. */
   readonly members?: KnownMembers<T['host']>;
   /** `Switchover.active` for the host. A node with `--check off` keeps no protocol state, and asks this instead. */
   readonly activeVersion?: (host: T['host']) => number;
   /** Likewise, `Switchover.runningService` for the host. */
   readonly runningService?: (host: T['host']) => RunningService<T['message']> | undefined;
-  /** What a node counts, by name. */
+  /** The host's counters, by name. */
   readonly counters?: (host: T['host']) => Readonly<Record<string, number>>;
-  /** As `NodeDefinition` says it of the protocol's state, for as long as the host acts. */
+  /** Like `NodeDefinition.health`, but computed from the host. Used while the host code is running. */
   readonly health?: (host: T['host']) => NodeHealth;
   /**
-   * The node is about to stop: its host is to give up, by steps of its protocol, what others would have to notice
-   * first, such as its lead. Whether it has something to give up.
+   * Called before a graceful shutdown. The host should give up duties such as leadership through protocol steps, so
+   * that other nodes need not detect its failure first. Returns whether it has anything to transfer.
    */
   readonly handOver?: (host: T['host']) => boolean;
 }
@@ -291,12 +291,12 @@ export interface SystemDefinition<T extends HostTypes> {
   readonly varying?: NodeDefinition<T>['varying'];
   readonly toleratesClockLeap?: NodeDefinition<T>['toleratesClockLeap'];
   readonly acceptsByteViews?: NodeDefinition<T>['acceptsByteViews'];
-  /** What operators are told: of the host while it acts, else of the protocol's state. */
+  /** The health report: from the host while the host code is running, and otherwise from the protocol state. */
   readonly health?: { readonly host?: Hosted<T>['health']; readonly state?: NodeDefinition<T>['health'] };
   readonly handOver?: Hosted<T>['handOver'];
-  /** Brings a host that took no step into the state that abstracts to `state`, with which it then shares nothing. */
+  /** Updates a fresh host so that it abstracts to `state`. The host gets a copy of all but the fixed fields. */
   readonly restore?: Hosted<T>['restore'];
-  /** Who can go on from a state of the protocol in a host's place: the protocol itself. */
+  /** Creates the understudy, which runs the protocol itself in place of the host, starting in state `from`. */
   readonly understudy?: (me: EndPoint, from: T['state']) => ProtocolRunner<T['constants'], T['state'], T['message']>;
 }
 
@@ -338,7 +338,7 @@ export const hostedBy = <T extends ActionTypes>(
   return {
     name: protocol.name,
     ...(wireName !== undefined && { wireName }),
-    // Host code that writes into them would change them for its judge.
+    // Freeze the constants, or a write by host code would also change them for its judge.
     createHost: (given, me) => createHost(frozen(given), me),
     constants,
     constantsFor: constantsFor ?? (async (cluster) => constants(structuredClone(cluster))),

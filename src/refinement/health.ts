@@ -1,12 +1,12 @@
-/** What a node's operator is told of its system: read now and then, from the state that really is. */
+/** The health report that a system provides to operators. It is polled from the node's live state. */
 import type { EndPoint } from '../spec/endpoint.js';
 
-/** A figure, and what it means, in one line. */
+/** A metric's value and its one-line description. */
 export type Figure = readonly [value: number, meaning: string];
 
-/** How a system's part of a node is. What a system does not know is absent. */
+/** The system-specific health of a node. A system omits the fields that it cannot provide. */
 export interface NodeHealth {
-  /** The members of the cluster, this node among them, as it knows them. */
+  /** The members of the cluster as this node knows them, including itself. */
   readonly members?: readonly EndPoint[];
   /** Nodes that were added and do not vote yet. */
   readonly joining?: readonly EndPoint[];
@@ -20,9 +20,9 @@ export interface NodeHealth {
   readonly clusterNodes?: readonly EndPoint[];
   /** For a member of a group: the last members of the groups that were removed. */
   readonly removedGroupNodes?: readonly EndPoint[];
-  /** How many of the members must run so that anybody is served; absent where each serves by itself. */
+  /** The number of members that must be running to serve clients. Absent if each node serves independently. */
   readonly quorum?: number;
-  /** The view that the node believes in, and who leads it. */
+  /** The node's current view, and that view's leader. */
   readonly leader?: { readonly view: string; readonly address: EndPoint | undefined };
   /** Such as `candidate` or `tail`. By default `leader` or `follower` if `leader` is given, and otherwise `member`. */
   readonly role?: string;
@@ -34,12 +34,12 @@ export interface NodeHealth {
   readonly memory?: { readonly limitBytes?: number; readonly usedBytes?: number };
   /** Client requests executed. Tools add up the nodes' rates only if there is no `quorum`. */
   readonly requests?: number;
-  /** What others have executed and this node has not, while it catches up; absent where it keeps up. */
+  /** How far the node's execution lags behind the others while it catches up. Absent if it is up to date. */
   readonly behind?: number;
-  /** Requests that were taken, and that this node still owes an answer. */
+  /** The number of accepted requests that this node has not answered yet. */
   readonly owed: number;
-  /** Requests under a session that had ended, though its client still used it. */
+  /** The number of requests that arrived for a session that had already ended. */
   readonly sessionsMissed?: number;
-  /** By name, in small letters with underscores; a name that ends in `_total` only grows. */
+  /** Metrics by snake_case name. A name that ends in `_total` is a counter, which only grows. */
   readonly figures: Readonly<Record<string, Figure>>;
 }

@@ -1,4 +1,6 @@
-/** `ironkeel/refinement`: the tie between layers: abstraction functions, invariants, and the judges that ask them. */
+/**
+ * `ironkeel/refinement`: the link between layers. Abstraction functions, invariants, and the judges that check them.
+ */
 export * from '../spec/index.js';
 export {
   type Change,

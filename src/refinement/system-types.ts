@@ -4,7 +4,7 @@ import type { ClusterModel, Tagged } from './cluster/cluster.js';
 
 /** The types of a system as its hosts and their judge see it. */
 export interface HostTypes {
-  /** What all hosts of a cluster know from the start. */
+  /** The constants that all hosts of a cluster start with. */
   readonly constants: unknown;
   /** The class of the host code. */
   readonly host: unknown;
@@ -17,7 +17,7 @@ export interface HostTypes {
   readonly action: unknown;
 }
 
-/** With those of a whole cluster. */
+/** `HostTypes`, plus the types that cluster-wide checks need. */
 export interface SystemTypes extends HostTypes {
   /** Ghost history. */
   readonly history: unknown;
@@ -29,7 +29,7 @@ export interface SystemTypes extends HostTypes {
 /** The host code of a system. */
 export type HostOf<T extends HostTypes> = T['host'] & Host<T['message'], T['action']>;
 
-/** What is stated over a cluster of a system. */
+/** The `ClusterModel` of a system with the types `T`. */
 export type ModelOf<T extends SystemTypes> = ClusterModel<
   T['state'],
   T['message'],

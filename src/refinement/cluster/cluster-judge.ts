@@ -15,7 +15,7 @@ import type { ModelOf, SystemTypes } from '../system-types.js';
 import { firstDifference, showValue } from '../values/index.js';
 import type { Change, Cluster } from './cluster.js';
 
-/** Owns the cluster's abstract state; told of every protocol step and of every packet of a client, in order. */
+/** Owns the cluster's abstract state. The caller must report every protocol step and client packet, in order. */
 export class ClusterJudge<T extends SystemTypes> {
   readonly #model: ModelOf<T>;
   readonly #protocol: ProtocolHost<T['constants'], T['state'], T['message'], T['step']>;
@@ -24,7 +24,7 @@ export class ClusterJudge<T extends SystemTypes> {
   #spec: T['spec'];
   #specSteps = 0;
 
-  /** `sent` is empty, and the judge's from now on; one that forgets packets makes `full` meaningless. */
+  /** `sent` must be empty, and the judge takes ownership of it. If it discards packets, `full` is meaningless. */
   constructor(
     model: ModelOf<T>,
     protocol: ProtocolHost<T['constants'], T['state'], T['message'], T['step']>,
@@ -49,23 +49,23 @@ export class ClusterJudge<T extends SystemTypes> {
     return this.#spec;
   }
 
-  /** Steps of the service that were taken. */
+  /** The number of spec steps taken. */
   get specSteps(): number {
     return this.#specSteps;
   }
 
-  /** A packet that the environment sends: a client's, or a hostile one in the name of someone who is no host. */
+  /** Records and checks a packet from outside the cluster: a client's, or a hostile one whose source is not a host. */
   environmentSends(packet: Packet<T['message']>): Check {
     const sends = this.#cluster.sent.add(packet) ? [packet] : [];
     return this.#judge({ host: undefined, before: undefined, after: undefined, consumed: undefined, sends });
   }
 
-  /** `host` goes on from `state`, having lost its memory. What it sent was sent. */
+  /** Resets `host` to `state` after it has lost its state. Its earlier packets stay in the sent set. */
   returns(host: EndPoint, state: T['state']): void {
     this.#hosts.set(host, state);
   }
 
-  /** One protocol step of a host. */
+  /** Applies and checks one protocol step of a host. */
   observe(t: Transition<T>): Check {
     const packet = this.#protocol.consumes(t.step);
     if (packet !== undefined && !this.#cluster.sent.has(packet)) {
@@ -117,12 +117,12 @@ export class ClusterJudge<T extends SystemTypes> {
     return holds;
   }
 
-  /** Whether the service may have sent `packet` by now, whoever did. */
+  /** Checks that the spec's current state justifies `packet`, whether or not it is in the sent set. */
   justifies(packet: Packet<T['message']>): Check {
     return this.#model.refinement.service.justifies(this.#spec, packet, this.#cluster.sent);
   }
 
-  /** Every invariant from scratch. */
+  /** Runs the full check of every invariant. */
   invariantsFromScratch(): Check {
     for (const invariant of this.#model.invariants) {
       const check = invariant.check(this.#cluster);
@@ -131,16 +131,14 @@ export class ClusterJudge<T extends SystemTypes> {
     return holds;
   }
 
-  /**
-   * Lets `shorten` take out of the history, in place, and out of the service's state what no later step can ask for.
-   */
+  /** Lets `shorten` discard data that no later step needs. It mutates the history, and returns the new spec state. */
   forget(
     shorten: (history: T['history'], spec: T['spec'], hosts: ReadonlyMap<EndPoint, T['state']>) => T['spec'],
   ): void {
     this.#spec = shorten(this.#cluster.history, this.#spec, this.#hosts);
   }
 
-  /** Everything from scratch: every invariant, the abstraction function, the correspondence of every packet. */
+  /** Checks everything from scratch: all invariants, the abstraction function, and the justification of each packet. */
   full(): Check {
     const invariants = this.invariantsFromScratch();
     if (E.isLeft(invariants)) return invariants;

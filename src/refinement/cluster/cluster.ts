@@ -1,6 +1,6 @@
 /**
- * The whole cluster as one state machine: its hosts' protocol states, every packet ever sent, and ghost history. What
- * is stated over it: protocol invariants, and the refinement of the service (IronFleet, SOSP 2015, section 3.3).
+ * The whole cluster as one state machine: the hosts' protocol states, every packet ever sent, and ghost history.
+ * Protocol invariants and service refinement are defined over it (IronFleet, SOSP 2015, section 3.3).
  */
 import type { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { SentPackets } from '../../protocol/sent-packets.js';
@@ -10,7 +10,7 @@ import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import type { Service } from '../../spec/service.js';
 
-/** Messages are told apart by their tag. */
+/** A value, such as a message, whose `tag` identifies its variant. */
 export interface Tagged {
   readonly tag: string;
 }
@@ -23,8 +23,8 @@ export interface Cluster<S, M extends Tagged, G> {
 }
 
 /**
- * One step of the cluster: a protocol step of a host, or, without `host`, packets that clients sent. `sends` are those
- * new to the set.
+ * A step of the cluster: a host's protocol step or, without `host`, a send by a client. `sends` lists only the packets
+ * that are new to the sent set.
  */
 export interface Change<S, M> {
   readonly host: EndPoint | undefined;
@@ -48,7 +48,7 @@ export interface ClusterInvariant<S, M extends Tagged, G> {
   readonly checkChange: (cluster: Cluster<S, M, G>, change: Change<S, M>) => Check;
 }
 
-/** What an invariant's predicate answers: `undefined` if it holds, else the evidence. */
+/** The result of an invariant's predicate: `undefined` if it holds, and evidence otherwise. */
 export type Evidence = Readonly<Record<string, unknown>> | undefined;
 
 const verdict = (name: string, evidence: Evidence): Check =>
@@ -82,8 +82,8 @@ export const everyPacket = <S, M extends Tagged, G, T extends M['tag']>(
 };
 
 /**
- * For every host; checked when that host steps. Sound by change if it depends on the host's state and on what only
- * grows.
+ * An invariant over every host's state. The incremental check looks only at the host that stepped, so a predicate that
+ * holds must keep holding while other hosts step.
  */
 export const everyHost = <S, M extends Tagged, G>(
   name: string,
@@ -104,7 +104,7 @@ export const everyHost = <S, M extends Tagged, G>(
     host === undefined || after === undefined ? holds : verdict(name, predicate(after, host, cluster)),
 });
 
-/** For every entry of a table of every host; by change at the entries that differ. */
+/** An invariant over every entry of a table on every host. The incremental check looks only at changed entries. */
 export const everyEntry = <S, M extends Tagged, G, K extends string | number, V>(
   name: string,
   source: string,
@@ -153,7 +153,7 @@ export const everyStep = <S, M extends Tagged, G>(
     before === undefined || after === undefined ? holds : verdict(name, predicate(before, after, cluster)),
 });
 
-/** Of the ghost history; a predicate that is cheap after every change. */
+/** An invariant over the ghost history. `predicate` runs in full after every change, so it must be cheap. */
 export const ofHistory = <S, M extends Tagged, G>(
   name: string,
   source: string,

@@ -1,6 +1,6 @@
 /**
- * The comparison of a host with the protocol, component by component, at the cost of what changed (docs/reduction.md,
- * "Judging by the change").
+ * Compares a host's state with the protocol's, component by component, at a cost proportional to the change
+ * (docs/reduction.md, "Judging by the change").
  */
 
 import type { Touch } from '../../host/step/step-io.js';
@@ -21,8 +21,8 @@ import type { Component, TableComponent } from './host-refinement.js';
 import { union } from './key-union.js';
 
 /**
- * Entries of tables that are compared in each step although nobody claims that they changed. Few: an entry may be a
- * batch of many requests that lies cold in memory.
+ * The number of entries in each step's rolling slice, which catches undeclared changes. It is small, because an entry
+ * may be a large batch of requests that is not in the CPU cache.
  */
 const sliceEntries = 4;
 
@@ -40,8 +40,8 @@ const fromDifference = (component: string, d: Difference | undefined): Check =>
   d === undefined ? holds : mismatch(component, d.path.join('.'), d.right, d.left);
 
 /**
- * Equality of entries. That of copies rests on the values that they were copied from, which the same step compares:
- * both sides are equal wherever one of them is not what its origin is.
+ * The equality function for a table's entries. With `copiedFrom`, it compares only the parts in which either entry
+ * differs from its source. That suffices because the same step compares the sources.
  */
 const equalityOf = <H, S>({ copiedFrom }: TableComponent<H, S>, host: H, state: S): typeof equalValues => {
   if (copiedFrom === undefined) return equalValues;
@@ -81,7 +81,7 @@ const comparePlaces = (component: string, places: readonly Place[], ofHost: unkn
   return holds;
 };
 
-/** Equal sizes, and every entry of the protocol's equal: together that is equality of tables. */
+/** Two tables are equal if their sizes match and the host has every entry of the protocol's. */
 const compareSizes = <H, S>(c: TableComponent<H, S>, host: H, size: number): Check => {
   const hostSize = c.hostSize(host);
   if (hostSize === size) return holds;
@@ -89,8 +89,8 @@ const compareSizes = <H, S>(c: TableComponent<H, S>, host: H, size: number): Che
 };
 
 /**
- * The protocol's part for each component. Compiled to a function of its own, into which the engine takes all these
- * short ones: called from a loop, each lies somewhere else in memory, and cold.
+ * Generates a function that extracts every component from a protocol state. V8 can inline the accessors into it,
+ * whereas a loop would call each separately and miss the CPU cache.
  */
 const partsBy = <H, S>(components: readonly Component<H, S>[]): ((state: S) => readonly unknown[]) => {
   const names = components.map((_, i) => `c${i}`);
@@ -99,21 +99,21 @@ const partsBy = <H, S>(components: readonly Component<H, S>[]): ((state: S) => r
 };
 
 /**
- * Compares one host with the protocol's state; remembers only the place of its rolling slice, and the persistent
- * values of both after the last step.
+ * Compares a host with the protocol's state. Between steps, it keeps the position of the rolling slice, the last
+ * protocol state, and the host's last persistent values.
  */
 export class ComponentComparison<H, S> {
   readonly #components: readonly Component<H, S>[];
   readonly #sharesValues: boolean;
   readonly #indexOf: ReadonlyMap<string, number>;
   readonly #partsOf: (state: S) => readonly unknown[];
-  /** Whether a component is looked at even where neither side says that it changed. */
+  /** For each component, whether to compare it even if neither side reports a change. */
   readonly #isWatched: readonly boolean[];
   readonly #hostLast: unknown[] = [];
   /** The protocol's state after the last step, and its components. */
   #last: { readonly state: S; readonly parts: readonly unknown[] } | undefined;
   readonly #touched: boolean[];
-  /** Of the step that is judged. */
+  /** The keys that the current step declared, for each component. */
   readonly #touchedKeys: (Key[] | undefined)[];
   #slice: { readonly index: number; readonly entries: Iterator<unknown> } | undefined;
   #nextSlice = 0;
@@ -129,7 +129,7 @@ export class ComponentComparison<H, S> {
     this.#touchedKeys = components.map(() => undefined);
   }
 
-  /** Everything, on both sides. */
+  /** Compares the entire state. */
   full(host: H, state: S): Check {
     for (const [i, c] of this.#components.entries()) {
       if (this.#sharesValues && c.kind === 'persistent') shareEqualMaps(undefined, c.protocol(state), c.host(host));
@@ -140,7 +140,7 @@ export class ComponentComparison<H, S> {
     return holds;
   }
 
-  /** The union of what the host declared and what the protocol changed, and the next rolling slice. */
+  /** Compares the host's declared changes, the protocol's changes, and the next rolling slice. */
   changed(host: H, touches: readonly Touch[], before: S, after: S): Check {
     const declared = this.#declare(touches);
     if (E.isLeft(declared)) return declared;
@@ -150,7 +150,7 @@ export class ComponentComparison<H, S> {
     this.#last = { state: after, parts: are };
     for (let i = 0; i < this.#components.length; i++) {
       const isDeclared = this.#touched[i] || this.#touchedKeys[i] !== undefined;
-      // `===` would look into both.
+      // `Object.is` avoids dereferencing both objects, as `===` would.
       if (!isDeclared && !this.#isWatched[i] && Object.is(were[i], are[i])) continue;
       const check = this.#changedComponent(i, host, were[i], are[i], after);
       this.#touched[i] = false;
@@ -167,7 +167,7 @@ export class ComponentComparison<H, S> {
       name = touch.component;
       if (i === undefined)
         return violated('UNKNOWN_COMPONENT', 'a host declares changes of known components', { ...touch });
-      // Without a key all of a table may have changed; with one only that entry. Other components have no entries.
+      // A key limits the comparison to one entry of a table. In all other cases, the whole component is marked.
       const keys = this.#touchedKeys[i];
       if (touch.key === undefined || this.#components[i]?.kind !== 'table') this.#touched[i] = true;
       else if (keys === undefined) this.#touchedKeys[i] = [touch.key];
@@ -193,19 +193,19 @@ export class ComponentComparison<H, S> {
         const hostIs = c.host(host);
         this.#hostLast[i] = hostIs;
         if (this.#sharesValues && !shareEqualMaps(was, is, hostIs)) return compareWhole(c, host, after);
-        // Declared, and still the same value: if anything changed, it was written in place.
+        // A declared change to an identical object must be an in-place write, which a diff would miss.
         if (this.#touched[i] && hostWas === hostIs) return compareWhole(c, host, after);
         if (equalChanges(was, is, hostWas, hostIs)) return holds;
         const protocolChange = fromDifference(c.name, changedEqual(was, is, hostIs));
         if (E.isLeft(protocolChange)) return protocolChange;
-        // What the host changed and the protocol did not: `left` of this difference is the host's.
+        // Look for a change that only the host made. Here, `left` is the host's value.
         const d = changedEqual(hostWas, hostIs, is);
         return d === undefined ? holds : mismatch(c.name, d.path.join('.'), d.left, d.right);
       }
     }
   }
 
-  /** A bounded piece of the comparison of everything: after enough steps each component was compared as a whole. */
+  /** Compares the next bounded slice of the state. Successive calls cover every component in full. */
   #compareSlice(host: H, after: S): Check {
     const slice = this.#slice;
     if (slice === undefined) return this.#openSlice(host, after);

@@ -1,4 +1,4 @@
-/** A part of an abstraction function that many hosts have. */
+/** A helper for a common kind of component in abstraction functions. */
 import type { MapValue } from '../../protocol/maps/map-value.js';
 import type { TableComponent } from './host-refinement.js';
 

@@ -1,9 +1,9 @@
-/** Whether the components of a refinement look at all of the protocol's state, as far as one state can tell. */
+/** Checks, on a single state, that a refinement's components cover the whole protocol state. */
 import { type Check, holds, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Component } from './host-refinement.js';
 
-/** The names of the fields that `look` reads of `state`; of what it gives back whole, all. */
+/** The fields of `state` that `look` reads. If it returns the state itself, all fields count as read. */
 const fieldsRead = (state: object, look: (state: never) => unknown): ReadonlySet<unknown> => {
   const read = new Set<unknown>();
   const watched = new Proxy(state, {
@@ -16,9 +16,9 @@ const fieldsRead = (state: object, look: (state: never) => unknown): ReadonlySet
 };
 
 /**
- * Each field of `state`, the first of node `me`, is read by a component, and no two have one name. What no component
- * reads, a host may have wrong for ever. Exempt are what constants give and `me` itself. `strip`: as of
- * `HostRefinement.trace`.
+ * Checks that component names are unique, and that some component reads each field of `state`, the initial state of
+ * node `me`. A host bug in an unread field could go unnoticed forever. Fields that equal `me`, or that `strip` removes,
+ * are exempt (see `HostRefinement.trace`).
  */
 export const covering = <H, S>(
   components: readonly Component<H, S>[],

@@ -1,7 +1,7 @@
 /**
- * The judge of one node: on every step it runs the protocol from its own state on what the node received, and compares
- * what the protocol sends and reaches with what the host did (docs/reduction.md, "Macro step"; IronFleet, SOSP 2015,
- * section 3.5). It shares nothing mutable with the host.
+ * The judge: a node's runtime refinement checker. On every step, it runs the protocol on its own state and the received
+ * packets, and compares the resulting packets and state with the host's (docs/reduction.md, "Macro step"; IronFleet,
+ * SOSP 2015, section 3.5). It shares nothing mutable with the host.
  */
 import { bytesOfStep, StepWindow } from '../../host/journal/journal.js';
 import type { StepRecord } from '../../host/step/step-io.js';
@@ -17,40 +17,40 @@ import type { Transition } from './transition.js';
 export type { Judged } from './macro-step.js';
 
 /**
- * Steps, and bytes of their messages, of which the judge can say from which state they began: an earlier state keeps
- * alive what was dropped since, and what lives long costs the collector the most.
+ * The number of recent steps whose starting states the judge retains for a trace. It is small because an old state
+ * keeps deleted data alive, and long-lived objects cost the garbage collector the most.
  */
 export const traceStepsMax = 64;
 
-/** Bytes of the messages of those `traceStepsMax` steps, at most. */
+/** The maximum total size of the messages in those `traceStepsMax` steps. */
 export const traceBytesMax = 1 << 16;
 
 /**
- * After so many steps the spec judges one again, although host and protocol agree: both may be wrong, or what they
- * execute.
+ * The longest interval, in steps, between spec checks while host and protocol agree. Both could be wrong, and so could
+ * their application.
  */
 const serviceStepsMax = 256;
 
 /**
- * How much is compared in a step: what changed and a slice, or everything too (in simulation, where both verdicts must
- * agree).
+ * How much each step compares. `changed` covers the changes and a rolling slice. `full`, for simulation, also compares
+ * the entire state, and both verdicts must agree.
  */
 export type Thoroughness = 'changed' | 'full';
 
-/** Judges the steps of one host, in order. After a violation it must not be asked again. */
+/** Checks a host's steps against its protocol, in order. After a violation, that host must not be judged again. */
 export class HostJudge<T extends HostTypes> {
   readonly #refinement: HostRefinement<T>;
   readonly #me: EndPoint;
   readonly #comparison: ComponentComparison<T['host'], T['state']>;
   readonly #thoroughness: Thoroughness;
   readonly #service: ServiceCheck<T> | undefined;
-  /** The number of the step from which on the spec has its turn. */
+  /** The step number at which the next spec check is due. */
   #serviceFrom = 0;
-  /** Steps until its next turn: few at first, since who breaks a rule mostly does so from the beginning. */
+  /** The interval between spec checks. It starts small, because most bugs show from the beginning. */
   #serviceSteps = 1;
   #state: T['state'];
   #stepsChecked = 0;
-  /** The states before the last steps: persistent values, so that keeping them costs what changed. */
+  /** The states before the latest steps. They share structure, so each costs only the size of its changes. */
   readonly #earlier = new StepWindow<T['state']>(traceStepsMax, traceBytesMax);
 
   /** With `sharesValues`, host and judge keep one copy of the key-value application's values (docs/reduction.md). */
@@ -70,24 +70,24 @@ export class HostJudge<T extends HostTypes> {
     this.#state = refinement.protocol.init(constants, me);
   }
 
-  /** The node goes on from `state`, of a life before; called before the first step. */
+  /** Starts from `state`, such as a recovered one, instead of the initial state. Call it before the first step. */
   resume(state: T['state']): void {
     this.#state = state;
   }
 
-  /** The protocol's own state: immutable. */
+  /** The judge's current protocol state. It is immutable. */
   get state(): T['state'] {
     return this.#state;
   }
 
-  /** Steps that were judged and passed. */
+  /** The number of steps that passed. */
   get stepsChecked(): number {
     return this.#stepsChecked;
   }
 
   /**
-   * For a trace: of the judged steps the last `count` at most (the one that failed included), how many there are and
-   * the state before the first of them.
+   * The starting point for a trace of up to `count` steps that ends with the failed step: the number of steps
+   * available, and the state before the first of them.
    */
   base(count: number): { readonly steps: number; readonly state: T['state'] } {
     const judged = this.#stepsChecked + 1;
@@ -95,18 +95,15 @@ export class HostJudge<T extends HostTypes> {
     return { steps, state: this.#earlier.last(steps) ?? this.#state };
   }
 
-  /**
-   * HostInit: the host's first state abstracts to the protocol's. Also right after a clean stop, as the last
-   * comparison.
-   */
+  /** Checks that the host's entire state abstracts to the protocol's. Used at startup (HostInit) and clean shutdown. */
   compareAll(host: T['host']): Check {
     return this.#comparison.full(host, this.#state);
   }
 
   /**
-   * HostNext: the verdict on one step, with the host as the step left it; `undefined` where the protocol acts in its
-   * place, which has no other state. On `Left` nothing of the step may leave the node. Where the spec can tell that the
-   * protocol itself is wrong, that is the violation, whatever the host did.
+   * Checks one step (IronFleet's HostNext). `host` is the host after the step, or `undefined` for an understudy, which
+   * has no separate state. On `Left`, the step's packets must not be sent. A spec violation by the protocol takes
+   * precedence over any mistake of the host.
    */
   judge(record: StepRecord<T['action']>, host: T['host'] | undefined): E.Either<Violation, Judged<T>> {
     const before = this.#state;
@@ -127,8 +124,8 @@ export class HostJudge<T extends HostTypes> {
   }
 
   /**
-   * The verdict on a step that the protocol took itself, in the place of a host: only the spec can have something
-   * against it. `taken`: its protocol steps, in order.
+   * Checks a step in which the protocol itself ran in place of a host, against the spec only. `taken` lists its
+   * protocol steps in order.
    */
   judgeOwn(record: StepRecord<T['action']>, taken: readonly Transition<T>[]): Check {
     this.#earlier.append(this.#state, bytesOfStep(record));

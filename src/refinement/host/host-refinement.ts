@@ -1,7 +1,7 @@
 /**
- * How a system ties its host code to its protocol: the witnesses that turn what the host recorded into protocol steps,
- * and the abstraction function, component by component, so that its cost follows the change (IronFleet, SOSP 2015,
- * section 3.5; the exact meaning is in docs/reduction.md).
+ * The mapping from host code to its protocol. Witnesses turn the host's action records into protocol steps. The
+ * abstraction function is split into components, so that its cost is proportional to the change (IronFleet, SOSP 2015,
+ * section 3.5; docs/reduction.md).
  */
 import type { Codec } from '../../network/codec/codec.js';
 import type { MapValue } from '../../protocol/maps/map-value.js';
@@ -12,7 +12,7 @@ import type { Packet } from '../../spec/packet.js';
 import type { HostTypes } from '../system-types.js';
 import type { Transition } from './transition.js';
 
-/** What a witness may refer to: the packets of the step, decoded again by the judge, and the one clock reading. */
+/** The inputs that a witness may refer to: the step's packets, decoded again by the judge, and its clock reading. */
 export interface StepContext<M> {
   readonly me: EndPoint;
   readonly received: readonly Packet<M>[];
@@ -32,21 +32,21 @@ export interface WholeComponent<H, S> {
 export interface TableComponent<H, S> {
   readonly kind: 'table';
   readonly name: string;
-  /** The host's abstract value at `key`, `undefined` where it has none. */
+  /** The host's abstract value at `key`, or `undefined` if there is none. */
   readonly hostAt: (host: H, key: string | number) => unknown;
   readonly hostKeys: (host: H) => Iterable<string | number>;
   readonly hostSize: (host: H) => number;
   readonly protocol: (state: S) => MapValue<string | number, unknown>;
   /**
-   * For entries that are earlier values of a persistent component, and as large: they are compared where they differ
-   * from what it is now, so that a new one costs next to nothing.
+   * Set if the entries are snapshots of a persistent component. Only their differences from its current value are
+   * compared, so a new snapshot costs almost nothing.
    */
   readonly copiedFrom?: PersistentComponent<H, S>;
 }
 
 /**
- * A component that both sides hold as persistent values (an application's state): compared wherever either side's new
- * value differs from its old one, without sharing memory between the sides.
+ * A component that both sides hold as an immutable value, such as an application's state. The judge compares the parts
+ * that either side changed. The two sides need not share memory.
  */
 export interface PersistentComponent<H, S> {
   readonly kind: 'persistent';
@@ -69,8 +69,8 @@ export interface StepInvariant<S> {
 }
 
 /**
- * Whether the spec allows a step of the protocol, as far as one node can tell; `undefined` where it has nothing to say,
- * since the step executes nothing.
+ * Checks a protocol step against the spec, as far as a single node can. Returns `undefined` if the step executes no
+ * request, and so there is nothing to check.
  */
 export type ServiceCheck<T extends HostTypes> = (transition: Transition<T>) => Check | undefined;
 
@@ -79,16 +79,13 @@ export interface HostRefinement<T extends HostTypes> {
   readonly protocol: ProtocolHost<T['constants'], T['state'], T['message'], T['step']>;
   readonly codec: Codec<T['message']>;
   /**
-   * The protocol step that the host claims to have made, `undefined` if the record makes no sense; a wrong claim can
-   * only cause an alarm.
+   * Turns an action record into the protocol step that it claims, or `undefined` if the record is invalid. A wrong
+   * claim can cause a false alarm, but cannot hide a bug.
    */
   readonly witness: (action: T['action'], context: StepContext<T['message']>) => T['step'] | undefined;
   readonly components: readonly Component<T['host'], T['state']>[];
   readonly stepInvariants: readonly StepInvariant<T['state']>[];
-  /**
-   * For traces: the state without what the constants give back, and that put back into the state in which a host
-   * starts.
-   */
+  /** The stored form of a state. `strip` removes the fixed fields, and `restore` takes them from the initial state. */
   readonly trace: {
     readonly strip: (state: T['state']) => unknown;
     readonly restore: (initial: T['state'], stripped: unknown) => T['state'];

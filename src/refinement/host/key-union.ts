@@ -1,13 +1,13 @@
-/** The keys at which a table is compared in a step: what the host declared, and what the protocol changed. */
+/** Merges the table keys that the host declared with those that the protocol changed. */
 
 type Key = string | number;
 
-/** Up to so many keys a search among them costs less than remembering them. */
+/** Up to this many keys, a linear search is cheaper than hashing. */
 const fewKeys = 16;
 
 const slotBits = 10;
 
-/** By the hash of a number, where in a union it was put last. Never cleared: it counts only if it is still so. */
+/** Maps a number's hash to its last index in a union. Never cleared, because each hit is verified. */
 const places = new Int32Array(1 << slotBits);
 
 const ofFew = (keys: Key[], more: readonly Key[]): void => {
@@ -24,8 +24,8 @@ const ofNumbers = (keys: Key[], more: readonly Key[]): void => {
 };
 
 /**
- * Every key of both lists, in their order; the caller's own. Nearly always once: a key that comes again is only
- * compared again, and a `Set` costs as much as the comparisons that it spares.
+ * A new array with the keys of both lists, in order. It may contain a few duplicates. They only cause a repeated
+ * comparison, and a `Set` would cost as much as it saves.
  */
 export const union = (declared: readonly Key[], changed: readonly Key[]): readonly Key[] => {
   const isFew = declared.length + changed.length <= fewKeys;

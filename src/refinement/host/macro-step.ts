@@ -1,6 +1,6 @@
 /**
- * A macro step: one host step as a sequence of protocol steps, run by the protocol from its own state
- * (docs/reduction.md, "Macro step"). The host's action records are hints: a wrong one can only cause an alarm.
+ * Replays a host step as a sequence of protocol steps on the protocol's own state (docs/reduction.md, "Macro step").
+ * The host's action records are hints: a wrong one can cause a false alarm, but cannot hide a bug.
  */
 
 import type { StepEvent, StepRecord } from '../../host/step/step-io.js';
@@ -30,9 +30,9 @@ interface Decoded<M> {
 }
 
 /**
- * The verdict on what a step received, did and sent, given the protocol's state before it; the host's state is not
- * looked at. `onSame` hears which packet of the host each packet of the protocol was found equal to; `taken` gets the
- * protocol steps, those before a violation too.
+ * Checks a step's events and actions against the protocol, starting in state `from`. It does not check the host's
+ * state. `onSame` is called with each matching pair of packets. The protocol steps are appended to `taken`, even if a
+ * violation follows them.
  */
 export const refineStep = <T extends HostTypes>(
   refinement: HostRefinement<T>,
@@ -60,7 +60,7 @@ const decode = <M>(events: readonly StepEvent[], me: EndPoint, codec: Codec<M>):
   for (const event of events) {
     if (event.tag === 'clock') timeMs = event.timeMs;
     if (event.tag === 'clock' || event.tag === 'timeout') continue;
-    // A broadcast's events share their bytes, which were encoded once: they are decoded once.
+    // The events of a broadcast share their bytes, so decode them only once.
     if (event.bytes !== lastBytes) {
       const message = codec.decode(event.bytes);
       if (E.isLeft(message))
@@ -79,12 +79,12 @@ const decode = <M>(events: readonly StepEvent[], me: EndPoint, codec: Codec<M>):
   return E.right({ received, toSelf, released, timeMs });
 };
 
-/** Packets of a host step that no protocol step consumed yet; different objects all. */
+/** The packets of a host step that no protocol step has consumed yet. They must be distinct objects. */
 class Unconsumed<M> {
   readonly #packets: readonly Packet<M>[];
-  /** Those before it were taken in their order, as most hosts take them. */
+  /** The fast path: packets before this index were consumed in order, as with most hosts. */
   #next = 0;
-  /** What is left, once one was taken out of order. */
+  /** The remaining packets, once any was consumed out of order. */
   #rest: Set<Packet<M>> | undefined;
 
   constructor(packets: readonly Packet<M>[]) {
@@ -99,7 +99,7 @@ class Unconsumed<M> {
     return this.#rest === undefined ? this.#packets[this.#next] : [...this.#rest][0];
   }
 
-  /** Takes `packet` out; `false` where it is not among them, or was taken before. */
+  /** Removes `packet`. Returns `false` if it is unknown or already consumed. */
   take(packet: Packet<M>): boolean {
     if (this.#rest === undefined) {
       if (packet === this.#packets[this.#next]) {
@@ -120,7 +120,7 @@ class MacroStep<T extends HostTypes> {
   readonly #unconsumed: Unconsumed<T['message']>;
   readonly #selfUnconsumed: Unconsumed<T['message']>;
   readonly #sent: Packet<T['message']>[] = [];
-  /** Packets to oneself that were sent by an earlier protocol step of this host step, and not consumed. */
+  /** Packets that earlier protocol steps of this host step sent to the node itself, and that are not yet consumed. */
   readonly #sentToSelf: Packet<T['message']>[] = [];
   readonly #onSame: OnSame<T['message']> | undefined;
 
@@ -176,7 +176,7 @@ class MacroStep<T extends HostTypes> {
       const check = invariant.check(before, after);
       if (E.isLeft(check)) return ofKind('INV', check);
     }
-    // By index: lists of many kinds come here, and V8 would make an object for each turn of an iterator.
+    // An indexed loop, because this site sees many array kinds, and V8 would allocate for each iterator result.
     for (let i = 0; i < sends.length; i++) {
       const packet = sends[i] as (typeof sends)[number];
       if (packet.source !== this.#context.me)
@@ -186,7 +186,7 @@ class MacroStep<T extends HostTypes> {
     return E.right({ host: this.#context.me, before, step, after, sends });
   }
 
-  /** `undefined` where a number would leave the safe integers. */
+  /** Returns `undefined` if a number would exceed the safe integer range. */
   #next(before: T['state'], step: T['step']): O.Option<Successor<T['state'], T['message']>> | undefined {
     try {
       return this.#refinement.protocol.step(before, step);
@@ -237,7 +237,7 @@ class MacroStep<T extends HostTypes> {
         packet: showValue(packet),
       });
     }
-    // What the protocol sent to itself and the host step did not deliver must have been released like any other packet.
+    // A packet to the node itself that was not delivered within the step must be sent like any other.
     const sent = this.#sentToSelf.length === 0 ? this.#sent : this.#sent.concat(this.#sentToSelf);
     const difference = sendsDiffer(sent, this.#decoded.released, this.#onSame, (p) => this.#layerOf(p, 'sender'));
     if (difference === undefined) return holds;

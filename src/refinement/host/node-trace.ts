@@ -1,6 +1,6 @@
 /**
- * The trace that a node leaves when its judge stops it: the protocol's state some steps before, and those steps as the
- * journal has them. `ironkeel replay` judges them again. Version 3: it names the configuration of the steps.
+ * The trace that a node saves after a violation: its last journaled steps, and the protocol state before them.
+ * `ironkeel replay` checks them again. Version 3 includes the configuration number.
  */
 import * as t from 'io-ts';
 import type { StepRecord } from '../../host/step/step-io.js';
@@ -44,10 +44,7 @@ const traceFile = t.type({
 /** A trace as its file holds it; `base` and `steps` in the plain form of values. */
 export type NodeTrace = t.TypeOf<typeof traceFile>;
 
-/**
- * What a trace is made of. `steps` are the last ones, oldest first; `base` is the protocol's state before the first of
- * them.
- */
+/** The content of a trace. `steps` are the last steps, oldest first, and `base` is the protocol state before them. */
 export interface TraceParts<S, W> {
   readonly system: string;
   readonly node: EndPoint;
@@ -60,7 +57,7 @@ export interface TraceParts<S, W> {
   readonly steps: readonly StepRecord<W>[];
 }
 
-/** The file's text. `strip` takes out of the state what the cluster's constants give back. */
+/** Serializes a trace. `strip` removes the parts of the state that can be rebuilt from the constants. */
 export const writeNodeTrace = <S, W>(parts: TraceParts<S, W>, strip: (state: S) => unknown): string => {
   const { nodes, application, administrators, parameters } = parts.cluster;
   const trace: NodeTrace = {
@@ -102,15 +99,12 @@ export const readNodeTrace = (parsed: unknown): E.Either<string, NodeTrace> => {
   return E.isRight(file) ? file : E.left(`it is a damaged node trace: ${fieldError(file.left)}`);
 };
 
-/** What judging a trace again gave. */
+/** The result of replaying a trace. */
 export interface Replayed {
   /** Steps that passed. */
   readonly passed: number;
   readonly steps: number;
-  /**
-   * The violation that the protocol finds in what the steps received, did and sent; none if only the host's state was
-   * wrong.
-   */
+  /** The violation in the steps' events and actions; `undefined` if only the host's state was wrong. */
   readonly violation: Violation | undefined;
 }
 
@@ -118,8 +112,8 @@ export interface Replayed {
 export type OnReplayedStep = (taken: readonly unknown[], before: unknown, after: unknown) => void;
 
 /**
- * Judges the steps of a trace again, by the protocol alone: the host's state is gone, so a STATE_MISMATCH of the last
- * step shows as steps that all pass. `Left`: the trace does not fit the system.
+ * Replays a trace against the protocol. A trace has no host state, so after a STATE_MISMATCH all its steps pass.
+ * Returns `Left` if the trace does not match the system.
  */
 export const replayNodeTrace = async <T extends HostTypes>(
   { refinement, constantsFor }: SystemDefinition<T>,
@@ -150,7 +144,7 @@ export const replayNodeTrace = async <T extends HostTypes>(
     }
     return E.right({ passed: trace.steps.length, steps: trace.steps.length, violation: undefined });
   } catch (error) {
-    // A file of another shape inside: whatever the protocol trips over, it is not a trace of this system.
+    // The state and steps are not validated, so treat any exception as a trace of the wrong shape.
     return E.left(`the trace does not match the system: ${error instanceof Error ? error.message : String(error)}`);
   }
 };

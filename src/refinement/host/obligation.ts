@@ -7,8 +7,8 @@ const rule = 'a host step receives, then reads the clock or times out at most on
 const phaseOf = { receive: 0, clock: 1, timeout: 1, send: 2 } as const;
 
 /**
- * `RP*; T?; SP*` over the external events of one step. Packets to oneself are inside the step: nobody else sees them,
- * so they are left out here and judged as part of the macro step.
+ * Checks that a step's external events match `receive*; (clock | timeout)?; send*`. Self-deliveries are invisible to
+ * other nodes, so they are exempt here, and are checked as part of the macro step.
  */
 export const reductionObligation = (events: readonly StepEvent[]): Check => {
   let phase = 0;

@@ -1,7 +1,7 @@
 /**
- * Another clock and another random source for the protocol while the judge runs it. Applications run inside the
- * protocol as inside the host: one that reads a clock or a random source then differs at once, on every machine and
- * every time, instead of only when replicas happen to disagree (docs/reduction.md, "Macro step").
+ * Gives the protocol a fake clock and random source while the judge runs it. An application runs in both host and
+ * protocol. If its result depends on either source, the two then differ immediately, rather than only when replicas
+ * happen to disagree (docs/reduction.md, "Macro step").
  */
 
 const realDate = globalThis.Date;
@@ -9,9 +9,9 @@ const realRandom = Math.random;
 const performanceMethods = Object.getPrototypeOf(performance) as { now: () => number };
 const realNow = performanceMethods.now;
 
-/** The first reading: long before any clock of today, so that no reading of a host equals one. */
+/** The first reading is far in the past, so that it differs from the host's. */
 const beginMs = Date.UTC(2001, 0, 1);
-/** Odd and large, so that neither seconds nor milliseconds of two readings agree. */
+/** Successive readings differ in both their seconds and their milliseconds. */
 const tickMs = 1_000_003;
 
 let readings = 0;
@@ -19,7 +19,7 @@ let readings = 0;
 const otherMs = (): number => beginMs + tickMs * readings++;
 
 class OtherDate extends realDate {
-  // Called with no argument, a date reads the clock; with any, it is a value like another.
+  // Only `new Date()` without arguments reads the clock.
   constructor(...args: readonly unknown[]) {
     super(...((args.length === 0 ? [otherMs()] : args) as [number]));
   }
@@ -40,13 +40,12 @@ const use = (date: DateConstructor, random: () => number, now: () => number): vo
   performanceMethods.now = now;
 };
 
-/** Puts the own clock back, for whoever stopped `underOtherClock` in its midst: no `finally` runs there. */
+/** Restores the real clock and random source after `underOtherClock` was terminated, which skips its `finally`. */
 export const backToOwnClock = (): void => use(realDate, realRandom, realNow);
 
 /**
- * What `run` gives, while `Date`, `Math.random` and `performance.now` are other ones; they are restored whatever
- * happens. What a module took from them before (`const { now } = Date`), and clocks and random sources of `node:`
- * modules, it does not reach. `run` must not be asynchronous.
+ * Calls the synchronous `run` with fake `Date`, `Math.random` and `performance.now`, and then restores them. It does
+ * not affect references captured earlier (`const { now } = Date`), or the sources in `node:` modules.
  */
 export const underOtherClock = <A>(run: () => A): A => {
   use(otherDate as unknown as DateConstructor, otherRandom, otherMs);

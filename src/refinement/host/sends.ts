@@ -9,14 +9,14 @@ export interface SendsDifference {
   readonly hostOnly?: string;
 }
 
-/** Told of a packet of the protocol and the equal one of the host. */
+/** Called with each packet of the protocol and the host's matching packet. */
 export type OnSame<M> = (protocol: Packet<M>, host: Packet<M>) => void;
 
 const noMore = (): object => ({});
 
 /**
- * `undefined` when both hold the same packets, each as often. Both in the same order is the fast case. `about` adds
- * evidence on the packet that differs.
+ * Returns `undefined` if the two multisets of packets are equal. It is fastest if their order matches too. `about` adds
+ * evidence about the packet that differs.
  */
 export const sendsDiffer = <M>(
   protocol: readonly Packet<M>[],
@@ -26,7 +26,7 @@ export const sendsDiffer = <M>(
 ): SendsDifference | undefined => {
   const rest: Packet<M>[] = [];
   const unmatched: Packet<M>[] = [];
-  // The pair that was found equal last: a broadcast repeats it for each target.
+  // Cache the last equal pair, because a broadcast repeats it for each target.
   let sameLeft: M | undefined;
   let sameRight: M | undefined;
   const same = (a: Packet<M>, b: Packet<M>): boolean => {

@@ -1,4 +1,4 @@
-/** One protocol step of one host, as the judge computed it: what cluster checks look at. */
+/** The protocol steps that the judge computes, which are the input of cluster-wide checks. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { HostTypes } from '../system-types.js';

@@ -1,4 +1,4 @@
-/** The witnesses of a host whose protocol is a table of actions: what it recorded names the step. */
+/** The witness function for a protocol defined by an action table, whose steps the host's records name directly. */
 import type { ActionRecord } from '../../host/action-record.js';
 import type { ActionProtocol } from '../../protocol/actions.js';
 import type { StepContext } from './host-refinement.js';

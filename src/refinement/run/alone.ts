@@ -1,6 +1,4 @@
-/**
- * Nodes that run their protocol by itself: for systems whose host is not written yet, and a way to deploy the others.
- */
+/** Nodes that run their protocol directly. Any system can be deployed this way, even before it has host code. */
 import type { ActionRecord } from '../../host/action-record.js';
 import type { ActionProtocol, ActionStep } from '../../protocol/actions.js';
 import { hostedBy, type NodeDefinition, type SystemDefinition } from '../definition.js';
@@ -8,7 +6,7 @@ import type { Component } from '../host/host-refinement.js';
 import type { HostTypes } from '../system-types.js';
 import { ProtocolRunner } from './protocol-runner.js';
 
-/** The types of a system whose protocol runs by itself. */
+/** The types of a system whose nodes run the protocol directly. */
 export type Alone<T extends HostTypes> = Omit<T, 'host' | 'action'> & {
   readonly host: ProtocolRunner<T['constants'], T['state'], T['message']>;
   readonly action: ActionRecord;
@@ -34,7 +32,7 @@ export const continuedAlone = <T extends HostTypes>(
   };
 };
 
-/** The system whose nodes run their protocol. */
+/** Defines a system whose nodes run the protocol directly, without host code. */
 export const alone = <T extends HostTypes>(nodes: NodeDefinition<T>): SystemDefinition<Alone<T>> => {
   const definition = nodes as unknown as NodeDefinition<Alone<T>>;
   const protocol = nodes.protocol as unknown as ActionProtocol<

@@ -1,6 +1,6 @@
 /**
- * A node without host code: its protocol, run by itself. What a protocol leaves open it takes as the table of actions
- * offers it: in the table's order, with the first witness that is enabled.
+ * Runs a protocol directly, without host code. It resolves nondeterminism by trying the actions in table order, each
+ * with its first enabled witness.
  */
 import type { ActionRecord } from '../../host/action-record.js';
 import { afterOthers, type Host } from '../../host/host.js';
@@ -10,22 +10,22 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { O } from '../../spec/prelude.js';
 
-/** Packets taken in one step, at most. */
+/** The maximum number of packets that one step receives. */
 export const receiveMax = 64;
 
-/** Rounds of actions in one step, at most: a step ends whatever the actions enable. */
+/** Limits the rounds of actions, so that a step ends even if actions keep enabling each other. */
 const roundsMax = 64;
 
-/** Packets that may be taken while actions are put off: these get their turn whatever comes, and fit into a step. */
+/** The most packets handled while actions are deferred, so that the actions are not starved and fit in one step. */
 export const putOffMax = 8;
 
-/** Whether a step that took these packets ends with what they make it send, and leaves its actions to a later one. */
+/** Whether a step should only handle these packets, and defer its spontaneous actions to a later step. */
 export type AnswersFirst<M> = (packets: readonly Packet<M>[]) => boolean;
 
 type Io<M> = StepIo<M, ActionRecord>;
 type From = Pick<ActionRecord, 'index' | 'toSelf'>;
 
-/** Field by field: spreads cost several times as much, and there is a record for each request. */
+/** Avoids spreads, which cost several times as much, because there is a record for each request. */
 const recordOf = (action: string, { index, toSelf }: From, witness: unknown): ActionRecord => {
   const record: { -readonly [Name in keyof ActionRecord]: ActionRecord[Name] } = { action };
   if (toSelf !== undefined) record.toSelf = toSelf;
@@ -34,7 +34,7 @@ const recordOf = (action: string, { index, toSelf }: From, witness: unknown): Ac
   return record;
 };
 
-/** One step of a protocol that runs by itself. */
+/** A protocol step that a `ProtocolRunner` took. */
 export interface ProtocolStep<S, M> {
   readonly host: EndPoint;
   readonly before: S;
@@ -43,7 +43,7 @@ export interface ProtocolStep<S, M> {
   readonly sends: readonly Packet<M>[];
 }
 
-/** Runs a protocol as a host. Whoever judges it finds it right by construction, unless states share what is changed. */
+/** Runs a protocol as a host. It refines the protocol by construction, provided that the protocol is pure. */
 export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
   readonly #protocol: ActionProtocol<C, S, M, ActionStep<M>>;
   readonly #me: EndPoint;
@@ -52,10 +52,10 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
   #taken: ProtocolStep<S, M>[] = [];
   #nowMs = 0;
   #unfinished = false;
-  /** Packets that were taken since actions were put off; 0 while they are not. */
+  /** The number of packets received since actions were deferred; 0 if they are not deferred. */
   #putOff = 0;
 
-  /** `from`: the state in which it begins, such as the protocol's first one, or the last that a judge found right. */
+  /** `from` is the starting state, such as the protocol's initial state or the last one that a judge accepted. */
   constructor(protocol: ActionProtocol<C, S, M, ActionStep<M>>, me: EndPoint, from: S, answersFirst?: AnswersFirst<M>) {
     this.#protocol = protocol;
     this.#me = me;
@@ -63,7 +63,7 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
     this.#answersFirst = answersFirst;
   }
 
-  /** Immutable. */
+  /** The current protocol state. It is immutable. */
   get state(): S {
     return this.#state;
   }
@@ -79,7 +79,7 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
     this.#nowMs = io.clock();
     const behind = this.#putOff + packets.length;
     const putsOff = packets.length > 0 && behind <= putOffMax && this.#answersFirst?.(packets) === true;
-    // Other packets do not overtake what was put off: it may decide whether they are ignored.
+    // Run the deferred actions first, because they may determine whether these packets are ignored.
     if (this.#putOff > 0 && !putsOff && packets.length > 0) this.#act(io);
     for (const [index, packet] of packets.entries()) this.#take(io, packet, { index });
     this.#putOff = putsOff ? behind : 0;
@@ -97,7 +97,7 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
     for (let round = 0; round < roundsMax && this.#unfinished; round++) this.#unfinished = this.#actOnce(io);
   }
 
-  /** Gives each action that needs no packet one chance; whether any was enabled. */
+  /** Tries each spontaneous action once, and returns whether any was enabled. */
   #actOnce(io: Io<M>): boolean {
     let acted = false;
     for (const name of this.#protocol.namesFor(undefined)) if (this.#try(io, name, undefined, {})) acted = true;
@@ -123,7 +123,7 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
     return false;
   }
 
-  /** Sends to others; what it sends to itself it takes at once, and with it what that causes. */
+  /** Sends the packets for other nodes, and then handles those for this node, recursively. */
   #send(io: Io<M>, sends: readonly Packet<M>[]): void {
     const mine: Packet<M>[] = [];
     for (const packet of sends) {

@@ -1,4 +1,4 @@
-/** Copies of protocol values, for a host that writes into what it holds. */
+/** Deep copies of protocol values, for a host that mutates its state. */
 
 import { BytePool } from '../../network/codec/byte-pool.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
@@ -13,8 +13,8 @@ function* copiedEntries<K>(map: Iterable<readonly [K, unknown]>): Generator<read
 }
 
 /**
- * An equal value that shares no array, object or bytes with `value`; what is no protocol value stays the same one. An
- * array that stands in two places becomes two, since their new owner may change one of them.
+ * Returns a deep copy of `value`. Parts that are not protocol values are not copied. An array that is referenced twice
+ * becomes two arrays, because the new owner may mutate one of them.
  */
 export const copied = (value: unknown): unknown => {
   const v = kindIfAny(value);

@@ -1,10 +1,10 @@
-/** Where two protocol values differ, for messages in words, and whether a change was made on both sides. */
+/** Locates differences between protocol values for error messages, and checks that both sides made the same change. */
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { isPlainObject, kindOf, type PlainObject } from '../../protocol/values/kind.js';
 import { equalValues } from './equality.js';
 
-/** A place where two values differ: the keys that lead to it, and what stands there (`undefined` for nothing). */
+/** A difference between two values: its key path, and each side's value there (`undefined` if absent). */
 export interface Difference {
   readonly path: readonly (string | number)[];
   readonly left: unknown;
@@ -19,9 +19,9 @@ type Table = MapValue<string | number, unknown>;
 export const firstDifference = (a: unknown, b: unknown): Difference | undefined => differenceAt(a, b, []);
 
 /**
- * Whether `other` equals `after` wherever `after` differs from `before`, skipping what `before` and `after` share, so
- * that the cost follows the change; `undefined` if so, otherwise the first difference of `after` (left) and `other`
- * (right). Sizes of maps are compared too. A `before` that is `undefined` shares nothing.
+ * Checks that `other` equals `after` in every part that changed since `before`, at a cost proportional to the change.
+ * Also compares map sizes. Returns the first difference between `after` (left) and `other` (right), or `undefined` if
+ * there is none. If `before` is `undefined`, everything counts as changed.
  */
 export const changedEqual = (before: unknown, after: unknown, other: unknown): Difference | undefined =>
   equalChanges(before, after, other, other) ? undefined : changeAt(before, after, other, []);
@@ -55,7 +55,7 @@ const firstInObjects = (a: PlainObject, b: PlainObject, path: Path): Difference 
   return undefined;
 };
 
-/** What an object has itself at `key`; what it inherits is no part of its value. */
+/** Reads an own property. Inherited properties are not part of a value. */
 const ownAt = (o: PlainObject, key: string): unknown => (Object.hasOwn(o, key) ? o[key] : undefined);
 
 /** The difference of two objects of which only one has `key`. */
@@ -75,8 +75,8 @@ const firstInMaps = (a: Table, b: Table, path: Path): Difference | undefined => 
 };
 
 /**
- * Whether `a` and `b` are equal wherever `a` differs from `aBefore`, or `b` from `bBefore`: `changedEqual` both ways,
- * in one walk. Nearly always so, and so this makes neither paths nor kinds.
+ * Whether `a` and `b` are equal in every part in which `a` differs from `aBefore`, or `b` from `bBefore`. This is
+ * `changedEqual` in both directions, in one traversal. It builds no paths, because the values are almost always equal.
  */
 export const equalChanges = (aBefore: unknown, a: unknown, bBefore: unknown, b: unknown): boolean => {
   if (a === b || (aBefore === a && bBefore === b)) return true;
@@ -88,7 +88,7 @@ export const equalChanges = (aBefore: unknown, a: unknown, bBefore: unknown, b: 
     if (isPlainObject(aBefore) && isPlainObject(a) && isPlainObject(bBefore) && isPlainObject(b))
       return equalChangesOfObjects(aBefore, a, bBefore, b);
   }
-  // Throws where it is of no kind, as the comparison does for the others.
+  // Throw if `aBefore` is unsupported, as `equalValues` does for `a` and `b`.
   if (aBefore !== undefined) kindOf(aBefore);
   return equalValues(a, b);
 };
@@ -111,7 +111,7 @@ const equalChangesOfObjects = (aBefore: PlainObject, a: PlainObject, bBefore: Pl
   return keys === 0;
 };
 
-/** Only what has parts can share some with what was there. */
+/** Only a container can share structure with its previous version. */
 const hasParts = (value: unknown): boolean => isObject(value) && !(value instanceof Uint8Array);
 
 const equalReplacements = (aBefore: unknown, a: unknown, bBefore: unknown, b: unknown): boolean =>
@@ -183,6 +183,6 @@ const changeInMaps = (before: Table, after: Table, other: Table, path: Path): Di
     const d = changeAt(before.get(key), after.get(key), other.get(key), [...path, key]);
     if (d !== undefined) return d;
   }
-  // Equal where `after` changed, and yet of another size: they differ somewhere else.
+  // The changed entries match, so a different size means a difference elsewhere.
   return after.size === other.size ? undefined : firstInMaps(after, other, path);
 };

@@ -1,12 +1,12 @@
-/** Deep equality of protocol values; identity comes first, so that what two values share costs nothing. */
+/** Deep equality of protocol values. It checks identity first, so shared structure costs nothing. */
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { isPlainObject, kindOf, type PlainObject, unsupported } from '../../protocol/values/kind.js';
 import { equalBytes } from '../../spec/bytes.js';
 
 /**
- * Whether `a` and `b` are the same value: primitives as a `Set` tells them apart (0 and -0 are one number, and NaN is
- * itself), bytes by content, objects by their own keys in any order (`{ x: undefined }` is not `{}`). Throws
- * `UnsupportedValue` where two different objects of another class meet.
+ * Deep equality. Primitives compare as in a `Set` (0 equals -0, and NaN equals NaN), bytes by content, and objects by
+ * their own keys in any order (`{ x: undefined }` differs from `{}`). Throws `UnsupportedValue` for anything that is
+ * not a protocol value, unless both sides are the same object.
  */
 export const equalValues = (a: unknown, b: unknown): boolean => {
   if (a === b) return true;
@@ -19,14 +19,14 @@ export const equalValues = (a: unknown, b: unknown): boolean => {
   throw unsupported(a);
 };
 
-/** At least one of the two is no object, and they are not identical. */
+/** For two values that are not identical, and not both objects. */
 const equalPrimitives = (a: unknown, b: unknown): boolean => {
   kindOf(a);
   kindOf(b);
   return Number.isNaN(a) && Number.isNaN(b);
 };
 
-/** `false`, since `value` is of another kind than what it meets; throws if it is of no kind at all. */
+/** The result for values of different kinds. Throws if `value` is not a protocol value. */
 const checked = (value: object): false => {
   kindOf(value);
   return false;
@@ -38,7 +38,7 @@ const equalArrays = (a: readonly unknown[], b: readonly unknown[]): boolean => {
   return true;
 };
 
-/** What a plain object may give for a key that is not its own: `toString`, `__proto__`, or nothing. */
+/** Whether a lookup may have missed, or found an inherited property such as `toString` or `__proto__`. */
 const mayBeInherited = (value: unknown): boolean =>
   value === undefined || typeof value === 'function' || value === Object.prototype;
 

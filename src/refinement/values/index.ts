@@ -1,7 +1,7 @@
 /**
- * Values of protocols and abstractions: primitives, bytes, arrays, plain readonly objects, and the maps of
- * src/protocol/maps, nested. How they are compared, shown to people and written to files. Anything else (a native Map,
- * a Set, a class) throws `UnsupportedValue`: the checks would not see what it holds.
+ * Compares, prints and serializes protocol values: nested primitives, bytes, arrays, plain objects, and the maps of
+ * src/protocol/maps. Anything else, such as a native Map or a class instance, throws `UnsupportedValue`, because the
+ * checks could not see its content.
  */
 
 export { UnsupportedValue } from '../../protocol/values/kind.js';

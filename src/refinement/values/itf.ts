@@ -1,16 +1,16 @@
 /**
- * Values in the Informal Trace Format of Apalache and Quint (Apalache's ADR-015): integers as `#bigint`, maps and
- * tuples tagged. Bytes are hexadecimal strings; what is absent is `None`.
+ * Converts values to the Informal Trace Format (ITF) of Apalache and Quint (Apalache's ADR-015). Integers become
+ * `#bigint`, maps and tuples are tagged, bytes become hexadecimal strings, and null and undefined become `None`.
  */
 import { kindOf } from '../../protocol/values/kind.js';
 
-/** What is absent. */
+/** An absent optional value in ITF. */
 export const itfNone = { tag: 'None', value: { '#tup': [] } };
 
-/** What may be absent, and is not. */
+/** A present optional value in ITF. */
 export const itfSome = (value: unknown): unknown => ({ tag: 'Some', value });
 
-/** A value of a protocol in ITF. */
+/** Converts a protocol value to the Informal Trace Format (ITF) of Apalache and Quint. */
 export const toItf = (value: unknown): unknown => {
   const v = kindOf(value);
   switch (v.kind) {
@@ -33,6 +33,6 @@ export const toItf = (value: unknown): unknown => {
 const primitive = (value: unknown): unknown => {
   if (value === undefined || value === null) return itfNone;
   if (typeof value === 'bigint' || Number.isInteger(value)) return { '#bigint': String(value) };
-  // The format has no other numbers.
+  // ITF supports only integers.
   return typeof value === 'number' ? String(value) : value;
 };

@@ -1,4 +1,4 @@
-/** A large value as many small comparisons, however its maps, arrays and objects are nested. */
+/** Splits the comparison of a large value into many small ones, however its containers are nested. */
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { isPlainObject, kindOf, type PlainObject } from '../../protocol/values/kind.js';
@@ -9,10 +9,10 @@ export type Place = readonly (string | number)[];
 
 type Table = MapValue<string | number, unknown>;
 
-/** A value of at most so many parts, at any depth, is compared at once. */
+/** A value with at most this many parts, at any depth, is compared in one go. */
 const smallPartsMax = 64;
 
-/** Of a byte string or a text, so many bytes or characters count as one part. */
+/** In a string or byte string, this many characters or bytes count as one part. */
 const lengthPerPart = 1024;
 
 /** A map, an array or a plain object, by key. */
@@ -43,7 +43,7 @@ const entriesOf = (value: unknown): Iterable<readonly [string | number, unknown]
   return partsOf(value) === undefined ? [] : Object.entries(value as PlainObject);
 };
 
-/** What is left of `room` beside the parts of `value`; negative where they are more. */
+/** Subtracts the parts of `value` from the budget `room`. Stops counting once the result is negative. */
 const roomBeside = (value: unknown, room: number): number => {
   if (typeof value === 'string' || value instanceof Uint8Array) return room - Math.floor(value.length / lengthPerPart);
   const parts = partsOf(value);
@@ -53,12 +53,12 @@ const roomBeside = (value: unknown, room: number): number => {
   return left;
 };
 
-/** Whether `value` has few parts; in time that does not grow with its maps and arrays. */
+/** Whether `value` has few parts. The cost does not grow with the size of its maps and arrays. */
 export const isSmall = (value: unknown): boolean => roomBeside(value, smallPartsMax) >= 0;
 
 /**
- * The places of the parts of `value`, and so on within each that is not small. Skips the entries of a map that `other`
- * shares. Holds `value` and `other` until the last place.
+ * Yields the path of each part of `value`, and recurses into parts that are not small. Skips a `BytesMap` that `other`
+ * shares. Keeps both values alive until the iteration ends.
  */
 export function* placesIn(value: unknown, place: Place = [], other?: unknown): Generator<Place> {
   if (value instanceof BytesMap && value.isSharedWith(other)) return;
@@ -70,9 +70,8 @@ export function* placesIn(value: unknown, place: Place = [], other?: unknown): G
 }
 
 /**
- * How `a` and `b` differ at `place`: in anything where the part of `a` is small or has no parts, else in its kind, its
- * size or the names of its fields. Values are equal if they differ neither at the empty place nor at any of
- * `placesIn(a)`.
+ * Compares `a` and `b` at `place`. If `a` has a large container there, it compares only the kind, size and field names.
+ * Two values are equal if they match at the empty path and at every path of `placesIn(a)`.
  */
 export const differenceAtPlace = (a: unknown, b: unknown, place: Place): Difference | undefined => {
   const left = place.reduce(partAt, a);
@@ -81,7 +80,7 @@ export const differenceAtPlace = (a: unknown, b: unknown, place: Place): Differe
   if (parts !== undefined && kindOf(left).kind === kindOf(right).kind) {
     const size = partsOf(right)?.size;
     if (size !== parts.size) return { path: [...place, 'size'], left: parts.size, right: size };
-    // A field that is `undefined` would be taken for one that is not there.
+    // Compare field names here, because later lookups cannot distinguish an `undefined` field from a missing one.
     if (kindOf(left).kind !== 'object' || [...parts.keys()].every((key) => Object.hasOwn(right as object, key)))
       return undefined;
   }
