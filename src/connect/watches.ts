@@ -17,6 +17,9 @@ import type { StartWatch } from './watch.js';
 
 const connectionWatchesMax = 4096;
 
+/** Thousands of first calls at once would fail as overloaded. */
+const startingMax = 256;
+
 const noRoom = (holder: string, limit: number): CallError =>
   new CallError({
     tag: 'NoRoom',
@@ -34,6 +37,8 @@ export class Watches {
   readonly #service: Definition | undefined;
   /** Each running watch, with the function that cancels its subscription. */
   readonly #running = new Map<LatestValues<unknown>, (() => void) | undefined>();
+  /** The most recent first calls. A new one waits for the oldest. */
+  readonly #starting: Promise<unknown>[] = [];
   #port: Promise<E.Either<string, WatchPort>> | undefined;
   #isClosed = false;
 
@@ -97,8 +102,11 @@ export class Watches {
       refuse(`a watched request may have ${watchedBytesMax} bytes, not ${request.length}: use shorter arguments`);
     if (this.#running.size >= connectionWatchesMax) throw noRoom('this connection', connectionWatchesMax);
     this.#running.set(values, undefined);
+    const turn = this.#starting.length < startingMax ? undefined : this.#starting.shift();
     // Later reads retry forever. An ordinary call reports a wrong address, key or service with its usual error.
-    await call(tag, ...positional);
+    const first = Promise.resolve(turn).then(async () => void (values.hasEnded || (await call(tag, ...positional))));
+    this.#starting.push(first.catch(() => undefined));
+    await first;
     if (values.hasEnded) return;
     this.#port ??= this.#open();
     const port = await this.#port;

@@ -109,6 +109,17 @@ describe('a watch', () => {
     expect(values).toEqual([0, 1, 2, 3]);
   });
 
+  it('takes turns with the others while the leader is silent', () => {
+    const world = new World();
+    const watches = Array.from({ length: 32 }, () => world.watch());
+    world.run(50);
+    world.isConnected = false;
+    world.write(50);
+    world.renew(4);
+    expect(world.reads).toBe(2 * 32);
+    expect(watches.every(({ values }) => values.at(-1) === 1)).toBe(true);
+  });
+
   it('is refused by a full leader, until others end or expire', () => {
     const world = new World();
     const [first] = Array.from({ length: nodeWatchesMax / 64 }, () => world.watch(new Uint8Array(watchedBytesMax)));

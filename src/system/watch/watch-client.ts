@@ -41,6 +41,9 @@ interface Watch extends Subscription {
 /** After this many unanswered renewals a watch reads. That finds new members, and makes an idle cluster elect a leader. */
 const silentRenewalsMax = 2;
 
+/** Per renewal. The leader may be silent because it is overloaded, and a read from every watch would keep it so. */
+const silentReadsMax = 16;
+
 /** The watches of one socket. */
 export class WatchClient {
   readonly #parts: WatchClientParts;
@@ -74,7 +77,12 @@ export class WatchClient {
   /** Call it every `renewalMs`. */
   renew(): void {
     for (const ids of batchesOf([...this.#watches.keys()])) this.#send(this.#parts.replicas(), { tag: 'renew', ids });
-    for (const watch of this.#watches.values()) if (watch.silentRenewals++ >= silentRenewalsMax) this.#read(watch);
+    for (const watch of this.#watches.values()) watch.silentRenewals++;
+    const silent = [...this.#watches.values()].filter(({ silentRenewals }) => silentRenewals > silentRenewalsMax);
+    for (const watch of silent.sort((a, b) => b.silentRenewals - a.silentRenewals).slice(0, silentReadsMax)) {
+      watch.silentRenewals = silentRenewalsMax;
+      this.#read(watch);
+    }
   }
 
   /** Takes an aside message. */
