@@ -220,6 +220,7 @@ export const serveNode = async <T extends HostTypes>(
       return {
         health,
         quota,
+        service: node.service,
         peers,
         isUnderstudy: understudy !== undefined,
         understudy,
