@@ -1,4 +1,4 @@
-/** IronRSM's public doors. */
+/** IronRSM's public entry point. */
 
 export { applications } from '../../src/replication/applications.js';
 export {

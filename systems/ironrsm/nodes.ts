@@ -1,7 +1,4 @@
-/**
- * The replicas of IronRSM without their host code: the protocol, what each of its steps must keep, and the constants
- * from a cluster's configuration.
- */
+/** Defines IronRSM's replicas without host code: the protocol, its step invariants, and its constants. */
 
 import type { ClusterDescription, NodeDefinition } from '../../src/refinement/definition.js';
 import type { StepInvariant } from '../../src/refinement/host/host-refinement.js';
@@ -15,7 +12,7 @@ import type { RsmTypes } from './refinement/types.js';
 import { type Configuration, type Parameters, parameterTable } from './shared/configuration.js';
 import { rsmCodec } from './shared/messages.js';
 
-/** What no single parameter shows. */
+/** Validates the constraints between parameters. */
 const mistakesIn = (p: Parameters): readonly string[] => {
   const mistakes: string[] = [];
   const notAbove = (low: keyof Parameters, high: keyof Parameters): void => {
@@ -37,13 +34,13 @@ const mistakesIn = (p: Parameters): readonly string[] => {
 const shared = serviceNodes<RsmTypes>({ parameters: parameterTable, mistakes: mistakesIn, hasLeft });
 
 /**
- * The constants of a cluster: defaults, and what its configuration says, without an application that is a module of the
- * user's. `Left`: one sentence for each mistake.
+ * Builds a cluster's constants from its configuration and the defaults. It does not load an application from a user's
+ * module. A `Left` has one sentence per error.
  */
 export const ironrsmConstants: (cluster: ClusterDescription) => E.Either<readonly string[], Configuration> =
   shared.constants;
 
-/** Judged on every node, on every step. */
+/** Checked on every step of every node. */
 const stepInvariants: readonly StepInvariant<Replica>[] = [
   {
     name: "a replica's promise and position never go back",
@@ -62,7 +59,7 @@ const stepInvariants: readonly StepInvariant<Replica>[] = [
   },
 ];
 
-/** What every replica is. */
+/** The definition of a replica, without host code. */
 export const ironrsmNodes: NodeDefinition<RsmTypes> = {
   ...shared,
   protocol: ironrsmProtocol,

@@ -1,4 +1,4 @@
-/** IronRSM as one value: what the command line, the checks and its tests are made from. */
+/** IronRSM's system definition, which the CLI, the checks and the tests use. */
 
 import { rsmLoading } from '../../src/replication/host/first-quorum.js';
 import { serviceParts } from '../../src/replication/system.js';
@@ -12,7 +12,7 @@ import type { RsmTypes } from './refinement/types.js';
 import { parameterTable } from './shared/configuration.js';
 import { rsmSchema } from './shared/messages.js';
 
-/** A log that all replicas execute. */
+/** A state machine replicated with Multi-Paxos. */
 export const ironrsm = defineSystem({
   ...serviceParts<RsmTypes>({ loading: rsmLoading, hasEtcd: true }),
   ...ironrsmNodes,

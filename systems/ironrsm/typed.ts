@@ -20,7 +20,7 @@ import type { RsmMessage } from './shared/messages.js';
 /** The service that a cluster with this configuration offers. It ignores the messages of Multi-Paxos. */
 export const rsmService = service as (c: Configuration) => Service<RsmSpec, RsmStep, RsmMessage>;
 
-/** What a client does to the world. */
+/** The side effects of a client core. */
 export type ClientEffects = client.ClientEffects<RsmMessage, Outcome>;
 
 /** A client and its session. It ignores the messages of Multi-Paxos. */
@@ -38,13 +38,13 @@ export class ClientPort extends ServicePort {
   declare protected readonly core: ClientCore;
   readonly #options: ClientOptions;
 
-  /** Takes over a transport, or takes a place on a shared socket. */
+  /** Takes over a transport, or attaches to a shared socket. */
   constructor(on: Transport<RsmMessage> | SharedSocket<RsmMessage>, options: ClientOptions) {
     super(on as Transport<ServiceMessage> | SharedSocket<ServiceMessage>, options);
     this.#options = options;
   }
 
-  /** One more client on this one's socket, with its options but for `choices`. Throws where the socket is closed. */
+  /** Creates another client on this socket, with `choices` overriding the options. Throws if the socket is closed. */
   override another(choices: client.SessionChoices = {}): ClientPort {
     return new ClientPort(this.socket, { ...this.#options, ...choices });
   }

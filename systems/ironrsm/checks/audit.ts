@@ -1,4 +1,4 @@
-/** IronRSM's journals under audit: what may be forgotten while they are read. */
+/** Audits IronRSM's journals, and prunes the ghost history as they are read to limit memory use. */
 
 import type { AuditedSystem, Retained } from '../../../src/checks/audit/index.js';
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
@@ -15,13 +15,13 @@ import { isOfClient, type Request, type RsmMessage } from '../shared/messages.js
 
 type RsmRetained = Retained<RsmTypes>;
 
-/** Operations below which no running replica sends or holds anything of a kind again. */
+/** Log positions below which the running replicas no longer hold or send certain data. */
 interface Floors {
-  /** Every running replica has executed these. */
+  /** Every running replica has executed the operations below this position. */
   readonly executed: number;
-  /** And truncated them: none votes for them, proposes or reports them. */
+  /** They have also truncated those below this position, and will not propose, vote for or report them. */
   readonly voted: number;
-  /** And dropped them from its log: none hands them to another. */
+  /** They have also dropped those below this position from their logs, and will not supply them. */
   readonly logged: number;
 }
 
@@ -42,9 +42,7 @@ const floorsOf = (running: readonly Replica[]): Floors => {
   };
 };
 
-/**
- * Operations that the states of replicas which ended still speak of, and that of a state on its way to another replica.
- */
+/** The positions that must be kept, because a stopped replica's state or an outbound state transfer refers to them. */
 const frozenIn = (ended: readonly Replica[], running: readonly Replica[]): ReadonlySet<number> => {
   const frozen = new Set<number>();
   for (const { acceptor, learner, executor, transfer } of ended) {
@@ -57,8 +55,8 @@ const frozenIn = (ended: readonly Replica[], running: readonly Replica[]): Reado
 };
 
 /**
- * Executed requests that replicas at `fold` or after it hold no reply to any more: those between the folds, and those
- * that `before` had.
+ * The executed requests that are no longer in the reply cache at `fold`. The candidates are those cached at `before`,
+ * and those executed in between.
  */
 const settledBetween = (
   before: Fold,
@@ -83,7 +81,7 @@ const openName = (client: EndPoint, token: number): string => `${client}#${token
 
 const closeName = (session: number): string => `close ${session}`;
 
-/** Of no client's packet. */
+/** A placeholder that matches no client packet. */
 const changeName = 'change';
 
 const nameOf = (r: Request): string => {
@@ -92,7 +90,7 @@ const nameOf = (r: Request): string => {
   return r.tag === 'open' ? openName(r.client, r.token) : closeName(r.session);
 };
 
-/** The request that a client's packet may have become; none where it becomes none. */
+/** The name of the request in a client's packet, or `undefined` if it carries none. */
 const nameIn = ({ source, message: m }: Packet<RsmMessage>): string | undefined => {
   if (m.tag === 'request') return requestName(m.session, m.seqno);
   if (m.tag === 'open') return openName(source, m.token);
@@ -112,7 +110,7 @@ const heldBy = (running: readonly Replica[]): ReadonlySet<string> => {
 const readsAt = (running: readonly Replica[]): ReadonlySet<string> =>
   new Set(running.flatMap(({ reads }) => [...reads.queue.items.values()].map((read) => readName(read.client, read))));
 
-/** Forgets reads that wait nowhere, and the application's states from before all others. */
+/** Drops the reads that no replica has queued, and the application states older than all remaining reads. */
 const forgetReads = (history: RsmHistory, spec: RsmSpec, waiting: ReadonlySet<string>): RsmSpec => {
   for (const name of history.reads.keys()) if (!waiting.has(name)) history.reads.delete(name);
   const reads = PersistentMap.of([...spec.reads].filter(([name]) => waiting.has(name)));
@@ -123,10 +121,10 @@ const forgetReads = (history: RsmHistory, spec: RsmSpec, waiting: ReadonlySet<st
 
 const noSteps: readonly Taken[] = [];
 
-/** Drops what lies below a floor that rises, once nobody speaks of it any more. */
+/** Drops the positions below a rising floor, once nothing refers to them. */
 class Sweep {
   #floor = 0;
-  /** Below the floor, and frozen when it passed. */
+  /** Positions below the floor that were still frozen at the last sweep. */
   readonly #kept = new Set<number>();
 
   to(floor: number, frozen: ReadonlySet<number>, drop: (opn: number) => void): void {
@@ -140,18 +138,17 @@ class Sweep {
 }
 
 /**
- * Forgets what no running replica can speak of again. An operation leaves 16 bytes, its place in the order; a session
- * leaves its number and its token.
+ * Prunes the history that no running replica can refer to again. An operation still costs 16 bytes, for its place in
+ * the order. A session keeps its ID and token.
  */
 class Forgetting {
-  /** Of the steps of the service below, nothing is kept that the floors of sessions say. */
+  /** The service steps below this position have been pruned. */
   #executed = 0;
   readonly #folds = new Sweep();
   readonly #votes = new Sweep();
   readonly #chosen = new Sweep();
   /**
-   * Packets of clients that nobody holds, and the operation below which all must be executed before nobody answers them
-   * any more.
+   * Client packets that no replica holds, each with the position that all replicas must reach before it can be dropped.
    */
   #unheld = new Map<Packet<RsmMessage>, number>();
 
@@ -170,7 +167,7 @@ class Forgetting {
     return forgetReads(retained.history, spec, reads);
   }
 
-  /** A reply is sent again only while its sender keeps it. What the spec's floors forbid needs no ghost. */
+  /** Only cached replies are resent, and the spec's floors reject older requests, so those need no ghost state. */
   #forgetSteps({ history, spec }: RsmRetained, floor: number): RsmSpec {
     const from = this.#executed;
     const [before, fold] = [history.folds[from], history.folds[floor]];
@@ -197,7 +194,7 @@ class Forgetting {
     });
   }
 
-  /** Below a ballot that every running replica promised nobody promises, and nobody votes. */
+  /** Once all running replicas have promised a higher ballot, an old ballot gets no more promises or votes. */
   #forgetPromises({ history, hosts }: RsmRetained, running: readonly Replica[]): void {
     const counted = new Set([...hosts.values()].map(({ proposer }) => ballotText(proposer.ballot)));
     for (const [text, [first]] of history.promises) {
@@ -208,9 +205,9 @@ class Forgetting {
   }
 
   /**
-   * A packet of a client is needed while somebody holds its request; then until every running replica has executed the
-   * operations that were proposed by then, one of which may hold it. Who receives it once more makes it known once
-   * more.
+   * Keeps a client's packet while any replica holds its request. After that, the request may still be in a proposal, so
+   * the packet stays until all running replicas have executed everything proposed by then. A packet that is received
+   * again is recorded again.
    */
   #forgetPackets(
     { history, keepFromOutside }: RsmRetained,
@@ -223,7 +220,7 @@ class Forgetting {
     const unheld = new Map<Packet<RsmMessage>, number>();
     keepFromOutside((packet) => {
       const { source, message } = packet;
-      // There are few, and the limits or the version that they ordered come from them.
+      // These are rare, and are needed to justify the cluster's limits and version.
       if (message.tag === 'change' || message.tag === 'upgrade') return true;
       if (message.tag === 'read') return reads.has(readName(source, message));
       const name = nameIn(packet);
@@ -238,7 +235,7 @@ class Forgetting {
   }
 }
 
-/** What `ironkeel audit` runs on journals of IronRSM; `forget` is of one audit. */
+/** IronRSM's part of `ironkeel audit`. `forget` is stateful, so call this once per audit. */
 export const ironrsmAudit = (): AuditedSystem<RsmTypes> => {
   const forgetting = new Forgetting();
   return {

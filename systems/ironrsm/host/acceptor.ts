@@ -1,4 +1,4 @@
-/** The acceptor: what this replica promised and voted for (IronFleet, SOSP 2015, section 5.1.2). */
+/** The acceptor, which holds this replica's promise and votes (IronFleet, SOSP 2015, section 5.1.2). */
 
 import type { Members } from '../../../src/replication/host/members.js';
 import {
@@ -13,7 +13,7 @@ import { type Ballot, ballotOrd, digestOf, type Message, type ReportedVote, stam
 import { actions } from './action.js';
 import type { Cluster, StepScope } from './service.js';
 
-/** One millisecond in so many is left out, so that the leader's clock overtakes a faster one. */
+/** The estimate loses 1 ms per period, so that the leader's stamps overtake a follower's fast clock. */
 const lagPeriodMs = 2048;
 
 /** A vote for a batch, with the digest that names it. */
@@ -23,7 +23,7 @@ export interface Vote {
   readonly digest: Uint8Array;
 }
 
-/** The acceptor's native state and its reactions. */
+/** The acceptor's mutable state and message handlers. */
 export class Acceptor {
   maxBal: Ballot = { seqno: 0, proposer: 0 };
   truncationPoint = 0;
@@ -31,16 +31,16 @@ export class Acceptor {
   checkpoints: number[];
   /** By operation number; none below the truncation point. */
   readonly votes = new Map<number, Vote>();
-  /** A time of the log, and this replica's clock when it heard of it (README.md, "The log's clock"). */
+  /** A log time, and the local time at which it arrived (README.md, "The log's clock"). */
   clock: { stamp: number; atMs: number; lastBatch?: SeenBatch } = { stamp: 0, atMs: 0 };
-  /** The lengths of all batches in `votes` together. */
+  /** The total size of the batches in `votes`. */
   voteBytes = 0;
-  /** The fewest operations that any replica is known to have executed, and the most. */
+  /** The minimum and maximum of `checkpoints`. */
   lowestCheckpoint = 0;
   highestCheckpoint = 0;
   /**
-   * What a majority is known to have executed. As those above it follows from `checkpoints`: asked for in every
-   * round, changed by heartbeats only.
+   * The position that a majority is known to have executed. It is cached, like the two above, because every scheduler
+   * round reads it but `checkpoints` rarely changes.
    */
   quorumCheckpoint = 0;
   readonly #cluster: Cluster;
@@ -54,7 +54,7 @@ export class Acceptor {
     this.checkpoints = cluster.replicas.map(() => 0);
   }
 
-  /** What the log's time is now, as this replica knows it. */
+  /** This replica's estimate of the log's current time. */
   logTime(): number {
     const elapsedMs = this.#scope.now - this.clock.atMs;
     return add(this.clock.stamp, elapsedMs - Math.floor(elapsedMs / lagPeriodMs));
@@ -78,7 +78,7 @@ export class Acceptor {
     const { ballot, sentMs } = message;
     if (ballot.proposer !== sender || !this.#mayVoteIn(ballot)) return;
     const order = ballotOrd.compare(ballot, this.maxBal);
-    // Once it has voted in the ballot, the proposer is past needing this promise.
+    // A vote in this ballot shows that the proposer already has its quorum of promises.
     if (order < 0 || (order === 0 && this.#votedIn(ballot))) return;
     if (order > 0) this.#raise(ballot);
     this.#scope.send(this.#cluster.replicas[sender] as EndPoint, {
@@ -96,7 +96,7 @@ export class Acceptor {
     const { ballot, opn, batch } = message;
     if (ballot.proposer !== sender || opn < this.truncationPoint || !this.#mayVoteIn(ballot)) return;
     const order = ballotOrd.compare(ballot, this.maxBal);
-    // A vote below what was promised could make a second value chosen.
+    // A vote below the promised ballot could let a second value be chosen.
     if (order < 0) return;
     if (order > 0) this.#raise(ballot);
     // The proposer stays within its own log, so it knows that a quorum executed everything below this point.
@@ -106,7 +106,7 @@ export class Acceptor {
     this.votes.set(opn, { ballot, batch, digest });
     this.voteBytes += batch.length - (before === undefined ? 0 : before.batch.length);
     this.#scope.touch('acceptor.votes', opn);
-    // A proposal that took long says less than this replica has counted since the one before.
+    // A delayed proposal must not set the estimate back.
     const stamp = stampOf(batch);
     if (stamp > this.logTime()) this.clock = { ...this.clock, stamp, atMs: this.#scope.now };
     if (this.#members.version >= measuredVersion && sender !== this.#cluster.myIndex && before?.digest !== digest)
@@ -115,7 +115,7 @@ export class Acceptor {
     this.#tell({ tag: '2b', ballot, opn, digest });
   }
 
-  /** A follower among three replicas decides by the proposer's vote and its own: no other follower needs to hear. */
+  /** With a quorum of two, a follower decides from the proposer's vote and its own, so it needs no other follower's. */
   #tell(vote: Message<'2b'>): void {
     const { replicas, me, myIndex, quorum } = this.#cluster;
     const { proposer } = vote.ballot;
@@ -127,7 +127,7 @@ export class Acceptor {
     }
   }
 
-  /** A replica lacks the batch of a vote that it heard of. */
+  /** Supplies a batch to a replica that has seen only its digest. */
   onBatchRequest(source: EndPoint, { ballot, opn }: Message<'batchRequest'>): void {
     const vote = this.votes.get(opn);
     if (vote === undefined || !ballotOrd.equals(vote.ballot, ballot)) return;
@@ -146,7 +146,7 @@ export class Acceptor {
 
   /** Action: drop the votes of operations that a quorum, and this replica, have executed. */
   truncate(opsComplete: number): boolean {
-    // What this replica lacks may be served from its own votes, once it hears that they were chosen.
+    // Keep the votes that this replica has not executed. They provide the batches once it learns they were chosen.
     const point = Math.min(opsComplete, this.quorumCheckpoint);
     if (point <= this.truncationPoint) return false;
     this.#scope.record(actions.truncate);
@@ -154,7 +154,7 @@ export class Acceptor {
     return true;
   }
 
-  /** Forgets the votes below `point`; nothing where `point` is not above the truncation point. */
+  /** Drops the votes below `point`, if that is above the truncation point. */
   truncateTo(point: number): void {
     const from = this.truncationPoint;
     if (point <= from) return;
@@ -168,7 +168,7 @@ export class Acceptor {
     }
   }
 
-  /** Begins anew in a configuration that starts at operation `since`: what was voted for in earlier ones is void. */
+  /** Resets the acceptor for a configuration that starts at position `since`. Earlier votes are void. */
   enter(first: Ballot, since: number): void {
     for (const opn of this.votes.keys()) this.#scope.touch('acceptor.votes', opn);
     this.votes.clear();
@@ -182,7 +182,7 @@ export class Acceptor {
     this.#scope.touch('acceptor');
   }
 
-  /** The end of the log: the operation number that does not fit any more. */
+  /** The first position that does not fit in the log. */
   logEnd(): number {
     return add(this.truncationPoint, this.#cluster.parameters.logLengthMax);
   }
@@ -195,7 +195,8 @@ export class Acceptor {
     this.#scope.touch('acceptor.votes', opn);
   }
 
-  // Elsewhere it may lack what was decided before; in a place that was another life's, what that one promised.
+  // Vote only in the current configuration, because the log that precedes another may be missing. That configuration
+  // must list this incarnation: an earlier one may have made promises that are now lost.
   #mayVoteIn(ballot: Ballot): boolean {
     return this.#members.includeMe && this.#members.hold(ballot);
   }

@@ -1,9 +1,9 @@
-/** What a replica records of what it did: the actions of README.md by name. */
+/** The actions that a replica reports to the judge, named as in README.md. */
 
 import type { ActionRecord } from '../../../src/host/action-record.js';
 import type { ServiceAction } from '../../../src/replication/host/action.js';
 
-/** The actions that carry nothing, made once: records cost no allocation. */
+/** The actions without a witness. They are shared, so recording them allocates nothing. */
 export const actions = {
   enterNewView: { action: 'enterNewView' },
   enterPhase2: { action: 'enterPhase2' },
@@ -18,9 +18,8 @@ export const actions = {
 } as const;
 
 /**
- * One action of a replica, in the order in which it happened. `process`: it consumed a packet. The others' witnesses:
- * how many requests a nomination took from the queue; what was told of the state; whom a progress check asked; who is
- * to lead next; the position until which a tick is owed.
+ * An action of a replica. `process` consumes a packet. The witnesses are the request count for `nominate`, the digest
+ * for `tellDigest`, the peers asked for `checkProgress`, the next leader for `handOver`, and the position for `tick`.
  */
 export type ReplicaAction = ActionRecord<
   keyof typeof actions | ServiceAction['action'] | 'nominate' | 'checkProgress' | 'handOver' | 'tick'

@@ -1,6 +1,6 @@
 /**
- * The election: which view is current, who suspects it, and which requests it owes an execution (IronFleet, SOSP 2015,
- * section 5.1.3).
+ * Leader election: the current view, the replicas that suspect it, and the requests that it has yet to execute
+ * (IronFleet, SOSP 2015, section 5.1.3).
  */
 
 import { insertAscending } from '../../../src/replication/host/cluster.js';
@@ -22,7 +22,7 @@ import { actions } from './action.js';
 import type { Cluster, StepScope } from './service.js';
 import type { Timers } from './timers.js';
 
-/** The election's native state and its reactions. */
+/** The election's mutable state and message handlers. */
 export class Election {
   view: Ballot = { seqno: 1, proposer: 0 };
   epochEndMs = 0;
@@ -46,7 +46,7 @@ export class Election {
     this.epochLengthMs = cluster.parameters.viewTimeoutMs;
   }
 
-  /** Holds a request until it is executed; says whether it did. Not where it is held already, or too much is. */
+  /** Holds a request until it is executed. Returns `false` if it is already held or the tables are full. */
   hold(request: Request): boolean {
     const count = this.fresh.size + this.waiting.size;
     const bytes = this.fresh.bytes + this.waiting.bytes;
@@ -58,22 +58,20 @@ export class Election {
     return true;
   }
 
-  /** A request had its turn: it is held no longer, nor what its key held before it. */
+  /** Releases a request whose batch was executed, or an earlier request under the same key. */
   forget(request: Request): void {
     const key = this.#keyOf(request);
     if (isSettled(this.fresh.get(key), request)) this.#drop(this.fresh, 'election.fresh', key);
     if (isSettled(this.waiting.get(key), request)) this.#drop(this.waiting, 'election.waiting', key);
   }
 
-  /** Keeps only what is owed. */
+  /** Drops the requests that can no longer execute. */
   keepOwed(): void {
     this.#keepOwed(this.fresh, 'election.fresh');
     this.#keepOwed(this.waiting, 'election.waiting');
   }
 
-  /**
-   * The requests held, one for each key, in the order in which a new ballot queues them; an array of the caller's own.
-   */
+  /** Returns the held requests as a new array, one per key, in the order in which a new ballot queues them. */
   held(): Request[] {
     const byKey = new Map(this.waiting);
     for (const [key, request] of this.fresh) byKey.set(key, request);
@@ -88,7 +86,7 @@ export class Election {
     return [...executes, ...others.map(([, request]) => request)];
   }
 
-  /** Begins the first view of a configuration, which `proposer` is to lead. */
+  /** Enters the first view of a configuration, led by `proposer`. */
   enter(first: Ballot, proposer: number): void {
     this.view = { seqno: seqnoAfter(first.seqno), proposer };
     this.suspectors = [];
@@ -100,11 +98,11 @@ export class Election {
     const order = ballotOrd.compare(message.view, this.view);
     if (order > 0) this.#enterView(message.view, message.suspicious ? [sender] : []);
     else if (order === 0 && message.suspicious) this.#suspect(sender);
-    // A suspicion that has passed must not count together with one of today.
+    // A withdrawn suspicion must not add up with later ones to a quorum.
     else if (order === 0) this.#trust(sender);
   }
 
-  /** The view is timed: at the end of an epoch it is suspected if something is still owed from before the epoch. */
+  /** Ends an epoch, and suspects the view if a request from before the epoch is still pending. */
   endEpoch(): void {
     this.#keepOwed(this.waiting, 'election.waiting');
     this.#keepGrantable();
@@ -126,7 +124,7 @@ export class Election {
     return true;
   }
 
-  /** Action: leave a view that is this replica's own to `to`, and send whoever waits there. */
+  /** Action: transfer leadership to `to`, and redirect the waiting clients. */
   handOver(to: number): void {
     const { seqno, proposer } = this.view;
     this.#scope.record({ action: 'handOver', witness: to });
@@ -144,7 +142,7 @@ export class Election {
     for (const [key, request] of held) if (!this.#executor.owes(request)) this.#drop(held, component, key);
   }
 
-  // Whoever was refused a session may have left its question here: no leader is to blame for that.
+  // An `open` may still be held here after it was refused for lack of room. It must not depose a working leader.
   #keepGrantable(): void {
     const { opsComplete, sessions, time } = this.#executor;
     if (opsComplete === this.#timers.opsAtLastCheck) return;
@@ -157,7 +155,7 @@ export class Election {
     this.#scope.touch(component, key);
   }
 
-  // Who is no member has no part in this.
+  // A non-member has index -1, and its suspicion does not count.
   #suspect(index: number): void {
     if (index >= 0 && insertAscending(this.suspectors, index)) this.#scope.touch('election');
   }
@@ -175,8 +173,8 @@ export class Election {
     return { seqno: seqnoAfter(seqno), proposer: 0 };
   }
 
-  // A longer epoch each time, so that some view lasts long enough once the network is timely again. A view that
-  // left nothing waiting was long enough: else a leader that dies after some hand-overs would be suspected late.
+  // Double the epoch in each view, so that some view lasts long enough once the network is timely. Reset it first if no
+  // request is waiting. Otherwise leadership transfers would inflate it, and delay the detection of a dead leader.
   #enterView(view: Ballot, suspectors: number[]): void {
     this.view = view;
     this.suspectors = suspectors;
@@ -206,13 +204,13 @@ export class Election {
   }
 }
 
-/** Whether what is held under a key makes it needless to hold `request` too: it is the same one, or a later one. */
+/** Whether `held` is the same request as `request` or a later one, so that `request` need not be held. */
 const isCovered = (held: Request | undefined, request: Request): boolean => {
   if (held?.tag !== 'execute' || request.tag !== 'execute') return held !== undefined;
   return held.seqno >= request.seqno;
 };
 
-/** Whether what is held under the key of `request` is that request, or an earlier one. */
+/** Whether `held` is the same request as `request` or an earlier one. */
 const isSettled = (held: Request | undefined, request: Request): boolean => {
   if (held?.tag !== 'execute' || request.tag !== 'execute') return held !== undefined;
   return held.seqno <= request.seqno;

@@ -1,6 +1,6 @@
 /**
- * A replica of IronRSM as a machine runs it: imperative, over native maps and arrays (IronFleet, SOSP 2015, section
- * 5.1.4). It is written from README.md alone; `refinement/host.ts` ties it to the protocol, step by step.
+ * IronRSM's imperative host, built on native maps and arrays (IronFleet, SOSP 2015, section 5.1.4). It is written from
+ * README.md, independently of the protocol. `refinement/host.ts` maps it to the protocol.
  */
 import { afterOthers, type Host } from '../../../src/host/host.js';
 import { Scheduler } from '../../../src/host/scheduler.js';
@@ -41,14 +41,14 @@ export { ApplicationFailure } from '../../../src/replication/host/application-fa
 export { StateDiffers } from '../../../src/replication/host/comparison.js';
 export type { ReplicaAction } from './action.js';
 
-/** What replicas say to each other. */
+/** The messages between replicas. */
 type ReplicaMessage = Exclude<
   RsmMessage,
   | { tag: 'open' | 'opened' | 'noRoom' | 'close' | 'request' | 'reply' | 'refused' | 'ended' | 'redirect' }
   | { tag: 'statusRequest' | 'status' | 'read' | 'answer' | 'change' | 'upgrade' }
 >;
 
-/** The host of one replica. Others may look at its roles, and must not change them. */
+/** The host of one replica. Callers may read its roles, but must not change them. */
 export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   readonly members: Members;
   readonly proposer: Proposer;
@@ -70,10 +70,10 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   readonly #received = processActions(false);
   readonly #toSelf = processActions(true);
   #unfinished = false;
-  /** Whether the last step ended with its packets, and left the actions to a later one. */
+  /** Whether the last step only processed packets, and deferred its other actions. */
   #hasPutOff = false;
 
-  /** The replica at `me` as it starts: no member where the configuration does not name it. */
+  /** Creates the replica at `me`. It starts as a non-member if the configuration does not list it. */
   constructor(configuration: Configuration, me: EndPoint) {
     const { app } = configuration;
     const service: Service = new ServiceHost(configuration, me);
@@ -83,7 +83,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     this.#scope = scope;
     this.timers = newTimers(cluster.parameters);
     this.firstQuorum = new FirstQuorum(cluster);
-    // Each looks at those before it and changes only itself; what follows from that for others, this host tells them.
+    // Each role reads the roles created before it and changes only itself. The host propagates effects between them.
     this.members = service.members;
     this.acceptor = new Acceptor(cluster, scope, this.members);
     this.learner = new Learner(cluster, scope, this.acceptor.votes);
@@ -99,13 +99,13 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /**
-   * One macro step: take what came, then act until nothing is enabled; after a vote for a long batch, in a later one.
-   * Throws `ApplicationFailure` and `StateDiffers`.
+   * One macro step: processes the received packets, then runs the enabled actions. After a vote for a large batch, it
+   * may defer them to a later step. Throws `ApplicationFailure` and `StateDiffers`.
    */
   next(io: RsmIo): void {
     const packets = io.receiveAll(this.#packetsMax);
     this.#scope.begin(io, io.clock());
-    // What was put off may change the members, and only then does the call of their leader count.
+    // Run deferred actions first. They may enter a new configuration, whose leader's 1a would otherwise be ignored.
     if (this.#hasPutOff && packets.some(({ message: { tag } }) => tag !== '2a' && tag !== '2b')) this.#scheduler.run();
     for (let i = 0; i < packets.length; i++) {
       const packet = packets[i] as (typeof packets)[number];
@@ -119,8 +119,9 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /**
-   * Clients wait for a follower's vote, and not for it to execute: it may lag by as much as the pipeline holds. A
-   * heartbeat that is due goes with the vote, for a durable replica would write once more for it.
+   * Whether to send a vote before executing. Clients wait for a follower's vote but not its execution, so it may lag by
+   * up to the pipeline's depth. Nothing is deferred if a heartbeat is due, because a separate step for the heartbeat
+   * would cost a durable replica another sync.
    */
   #votesFirst(packets: readonly Packet<RsmMessage>[]): boolean {
     if (this.proposer.isMine() || this.#scope.now >= this.timers.nextHeartbeatMs) return false;
@@ -131,8 +132,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /**
-   * The earliest timer; at once where the last step put something off, or ended before everything was done, or it is
-   * to hand over. A quiet replica wakes only for ticks and for fewer heartbeats.
+   * The time of the earliest timer. The replica wakes at once if it has deferred or unfinished work, or must transfer
+   * leadership. An idle replica wakes only for ticks and less frequent heartbeats.
    */
   wakeAtMs(): number {
     if (this.#hasPutOff) return afterOthers;
@@ -146,26 +147,26 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /**
-   * Others send one heartbeat a step at most. With room for these, whoever is no slower than they are has `receiveMax`
-   * left for all the rest, however many they are and however often they beat.
+   * Each peer sends at most one heartbeat per step. Reserving room for those leaves `receiveMax` for other packets, as
+   * long as this replica steps as fast as its peers.
    */
   get #packetsMax(): number {
     return this.#cluster.parameters.receiveMax + this.#cluster.others.length + this.members.outsiders.size;
   }
 
-  /** This replica is about to stop: in its next step it leaves the view that it leads. Whether it leads one. */
+  /** Schedules a leadership transfer for the next step. Returns `false` unless this replica leads and has peers. */
   handOver(): boolean {
     this.#successor.isWanted = this.proposer.leading() && this.#cluster.others.length > 0;
     return this.#successor.isWanted;
   }
 
-  /** Whether this replica was removed, and a majority of the members has executed as much as it needs to go on. */
+  /** Whether this replica was removed, and a majority of the members has reached the new configuration. */
   get hasLeft(): boolean {
     return this.members.excludeMe && this.acceptor.quorumCheckpoint >= this.members.current.since;
   }
 
-  // Nothing is owed to a client, proposed, suspected, known to be missing or on its way, and a progress check has seen
-  // that it stays so.
+  // Idle means that nothing is held, proposed, suspected, missing or in transfer, and that nothing was executed since
+  // the last progress check.
   #isQuiet(): boolean {
     const { opsComplete } = this.executor;
     return (
@@ -181,7 +182,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     );
   }
 
-  // What frees room in the pipeline stands before what fills it.
+  // Actions that free pipeline slots run before those that fill them.
   #newScheduler(): Scheduler {
     const inOrder = [
       { name: 'enterNewView', run: () => this.#enterNewView() },
@@ -216,7 +217,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     this.#scope.drainToSelf(this.#consumeToSelf);
   }
 
-  /** Consumes one packet. Only replicas speak the replicas' messages; what is out of place is ignored. */
+  /** Consumes one packet. Ignores messages meant for clients, and replica messages from unknown senders. */
   #process(source: EndPoint, message: RsmMessage): void {
     switch (message.tag) {
       case 'open':
@@ -255,14 +256,14 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
         this.acceptor.on1a(sender, message);
         break;
       case '1b':
-        // Below its truncation point an acceptor tells of no votes, so nothing may be proposed there.
+        // An acceptor reports no votes below its truncation point, so a proposal there could contradict a chosen batch.
         if (this.proposer.on1b(sender, message)) this.acceptor.truncateTo(message.truncationPoint);
         break;
       case '2a':
         this.acceptor.on2a(sender, message);
         break;
       case '2b':
-        // What another configuration votes for here is void, or follows on what this replica lacks.
+        // Another configuration's vote is either void, or follows a part of the log that this replica lacks.
         if (this.executor.awaits(message.opn) && this.members.hold(message.ballot)) this.learner.on2b(sender, message);
         break;
       case 'batchRequest':
@@ -291,7 +292,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     }
   }
 
-  /** Of who is no member, or not yet known as one: it lacks the news, or has some. */
+  /** Handles a replica that is not a member of this configuration. Either side may be the one that is behind. */
   #processOfOutsider(source: EndPoint, message: ReplicaMessage): void {
     switch (message.tag) {
       case 'heartbeat':
@@ -316,7 +317,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     if (this.members.includeMe) this.#scope.send(outsider, this.#heartbeatMessage());
   }
 
-  /** What was decided anybody may hand on. */
+  /** Any known replica may supply decided batches and states. */
   #processTransfer(source: EndPoint, message: TransferMessage): void {
     const before = this.members.current;
     if (!this.#service.onTransfer(source, message)) return;
@@ -334,7 +335,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   #onHeartbeat(source: EndPoint, sender: number, message: Message<'heartbeat'>): void {
-    // It may be of a life whose memory is gone.
+    // A heartbeat from an earlier configuration may come from an incarnation whose state is now lost.
     if (configurationOf(message.view) < this.members.current.configuration) return;
     this.acceptor.reported(sender, message.opsComplete);
     this.#successor.heard(source, this.#scope.now);
@@ -343,7 +344,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     if (this.members.hold(message.view)) this.election.onHeartbeat(sender, message);
   }
 
-  /** A replica that does not belong says where it is; false where that is ahead: it was removed, and knows more. */
+  /** Handles a non-voter's `join`. Returns `false` if it is ahead, as when only it knows of its own removal. */
   #onJoin(source: EndPoint, message: Message<'join'>): boolean {
     if (message.configuration > this.members.current.configuration) {
       this.transfer.isAhead(source);
@@ -353,14 +354,14 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     return true;
   }
 
-  // Who cannot propose it holds it all the same: that is how it comes to suspect a leader that does not execute it.
+  // Followers hold requests too, so that they come to suspect a leader that does not execute them.
   #hold(request: Request): void {
     const { view } = this.election;
     const isMine = this.proposer.isMine();
     if (isOfClient(request) && !isMine && view.proposer !== this.#cluster.myIndex) {
       this.#scope.send(request.client, { tag: 'redirect', view });
     }
-    // What others proposed is held no longer, and stays in the queue until its turn.
+    // The queue needs its own limit: a request executed from another leader's proposal is released but stays queued.
     if (isMine && !this.proposer.hasRoomFor(request)) return;
     if (this.election.hold(request) && isMine) this.proposer.enqueue(request);
   }
@@ -402,13 +403,13 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     this.learner.drop(opsComplete - 1);
     this.transfer.executed(opsComplete);
     this.#ticker.executed(requests);
-    // Also those that were not executed: their clients ask again if they still want it.
+    // Also release the requests that were skipped. Their clients retry if necessary.
     for (let i = 0; i < requests.length; i++) this.election.forget(requests[i] as Request);
     this.#enterConfiguration(before);
     return true;
   }
 
-  /** Where the log led to another configuration, votes, promises and views begin anew. */
+  /** Resets votes, promises and the view if the log has entered a new configuration. */
   #enterConfiguration(before: Membership): void {
     const { configuration, since } = this.members.current;
     if (configuration === before.configuration) return;
@@ -420,7 +421,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     this.election.enter(first, this.#firstLeader(before));
   }
 
-  /** Who led goes on, unless it was removed, or is another life, which has to catch up: then the one after it does. */
+  /** The leader stays, unless it was removed or is a new incarnation that must catch up. Then the next member leads. */
   #firstLeader(before: Membership): number {
     const { members } = this.members.current;
     const { proposer } = this.election.view;
@@ -452,7 +453,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     if (!this.#successor.isWanted) return false;
     this.#successor.isWanted = false;
     const to = this.#successor.choose(this.acceptor.checkpoints);
-    // A packet of this step may have ended its lead.
+    // A packet in this step may have deposed this replica.
     if (to === undefined || !this.proposer.leading()) return false;
     this.election.handOver(to);
     return true;

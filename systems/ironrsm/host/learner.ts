@@ -1,4 +1,4 @@
-/** The learner: who voted for what in the highest ballot that it has seen (IronFleet, SOSP 2015, section 5.1.2). */
+/** The learner, which counts the votes of the highest ballot it has seen (IronFleet, SOSP 2015, section 5.1.2). */
 import { TurnoverMap } from '../../../src/host/turnover-map.js';
 import { insertAscending } from '../../../src/replication/host/cluster.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
@@ -11,11 +11,11 @@ export interface Slot {
   readonly digest: Uint8Array;
   /** Indices of the voters, ascending. Grows in place. */
   readonly senders: number[];
-  /** Null until another replica supplied it; the replica's own vote mostly holds it too. Set in place. */
+  /** Null unless a peer supplied it. The batch usually comes from this replica's own vote instead. Set in place. */
   batch: Uint8Array | null;
 }
 
-/** The learner's native state and its reactions. */
+/** The learner's mutable state and message handlers. */
 export class Learner {
   maxBal: Ballot = { seqno: 0, proposer: 0 };
   /** By operation number. */
@@ -24,7 +24,7 @@ export class Learner {
   readonly #scope: StepScope;
   readonly #votes: ReadonlyMap<number, Vote>;
 
-  /** `votes`: this replica's own. */
+  /** `votes` are those of this replica's acceptor. */
   constructor(cluster: Cluster, scope: StepScope, votes: ReadonlyMap<number, Vote>) {
     this.#cluster = cluster;
     this.#scope = scope;
@@ -35,7 +35,7 @@ export class Learner {
   on2b(sender: number, { ballot, opn, digest }: Message<'2b'>): void {
     const order = ballotOrd.compare(ballot, this.maxBal);
     if (order < 0) return;
-    // Votes of two ballots never make one quorum.
+    // Votes from different ballots must not add up to a quorum.
     if (order > 0) this.#startBallot(ballot);
     const slot = this.slots.get(opn);
     if (slot === undefined) this.slots.set(opn, { digest, senders: [sender], batch: null });
@@ -43,12 +43,12 @@ export class Learner {
     this.#scope.touch('learner.slots', opn);
   }
 
-  /** Forgets the votes of earlier configurations; `first`: the ballot with which another one begins. */
+  /** Drops the votes of earlier configurations. `first` is the new configuration's first ballot. */
   enter(first: Ballot): void {
     this.#startBallot(first);
   }
 
-  /** A replica supplies a batch. Only the digest that was voted for tells that it is the right one. */
+  /** Stores a supplied batch if it matches the digest that was voted for. */
   onBatchSupply({ ballot, opn, batch }: Message<'batchSupply'>): void {
     const slot = this.slots.get(opn);
     if (slot === undefined || slot.batch !== null || !ballotOrd.equals(ballot, this.maxBal)) return;
@@ -63,12 +63,12 @@ export class Learner {
     return slot !== undefined && slot.senders.length >= this.#cluster.quorum ? slot : undefined;
   }
 
-  /** The batch that was chosen for `opn`, by this replica's own vote, or supplied by another. */
+  /** The batch chosen for `opn`, if this replica has it from its own vote or from a peer. */
   batchOf(opn: number): Uint8Array | undefined {
     const slot = this.chosen(opn);
     if (slot === undefined) return undefined;
     const vote = this.#votes.get(opn);
-    // A vote of another ballot may be for another batch; the digest alone would tell, but not whose ballot it was.
+    // A vote from another ballot may be for another batch. The protocol requires both ballot and digest to match.
     const mine =
       vote !== undefined && ballotOrd.equals(vote.ballot, this.maxBal) && equalBytes(vote.digest, slot.digest);
     return mine ? vote.batch : (slot.batch ?? undefined);

@@ -1,7 +1,4 @@
-/**
- * The progress check: a replica that executed nothing since the last one sends again what it may be waiting for
- * (README.md, "Actions").
- */
+/** The progress check: a replica that has executed nothing since the last check retransmits (README.md, "Actions"). */
 
 import type { Executor } from '../../../src/replication/host/executor.js';
 import type { Transfer } from '../../../src/replication/host/transfer.js';
@@ -24,7 +21,7 @@ export interface Roles {
 
 /** Checks the progress of a replica. */
 export class ProgressCheck {
-  // Whom it turned to last: the next one in turn is asked, so that one that is slow or wrong does not hold it up.
+  // The peers asked last. Peers are asked in turn, so that a slow or faulty peer cannot block this replica.
   #fetchedFrom: number;
   #askedFrom: number;
   readonly #cluster: Cluster;
@@ -41,13 +38,13 @@ export class ProgressCheck {
     this.#roles = roles;
   }
 
-  /** Action: send again, where nothing was executed since the last check. */
+  /** Action: retransmit if nothing was executed since the last check. */
   run(): boolean {
     const { now } = this.#scope;
     if (now < this.#timers.nextProgressCheckMs) return false;
     const { opsComplete } = this.#roles.executor;
     const isStalled = opsComplete === this.#timers.opsAtLastCheck;
-    // A supplier of a state that is gone must not hold this replica up for long.
+    // Do not back off during a state transfer, or a dead supplier would block this replica for a long time.
     const isPatient = this.#roles.transfer.inbound === undefined;
     const fetchFrom = isStalled && isPatient ? this.#fetchFrom() : null;
     const askFrom = isStalled && isPatient ? this.#askFrom() : null;
@@ -88,14 +85,14 @@ export class ProgressCheck {
     return this.#nextAfter(this.#fetchedFrom, (index) => slot.senders.includes(index));
   }
 
-  // Others have executed what this replica may never hear of again: their votes for it can be truncated.
+  // Peers that are ahead may have truncated their votes, so this replica has to ask for the decided batches.
   #askFrom(): number | null {
     const { acceptor, executor } = this.#roles;
     if (acceptor.highestCheckpoint <= executor.opsComplete) return null;
     return this.#nextAfter(this.#askedFrom, (index) => (acceptor.checkpoints[index] as number) > executor.opsComplete);
   }
 
-  /** The next other replica after `last` that is allowed, going round; null where none is. */
+  /** The next allowed peer after `last`, wrapping around, or null. */
   #nextAfter(last: number, isAllowed: (index: number) => boolean): number | null {
     const { replicas, myIndex } = this.#cluster;
     for (let i = 1; i <= replicas.length; i++) {

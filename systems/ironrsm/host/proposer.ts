@@ -1,4 +1,4 @@
-/** The proposer: from promises to proposals of one ballot (IronFleet, SOSP 2015, section 5.1.2). */
+/** The proposer, which collects promises for a ballot and proposes batches (IronFleet, SOSP 2015, section 5.1.2). */
 import { fittingCount } from '../../../src/replication/host/batching.js';
 import type { Executor } from '../../../src/replication/host/executor.js';
 import { ownBytes } from '../../../src/replication/host/own-bytes.js';
@@ -22,15 +22,15 @@ import type { Cluster, StepScope } from './service.js';
 /** How far the proposer is in its ballot. */
 export type Phase = 'idle' | 'phase1' | 'phase2';
 
-/** What one acceptor promised: its log above its truncation point, ascending by operation number. */
+/** An acceptor's promise, with its votes from the truncation point up, ascending by position. */
 export interface PromiseReport {
   readonly truncationPoint: number;
   readonly votes: readonly ReportedVote[];
-  /** How far the log's time is ahead of this replica's clock, by that acceptor. */
+  /** The log's time minus this replica's clock, according to that acceptor. */
   readonly ahead: number;
 }
 
-/** The proposer's native state and its reactions. */
+/** The proposer's mutable state and message handlers. */
 export class Proposer {
   phase: Phase = 'idle';
   ballot: Ballot;
@@ -41,8 +41,7 @@ export class Proposer {
   readonly promises = new Map<number, PromiseReport>();
   /** The requests to propose. */
   queue: PositionQueue<Request>;
-  // Follow from `promises`: for each operation the reported vote of the highest ballot, and the last of those
-  // operations, -1 for none.
+  // Derived from `promises`: the highest-ballot vote for each position, and the last such position, or -1.
   readonly #inherited = new Map<number, ReportedVote>();
   #inheritedEnd = -1;
   readonly #cluster: Cluster;
@@ -62,8 +61,8 @@ export class Proposer {
   }
 
   /**
-   * Goes on in a ballot of a life before, whose phase, promises and next operation are in place: `requests` are to be
-   * proposed, the oldest of them at position `first` of the queue.
+   * Resumes a ballot after a restart. Restore `phase`, `promises` and `nextOpn` first. `requests` become the queue,
+   * starting at position `first`.
    */
   resume(first: number, requests: readonly Request[]): void {
     this.queue = this.queue.emptyAt(first);
@@ -71,44 +70,38 @@ export class Proposer {
     if (this.phase === 'phase2') for (const { votes } of this.promises.values()) this.#inherit(votes);
   }
 
-  /** Whether the view that this replica believes in is a ballot for which it asked for promises. */
+  /** Whether this replica is preparing or leading its current view. */
   isMine(): boolean {
     return this.phase !== 'idle' && ballotOrd.equals(this.ballot, this.#election.view);
   }
 
-  /** Whether this replica leads the view that it believes in. */
+  /** Whether this replica leads its current view. */
   leading(): boolean {
     return this.phase === 'phase2' && ballotOrd.equals(this.ballot, this.#election.view);
   }
 
-  /**
-   * Whether this replica has nothing under way that it would send again: no promises asked for, no operation proposed
-   * and not executed.
-   */
+  /** Whether the proposer has no work in progress: no pending promises, queued requests or unexecuted proposals. */
   settled(): boolean {
     if (!this.isMine()) return true;
     return this.phase === 'phase2' && this.nextOpn <= this.#executor.opsComplete && this.queue.length === 0;
   }
 
-  /** All that was decided up to now, by this ballot or one before, lies below. */
+  /** An exclusive upper bound on the positions that this or any earlier ballot has decided. */
   decidedBelow(): number {
     return Math.max(this.nextOpn, this.#acceptor.truncationPoint, this.#inheritedEnd + 1);
   }
 
-  /** Whether the queue takes `request` too. */
   hasRoomFor(request: Request): boolean {
     return hasRoom(this.#cluster.parameters, this.queue.length, this.queue.bytes, bytesOfRequest(request));
   }
 
-  /** Queues a request of a ballot of mine. */
+  /** Queues a request for this replica to propose. */
   enqueue(request: Request): void {
     this.#scope.touch('proposer.queue', this.queue.push(request));
     this.#scope.touch('proposer.phase');
   }
 
-  /**
-   * An acceptor promised; says whether that counts. A second promise, or one for another ballot, must not.
-   */
+  /** Records a promise, and returns whether it counts. Duplicates and promises for other ballots do not. */
   on1b(sender: number, message: Message<'1b'>): boolean {
     if (this.phase !== 'phase1' || !ballotOrd.equals(message.ballot, this.ballot) || this.promises.has(sender))
       return false;
@@ -118,13 +111,13 @@ export class Proposer {
     return true;
   }
 
-  /** Lets its ballot be: that of an earlier configuration decides nothing any more. */
+  /** Abandons the ballot, because its configuration has ended. */
   rest(): void {
     this.phase = 'idle';
     this.#scope.touch('proposer.phase');
   }
 
-  /** Action: ask for promises for a view that is mine. */
+  /** Action: start phase 1 if this replica is the proposer of a new view. */
   enterNewView(): boolean {
     const { view } = this.#election;
     if (view.proposer !== this.#cluster.myIndex || ballotOrd.compare(view, this.ballot) <= 0) return false;
@@ -136,8 +129,7 @@ export class Proposer {
     this.#inherited.clear();
     this.#inheritedEnd = -1;
     this.#scope.touch('proposer.promises');
-    // A new ballot owes every unexecuted request, also those that an earlier ballot of this replica had queued or
-    // proposed.
+    // A new ballot must propose every unexecuted request, even if an earlier ballot had queued or proposed it.
     this.#takeFromQueue(this.queue.length);
     for (const request of this.#election.held()) this.enqueue(request);
     this.#scope.touch('proposer.phase');
@@ -164,13 +156,13 @@ export class Proposer {
   nominate(): boolean {
     if (!this.leading()) return false;
     const acceptor = this.#acceptor;
-    // What a quorum has executed needs no proposal.
+    // A quorum has executed everything below the truncation point, so those positions need no proposal.
     const opn = Math.max(this.nextOpn, acceptor.truncationPoint);
     if (opn >= acceptor.logEnd() || !this.#pipelineHasRoom()) return false;
     const vote = this.#inherited.get(opn);
     const count = vote === undefined ? fittingCount(this.queue, this.#cluster.parameters) : 0;
     if (vote === undefined) {
-      // Votes take memory at every replica, until those who execute slowly have executed them too.
+      // Apply backpressure: votes use memory on every replica until they are truncated.
       if (count > 0 && acceptor.voteBytes >= this.#cluster.parameters.voteBytesMax) return false;
       if (opn > this.#inheritedEnd && this.#letsFill(count)) return false;
       // An empty batch only fills a gap below a vote that must be proposed again.
@@ -185,17 +177,14 @@ export class Proposer {
     return true;
   }
 
-  /**
-   * Sends again what a stalled ballot may be waiting for: a lost 1a, or lost 2a's of operations that are not executed.
-   * Says whether it sent anything.
-   */
+  /** Retransmits a stalled ballot's 1a, or the 2a's of unexecuted operations. Returns whether it sent anything. */
   resend(): boolean {
     if (!this.isMine()) return false;
     return this.phase === 'phase1' ? this.#resend1a() : this.#resend2a();
   }
 
-  // A batch costs every replica a step, a judgement and a write, however few it holds. So one that has room does not
-  // follow many more requests than it has itself: it fills until these are executed, or it has about as many.
+  // A batch costs every replica a step, a refinement check and a sync, however small it is. A batch with room therefore
+  // keeps filling while the requests in flight outnumber its own by more than `pipelineMax`.
   #letsFill(count: number): boolean {
     const { batchRequestsMax, pipelineMax } = this.#cluster.parameters;
     if (this.nextOpn <= this.#executed() || count < this.queue.length || count === batchRequestsMax) return false;
@@ -224,7 +213,7 @@ export class Proposer {
     }
   }
 
-  // Operations that this replica has not executed, but a quorum has, are not waited for.
+  // Operations that a quorum has executed do not occupy the pipeline, even if this replica still lags.
   #pipelineHasRoom(): boolean {
     return this.nextOpn - this.#executed() < this.#cluster.parameters.pipelineMax;
   }
@@ -250,7 +239,7 @@ export class Proposer {
     let left = resendOpsMax;
     for (let opn = this.#executed(); opn < this.nextOpn && left > 0; opn++) {
       const vote = this.#acceptor.votes.get(opn);
-      // Where my own vote is of another ballot, mine is over, or the batch is no longer known to be mine.
+      // Only a local vote in this ballot is known to hold the batch that this ballot proposed.
       if (vote === undefined || !ballotOrd.equals(vote.ballot, this.ballot)) continue;
       this.#scope.sendToOthers({ tag: '2a', ballot: this.ballot, opn, batch: vote.batch });
       left--;

@@ -1,6 +1,6 @@
 /**
- * Questions that the leader answers from its state, without the log, once a quorum has said that it still leads
- * (README.md, "Reads").
+ * Reads that bypass the log. The leader answers from its state once a quorum confirms that it still leads (README.md,
+ * "Reads").
  */
 
 import type { Executor } from '../../../src/replication/host/executor.js';
@@ -23,7 +23,7 @@ interface Roles {
   readonly election: Election;
 }
 
-/** The reads of one replica, and its part in the rounds of others. */
+/** A replica's pending reads, and its replies to other replicas' confirmation rounds. */
 export class Reads {
   /** The last round of this ballot. */
   round = 0;
@@ -45,7 +45,7 @@ export class Reads {
     this.#roles = roles;
   }
 
-  /** A client asks. */
+  /** Queues a client's read, or redirects the client if another replica leads. */
   onRead(client: EndPoint, { reader, number, value }: Message<'read'>): void {
     const { proposer, election } = this.#roles;
     if (!proposer.leading()) {
@@ -67,7 +67,7 @@ export class Reads {
     this.#scope.send(this.#cluster.replicas[sender] as EndPoint, { tag: 'confirmed', ballot, round });
   }
 
-  /** It has: for the round named, and so for all before it. */
+  /** Records a confirmation, which also covers all earlier rounds. */
   onConfirmed(sender: number, { ballot, round }: Message<'confirmed'>): void {
     if (!ballotOrd.equals(ballot, this.#roles.proposer.ballot) || round > this.round) return;
     if (round <= (this.confirmed[sender] as number)) return;
@@ -75,7 +75,7 @@ export class Reads {
     this.#scope.touch('reads');
   }
 
-  /** Action: ask all replicas, once for all that was asked since the last round began. */
+  /** Action: ask all replicas to confirm, in one round for all reads that arrived since the last round began. */
   beginRound(): boolean {
     if (!this.#needsRound()) return false;
     this.#scope.record(actions.beginRound);
@@ -84,8 +84,8 @@ export class Reads {
   }
 
   /**
-   * Action: ask no more replicas than it takes, of those that have confirmed the last round. Should one of them
-   * fail, this round stays unconfirmed, and so the next one asks all.
+   * Action: ask only a quorum, chosen from the replicas that confirmed the last round. If any of them fails, this round
+   * stays unconfirmed, and the next goes to all replicas.
    */
   beginThriftyRound(): boolean {
     const last = this.round;
@@ -105,8 +105,8 @@ export class Reads {
   }
 
   /**
-   * Action: answer what was confirmed, and whose operations are executed. A short question may have a long answer: so
-   * no more at a time than a batch has bytes.
+   * Action: answer the confirmed reads whose preceding operations have executed. A small read can have a large reply,
+   * so the action stops at `batchBytesMax` bytes.
    */
   answer(): boolean {
     if (this.queue.length === 0 || !this.#roles.proposer.leading()) return false;
@@ -123,7 +123,7 @@ export class Reads {
     return true;
   }
 
-  /** Action: where another replica leads by now, send those that wait there. */
+  /** Action: redirect the waiting reads if this replica no longer leads. */
   turnAway(): boolean {
     if (this.queue.length === 0 || this.#roles.proposer.leading()) return false;
     this.#scope.record(actions.turnReadsAway);
@@ -132,14 +132,14 @@ export class Reads {
     return true;
   }
 
-  /** Another configuration began: what was confirmed counts no more, and what waits is to be turned away. */
+  /** Discards the confirmations when a new configuration starts. `turnAway` handles any reads still queued. */
   enter(): void {
     this.round = 0;
     this.confirmed = this.#cluster.replicas.map(() => 0);
     this.#scope.touch('reads');
   }
 
-  /** A ballot ended: drops what waits, which is the caller's own, and what was confirmed. */
+  /** Discards the confirmations when a ballot ends, and removes and returns the waiting reads. */
   forget(): readonly WaitingRead[] {
     this.round = 0;
     this.confirmed.fill(0);
@@ -159,14 +159,14 @@ export class Reads {
     return { tag: 'confirm', ballot: this.#roles.proposer.ballot, round: this.round };
   }
 
-  // Rounds and operation numbers never fall from one read to the next.
+  // Rounds and positions never decrease along the queue, so only the first read needs checking.
   #isFirstReady(confirmed: number): boolean {
     const { opsComplete } = this.#roles.executor;
     const read = this.queue.at(this.queue.first);
     return !(read === undefined || read.round > confirmed || read.opn > opsComplete);
   }
 
-  // The highest one that a quorum reached.
+  // The highest round that a quorum has confirmed.
   #confirmedRound(): number {
     const { quorum } = this.#cluster;
     let highest = 0;

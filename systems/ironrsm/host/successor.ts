@@ -1,12 +1,12 @@
 /**
- * Who is to lead after this replica, which is about to stop (README.md, "What the host adds"). What it knows for that
- * is no part of the protocol's state: nothing rests on the choice.
+ * Chooses the next leader when this replica is about to stop (README.md, "What the host adds"). Any choice is safe, so
+ * this state is not part of the protocol's.
  */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Cluster } from './service.js';
 
 export class Successor {
-  /** Whether this replica is to leave the view that it leads. */
+  /** Whether a leadership transfer is pending. */
   isWanted = false;
   readonly #heardMs = new Map<EndPoint, number>();
   readonly #cluster: Cluster;
@@ -15,14 +15,14 @@ export class Successor {
     this.#cluster = cluster;
   }
 
-  /** A member's heartbeat came. */
+  /** Records a member's heartbeat. */
   heard(member: EndPoint, nowMs: number): void {
     this.#heardMs.set(member, nowMs);
   }
 
   /**
-   * The index of the other member that has executed most, of several the one heard last; `undefined` where there is no
-   * other. `checkpoints`: by index, what each reported.
+   * The index of the peer that has executed most, according to `checkpoints`. Ties go to the latest heartbeat. Returns
+   * `undefined` if there is no peer.
    */
   choose(checkpoints: readonly number[]): number | undefined {
     let best: number | undefined;

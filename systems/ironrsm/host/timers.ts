@@ -5,13 +5,13 @@ import type { Parameters } from '../shared/configuration.js';
 export interface Timers {
   nextHeartbeatMs: number;
   nextProgressCheckMs: number;
-  /** Between the last progress check and the next: longer while what is sent again brings nothing forward. */
+  /** The interval between progress checks. It grows while retransmissions bring no progress. */
   retransmitMs: number;
   /** `opsComplete` at the last progress check. */
   opsAtLastCheck: number;
 }
 
-/** Timers that have all run out. */
+/** The initial timers, which are all due immediately. */
 export const newTimers = ({ retransmitPeriodMs }: Parameters): Timers => ({
   nextHeartbeatMs: 0,
   nextProgressCheckMs: 0,

@@ -55,7 +55,7 @@ export const truncatedTo = (a: Acceptor, point: number): Acceptor => {
   return acceptorWith(a, { votes, voteBytes, truncationPoint: point });
 };
 
-/** What the log's time is at `now`, as this replica knows it. */
+/** This replica's estimate of the log's time at `now`. */
 export const estimated = ({ clock }: Acceptor, now: number): number => clockAt(clock, now);
 
 /** Whether the replica's proposals carry measurements. */
@@ -71,7 +71,10 @@ export const withLastBatch = ({ stamp, atMs }: LogClock, batch: Uint8Array, now:
 const reported = (a: Acceptor): readonly ReportedVote[] =>
   [...a.votes].map(([opn, vote]) => ({ opn, ballot: vote.ballot, batch: vote.batch })).sort((x, y) => x.opn - y.opn);
 
-/** Of another configuration it may lack the beginning; in its own it may have voted in a life before. */
+/**
+ * A replica votes only in its current configuration, because it may lack the log that precedes another. That
+ * configuration must list this incarnation: an earlier one may have cast votes that are now lost.
+ */
 const mayVoteIn = (s: Replica, ballot: Ballot): boolean => isMember(s) && isCurrent(s, ballot);
 
 const promise = (s: Replica, a: Acceptor, to: EndPoint, { sentMs }: Message<'1a'>, now: number): Effect['sends'] => {
@@ -85,8 +88,8 @@ export const process1a = (s: Replica, sender: number, source: EndPoint, m: Messa
   if (!mayVoteIn(s, m.ballot)) return nothing(s);
   if (m.ballot.proposer !== sender || lt(m.ballot, a.maxBal)) return nothing(s);
   if (equals(m.ballot, a.maxBal)) {
-    // A retransmitted 1a. Once a vote has this ballot its proposer has its quorum, and a 1b may only report earlier
-    // ballots.
+    // A retransmitted 1a. Ignore it after a vote in this ballot: the proposer already has its quorum, and a 1b may
+    // report only earlier ballots.
     for (const vote of a.votes.values()) if (equals(vote.ballot, a.maxBal)) return nothing(s);
     return { state: s, sends: promise(s, a, source, m, now) };
   }
@@ -94,7 +97,7 @@ export const process1a = (s: Replica, sender: number, source: EndPoint, m: Messa
   return { state: withRoles(s, { acceptor: promised }), sends: promise(s, promised, source, m, now) };
 };
 
-/** Of three replicas a follower needs no other follower's vote: the proposer's and its own are a quorum. */
+/** With a quorum of two, a follower decides from the proposer's vote and its own, so it needs no other follower's. */
 const toHearers = (s: Replica, vote: Message<'2b'>): Effect['sends'] => {
   const { proposer } = vote.ballot;
   if (indexOf(s) === proposer || quorumOf(s) > 2) return toAll(s, vote);
@@ -126,7 +129,9 @@ export const processBatchRequest = (s: Replica, source: EndPoint, { ballot, opn 
   return { state: s, sends: [packetTo(s, source, { tag: 'batchSupply', ballot, opn, batch: vote.batch })] };
 };
 
-/** The highest of the checkpoints that so many have reached. Asked in every round of a step: it sorts nothing. */
+/**
+ * The highest checkpoint that `count` replicas have reached. It runs in every scheduler round, so it avoids sorting.
+ */
 const reachedBy = (count: number, checkpoints: readonly number[]): number =>
   checkpoints.reduce(
     (highest, one) =>

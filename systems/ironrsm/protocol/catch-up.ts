@@ -1,4 +1,4 @@
-/** What state transfer means to the roles of Multi-Paxos (README.md, "catchUpRequest" to "statePiece"). */
+/** Applies state transfer to the Multi-Paxos roles (README.md, "catchUpRequest" to "statePiece"). */
 import * as transfer from '../../../src/replication/protocol/transfer.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { RsmMessage } from '../shared/messages.js';
@@ -12,7 +12,7 @@ const reshaped = (before: Replica, { state, sends }: Effect): Effect => ({
   sends,
 });
 
-/** Any known replica may supply what was decided. */
+/** Any known replica may supply decided batches and states. */
 export const processTransfer = (s: Replica, source: EndPoint, m: RsmMessage): Effect => {
   const effect = reshaped(s, transfer.processTransfer(s, source, m));
   const { opsComplete } = effect.state.executor;
@@ -42,7 +42,7 @@ export const replicasAhead = (s: Replica): readonly number[] => {
   return s.acceptor.checkpoints.flatMap((opn, i) => (i !== me && opn > s.executor.opsComplete ? [i] : []));
 };
 
-/** A stalled replica asks for what was decided; `undefined` where `index` is not ahead, or null though another is. */
+/** A stalled replica asks to catch up. Not enabled if `index` is not ahead, or is null although a peer is ahead. */
 export const askedAhead = (s: Replica, index: number | null): Effect | undefined => {
   const ahead = replicasAhead(s);
   if (index === null) return ahead.length > 0 ? undefined : nothing(s);

@@ -1,6 +1,6 @@
 /**
- * What the protocol leaves open, as a replica that runs by itself decides it: how much goes into a batch, whom to ask,
- * and what comes first. Nothing is safe only because of it: a host may decide otherwise.
+ * The policies of a replica without host code: batch sizes, which peer to ask, and what to do first. Safety does not
+ * depend on them, and a host may choose differently.
  */
 import { fittingCount } from '../../../src/replication/protocol/batching.js';
 import type { Packet } from '../../../src/spec/packet.js';
@@ -11,7 +11,7 @@ import type { Asked } from './progress.js';
 import { highestVote, isLeading, nextProposal, votedMax } from './proposer.js';
 import type { Replica } from './state.js';
 
-/** Whether a batch of `count` has room, and would follow many more requests than that. */
+/** Whether a batch of `count` requests has room, and far more requests than that are in flight. */
 const isSmall = ({ proposer, election, constants }: Replica, count: number): boolean => {
   const { batchRequestsMax, pipelineMax } = constants.configuration.parameters;
   const hasRoom = count === proposer.queue.items.size && count < batchRequestsMax;
@@ -19,8 +19,8 @@ const isSmall = ({ proposer, election, constants }: Replica, count: number): boo
 };
 
 /**
- * How many requests the next proposal takes; none while as many as may be are proposed and not executed, or some are
- * and it would be small.
+ * The request count for the next proposal. There is no choice if the pipeline is full, or if it is busy and the batch
+ * would be small.
  */
 export const batchCounts = (s: Replica): readonly number[] => {
   if (!isLeading(s)) return [];
@@ -33,25 +33,25 @@ export const batchCounts = (s: Replica): readonly number[] => {
 };
 
 /**
- * Another of them at each check, so that one that is slow or wrong does not hold the replica up. While nothing moves,
- * checks are `retransmitMs` apart.
+ * Picks a different peer at each check, so that a slow or faulty peer cannot block the replica. Checks are
+ * `retransmitMs` apart during a stall.
  */
 const inTurn = (replicas: readonly number[], { timers }: Replica, nowMs: number): number | null =>
   replicas[Math.floor(nowMs / timers.retransmitMs) % replicas.length] ?? null;
 
-/** Whom a progress check asks. */
+/** The peers that a progress check asks. */
 export const whomToAsk = (s: Replica, _: unknown, nowMs: number): readonly Asked[] => {
   const isStalled = s.executor.opsComplete === s.timers.opsAtLastCheck;
   if (!isStalled || s.transfer.inbound !== null) return [{ fetchFrom: null, askFrom: null }];
   return [{ fetchFrom: inTurn(holdersOfMissing(s), s, nowMs), askFrom: inTurn(replicasAhead(s), s, nowMs) }];
 };
 
-/** Bytes of a batch that takes longer to execute than a step more does. */
+/** The size from which executing a batch takes longer than an extra step. */
 const longBatchBytes = 1024;
 
 /**
- * Whether a replica votes, and executes in a later step: clients wait for the vote alone. Nothing but proposals and
- * votes may overtake an execution, which may change the members (docs/adr/0030-the-vote-leaves-first.md).
+ * Whether to send the vote now and execute in a later step, since clients wait only for the vote. An execution may
+ * change the members, so only proposals and votes may overtake it (docs/adr/0030-the-vote-leaves-first.md).
  */
 export const votesFirst = (packets: readonly Packet<RsmMessage>[]): boolean =>
   packets.every(({ message: { tag } }) => tag === '2a' || tag === '2b') &&

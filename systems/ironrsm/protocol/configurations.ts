@@ -1,6 +1,6 @@
 /**
- * Who may act in a configuration, and how a replica gets from one to the next (README.md, "Configurations"; Lamport,
- * Malkhi and Zhou, Reconfiguring a State Machine, 2010, section 3.2).
+ * Membership in a configuration, and the transition to the next (README.md, "Configurations"; Lamport, Malkhi and Zhou,
+ * Reconfiguring a State Machine, 2010, section 3.2).
  */
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import { wasRemoved } from '../../../src/replication/protocol/members.js';
@@ -9,20 +9,22 @@ import { acceptorWith, membershipOf, quorumOf, type Replica, withRoles } from '.
 
 export { askingToJoin, comingBack, isMember, isOutsider } from '../../../src/replication/protocol/members.js';
 
-/** Whether a ballot is of the configuration that this replica has come to. */
+/** Whether a ballot belongs to this replica's current configuration. */
 export const isCurrent = (s: Replica, ballot: Ballot): boolean =>
   configurationOf(ballot) === membershipOf(s).configuration;
 
-/** Who leads first: whoever led, and else the next one. */
+/**
+ * A configuration's first leader: the previous leader if its incarnation is still a member, or else the next member.
+ */
 const leaderAfter = (was: Membership, { members }: Membership, leader: number): number => {
   const before = was.members[leader];
   const index = members.findIndex(({ address }) => address === before?.address);
-  // The next one has moved up.
+  // The leader was removed, so the next member now has its index.
   if (index < 0) return leader % members.length;
   return members[index]?.life === before?.life ? index : (index + 1) % members.length;
 };
 
-/** `s`, which executed on from where `before` was: where that led to another configuration, it begins anew in it. */
+/** Resets the roles of `s` if it has entered a new configuration since `before`. */
 export const inConfiguration = (before: Replica, s: Replica): Replica => {
   const is = membershipOf(s);
   const was = membershipOf(before);
@@ -31,7 +33,7 @@ export const inConfiguration = (before: Replica, s: Replica): Replica => {
   const none = is.members.map(() => 0);
   return withRoles(s, {
     proposer: { ...s.proposer, phase: 'idle' },
-    // Nothing of an earlier configuration counts: what it chose from `since` on is void.
+    // Anything that an earlier configuration chose at or after `since` is void.
     acceptor: acceptorWith(s.acceptor, {
       maxBal,
       votes: PersistentMap.empty(),
@@ -49,7 +51,7 @@ export const inConfiguration = (before: Replica, s: Replica): Replica => {
   });
 };
 
-/** Whether this replica was removed, and a majority of those that go on have what it has. */
+/** Whether this replica was removed, and a majority of the members has reached the new configuration. */
 export const hasLeft = (s: Replica): boolean => {
   if (!wasRemoved(s)) return false;
   const { since } = membershipOf(s);

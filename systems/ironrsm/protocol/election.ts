@@ -45,7 +45,7 @@ type Requests = PersistentMap<RequestKey, Request>;
 /** Whether `a` lies before `b`. */
 export const ballotBefore = Ord.lt(ballotOrd);
 
-/** Both tables in one; of one key the request of `from` stays. */
+/** Merges two tables. For equal keys, `from` wins. */
 export const merged = (into: Requests, from: Requests): Requests => {
   if (from.size === 0) return into;
   return into.withMutations((draft) => {
@@ -57,17 +57,17 @@ export const merged = (into: Requests, from: Requests): Requests => {
 const covers = (held: Request | undefined, r: Request): boolean =>
   held !== undefined && (r.tag !== 'execute' || (held.tag === 'execute' && held.seqno >= r.seqno));
 
-/** Whether a replica holds the request, or will not: it holds as much as it may. */
+/** Whether the replica already holds the request, or has no room for it. */
 export const heldOrFull = (s: Replica, key: RequestKey, r: Request): boolean =>
   covers(s.election.fresh.get(key), r) || covers(s.election.waiting.get(key), r) || isElectionFull(s, r);
 
-/** `e` with these tables. Field by field, as `withRoles`. */
+/** Copies `e` with these tables, field by field for the same reason as `withRoles`. */
 export const withHeld = (e: Election, fresh: Requests, waiting: Requests): Election => {
   const { view, suspectors, epochEndMs, epochLengthMs } = e;
   return { view, suspectors, epochEndMs, epochLengthMs, fresh, waiting };
 };
 
-/** Forgets the requests of an executed batch, whatever became of them. */
+/** Releases the requests of an executed batch, whatever their outcomes. */
 export const forgetting = (e: Election, executed: readonly Request[], window: number): Election => {
   const without = (table: Requests): Requests => {
     if (table.size === 0) return table;
@@ -93,11 +93,11 @@ const owed = (s: Replica, table: Requests): Requests => {
   });
 };
 
-/** Without those who ask for a session that nobody could give them. */
+/** Drops `open` requests while the session table is full, so that they do not depose a working leader. */
 const withRoom = (s: Replica, waiting: Requests): Requests => {
   const opens = [...waiting].filter(([, r]) => r.tag === 'open');
   const { opsComplete, machine } = s.executor;
-  // Of a leader that does nothing it is not known what it would do.
+  // If the log is stalled, the leader may be dead, so the requests must still raise suspicion.
   const isStalled = opsComplete === s.timers.opsAtLastCheck;
   if (opens.length === 0 || isStalled) return waiting;
   if (hasRoom(machine.sessions, machine.time, machine.membership.limits)) return waiting;
@@ -106,7 +106,7 @@ const withRoom = (s: Replica, waiting: Requests): Requests => {
   });
 };
 
-/** Forgets what can no longer be executed, in both tables. */
+/** Drops the requests that can no longer execute, from both tables. */
 export const owedOnly = (s: Replica): Election => ({
   ...s.election,
   fresh: owed(s, s.election.fresh),
@@ -126,7 +126,7 @@ const inView = (c: Constants, e: Election, view: Ballot, suspectors: readonly nu
   return epochStarted({ ...e, view, suspectors, epochLengthMs }, now);
 };
 
-/** `index` -1: who is no member suspects nobody. */
+/** Sets or clears a suspicion. A non-member has index -1, and is ignored. */
 const suspecting = (e: Election, index: number, suspicious: boolean): Election => {
   if (index < 0 || e.suspectors.includes(index) === suspicious) return e;
   const others = e.suspectors.filter((i) => i !== index);
@@ -139,7 +139,7 @@ const soonHeartbeat = (s: Replica, election: Election, now: number): Replica =>
     timers: timersWith(s.timers, { nextHeartbeatMs: now }),
   });
 
-/** What a heartbeat says of its sender's position. */
+/** Records the log position that a heartbeat reports. */
 const positionSeen = (s: Replica, sender: number, opsComplete: number): Replica => {
   const { checkpoints } = s.acceptor;
   const behind = (checkpoints[sender] ?? 0) < opsComplete;
@@ -152,7 +152,7 @@ const positionSeen = (s: Replica, sender: number, opsComplete: number): Replica 
 };
 
 export const processHeartbeat = (s: Replica, sender: number, m: Message<'heartbeat'>, now: number): Replica => {
-  // What a replica said in an earlier configuration it may have said in a life before.
+  // A heartbeat from an earlier configuration may come from an incarnation whose state is now lost.
   if (configurationOf(m.view) < configurationOf(s.election.view)) return s;
   const seen = positionSeen(s, sender, m.opsComplete);
   const e = s.election;
@@ -186,7 +186,7 @@ const viewOf = (view: Ballot, proposer: number): Ballot => ({
   proposer,
 });
 
-/** A leader gives up its view to `to`; whoever asks whether it leads has seen to that. `undefined` for nobody else. */
+/** Transfers leadership. The caller checks that this replica leads. Not enabled unless `to` is another member. */
 export const handedOver = (s: Replica, now: number, to: number): Effect | undefined => {
   const { members } = membershipOf(s);
   if (members[to] === undefined || to === indexOf(s)) return undefined;

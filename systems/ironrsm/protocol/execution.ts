@@ -1,4 +1,4 @@
-/** What executing a batch means to the roles of Multi-Paxos (README.md, "execute"). */
+/** Applies a batch's execution to the Multi-Paxos roles (README.md, "execute"). */
 import { execute } from '../../../src/replication/protocol/executor.js';
 import { inConfiguration } from './configurations.js';
 import { forgetting } from './election.js';

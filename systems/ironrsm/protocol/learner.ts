@@ -14,7 +14,7 @@ const withSlot = (s: Replica, opn: number, slot: Slot): Replica =>
   withRoles(s, { learner: { maxBal: s.learner.maxBal, slots: s.learner.slots.set(opn, slot) } });
 
 export const process2b = (s: Replica, sender: number, m: Message<'2b'>): Replica => {
-  // What another configuration votes for here is void, or follows on what this replica lacks.
+  // Another configuration's vote is either void, or follows a part of the log that this replica lacks.
   if (!isCurrent(s, m.ballot)) return s;
   const { opsComplete, decided } = s.executor;
   const { logLengthMax } = s.constants.configuration.parameters;
@@ -48,7 +48,7 @@ const chosenSlot = (s: Replica): Slot | undefined => {
   return slot.senders.length < quorumOf(s) ? undefined : slot;
 };
 
-/** The batch that a slot's digest names, where this replica knows it. */
+/** The batch with the slot's digest, if this replica has it. */
 const batchOf = (s: Replica, opn: number, slot: Slot): Uint8Array | null => {
   const vote = s.acceptor.votes.get(opn);
   const own = vote !== undefined && ballotOrd.equals(vote.ballot, s.learner.maxBal);
@@ -71,10 +71,7 @@ export const decided = (s: Replica): Effect | undefined => {
   return nothing(withRoles(s, { executor: withDecided(s.executor, known) }));
 };
 
-/**
- * The replicas that can be asked for the next operation's batch, which a quorum chose and this replica lacks; none
- * where it lacks nothing.
- */
+/** The peers that voted for the next operation's batch, if it is chosen and this replica lacks it. Otherwise empty. */
 export const holdersOfMissing = (s: Replica): readonly number[] => {
   const slot = chosenSlot(s);
   if (slot === undefined || batchOf(s, s.executor.opsComplete, slot) !== null) return [];

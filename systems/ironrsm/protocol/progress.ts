@@ -19,13 +19,13 @@ import {
   withRoles,
 } from './state.js';
 
-/** Whom a progress check asks, by their indices: for a batch, and for what was decided; null for nobody. */
+/** The indices of the peers that a progress check asks for a missing batch and for catch-up, or null. */
 export interface Asked {
   readonly fetchFrom: number | null;
   readonly askFrom: number | null;
 }
 
-/** Where a replica is, and what it thinks of its view. */
+/** A heartbeat with the replica's view, suspicion and log position. */
 export const heartbeatOf = (s: Replica): RsmMessage => {
   const { view, suspectors } = s.election;
   const suspicious = suspectors.includes(indexOf(s));
@@ -62,8 +62,8 @@ const resends1a = (s: Replica, sentMs: number): readonly Packet<RsmMessage>[] =>
 };
 
 /**
- * A batch that a quorum voted for and this replica lacks; `undefined` where `index` is no replica to ask, or null
- * though there is one.
+ * Requests a chosen batch that this replica lacks. Not enabled if `index` did not vote for it, or is null although a
+ * peer did.
  */
 const fetched = (s: Replica, index: number | null): readonly Packet<RsmMessage>[] | undefined => {
   const holders = holdersOfMissing(s);
@@ -87,7 +87,7 @@ const stalled = (s: Replica, now: number, { fetchFrom, askFrom }: Asked): Effect
   return fetches && asks && { state: asks.state, sends: [...again, ...fetches, ...asks.sends] };
 };
 
-/** `undefined` where the wrong replicas are asked. */
+/** Returns `undefined` if `asked` is not a valid choice. */
 export const checkProgress = (s: Replica, now: number, asked: Asked): Effect | undefined => {
   const { opsComplete } = s.executor;
   const isStalled = opsComplete === s.timers.opsAtLastCheck;

@@ -45,7 +45,7 @@ export const isMine = (s: Replica): boolean =>
 /** Whether this replica's ballot is the view, and it may propose. */
 export const isLeading = (s: Replica): boolean => s.proposer.phase === 'phase2' && isMine(s);
 
-/** `p` with this queue and next operation. Field by field, as `withRoles`. */
+/** Copies `p` with this queue and position, field by field for the same reason as `withRoles`. */
 const withQueue = (p: Proposer, queue: Queue<Request>, nextOpn: number): Proposer => {
   const { phase, ballot, promises, ahead } = p;
   return { phase, ballot, queue, promises, nextOpn, ahead };
@@ -65,7 +65,7 @@ export const held = (s: Replica, r: Request): Effect => {
   const sends: readonly Packet<RsmMessage>[] =
     elsewhere && isOfClient(r) ? [packetTo(s, r.client, { tag: 'redirect', view })] : [];
   const key = keyOf(r, s.constants.configuration.parameters.sessionWindow);
-  // Requests that were executed meanwhile, as somebody else's proposals, lie in the queue until their turn.
+  // The queue needs its own limit: a request executed from another leader's proposal is released but stays queued.
   if (heldOrFull(s, key, r) || (mine && isQueueFull(s, r))) return { state: s, sends };
   const { queue } = s.proposer;
   return { state: holding(s, s.election.fresh.set(key, r), mine ? appended(queue, r) : queue), sends };
@@ -100,7 +100,7 @@ export const process1b = (s: Replica, sender: number, m: Message<'1b'>): Effect 
 
 type Held = readonly [key: RequestKey, request: Request];
 
-/** Of one session in the order of its seqnos, as an ordered session needs it; what opens and closes one comes last. */
+/** Sorts `execute` requests by session and seqno, as ordered sessions require. All other requests follow, by key. */
 const inOrder = ([x, a]: Held, [y, b]: Held): number => {
   if (a.tag === 'execute') return b.tag === 'execute' ? a.session - b.session || a.seqno - b.seqno : -1;
   if (b.tag === 'execute') return 1;
@@ -127,7 +127,7 @@ export const newViewEntered = (s: Replica, now: number): Effect | undefined => {
     ballot: view,
     promises: PersistentMap.empty(),
   };
-  // Nothing that was confirmed for another ballot says anything about this one.
+  // Confirmations of an earlier ballot do not count for this ballot.
   const reads = noReads(membershipOf(s), s.reads.queue.next);
   return { state: withRoles(s, { proposer, reads }), sends: toAll(s, { tag: '1a', ballot: view, sentMs: now }) };
 };
@@ -147,7 +147,7 @@ export const votedMax = ({ promises }: Proposer): number => {
   return max;
 };
 
-/** Of the votes that the promises report for `opn`, that of the highest ballot (Paxos Made Simple, phase 2a). */
+/** The highest-ballot vote that the promises report for `opn` (Paxos Made Simple, phase 2a). */
 export const highestVote = (p: Proposer, opn: number): PromisedVote | undefined => {
   let highest: PromisedVote | undefined;
   for (const promise of p.promises.values()) {
@@ -157,12 +157,12 @@ export const highestVote = (p: Proposer, opn: number): PromisedVote | undefined 
   return highest;
 };
 
-/** The first `count` requests as a batch; `undefined` where the queue has fewer, or they are too many. */
+/** Encodes the first `count` requests as a batch. Returns `undefined` if there are fewer, or a limit is exceeded. */
 const batchOf = (s: Replica, count: number, now: number): Uint8Array | undefined => {
   const { queue: q } = s.proposer;
   const { batchRequestsMax, batchBytesMax, voteBytesMax } = s.constants.configuration.parameters;
   if (!Number.isInteger(count) || count < 0 || count > batchRequestsMax || count > q.next - q.first) return undefined;
-  // Nothing is proposed without a reason: a request, or a vote for a later operation.
+  // An empty batch may only fill a gap below a reported vote.
   if (count === 0 && votedMax(s.proposer) <= nextProposal(s)) return undefined;
   if (count > 0 && s.acceptor.voteBytes >= voteBytesMax) return undefined;
   const requests: Request[] = [];
@@ -172,11 +172,11 @@ const batchOf = (s: Replica, count: number, now: number): Uint8Array | undefined
   return count > 1 && batch.length > batchBytesMax + (measured ? measurementBytes : 0) ? undefined : batch;
 };
 
-/** The operation number of the next proposal: a quorum has executed what lies below the truncation point. */
+/** The position of the next proposal. A quorum has already executed everything below the truncation point. */
 export const nextProposal = ({ proposer, acceptor }: Replica): number =>
   Math.max(proposer.nextOpn, acceptor.truncationPoint);
 
-/** `undefined` where the proposal is not allowed. */
+/** Returns `undefined` if the proposal is not allowed. */
 export const nominated = (s: Replica, now: number, count: number): Effect | undefined => {
   const p = s.proposer;
   const { truncationPoint } = s.acceptor;

@@ -1,7 +1,7 @@
 /**
  * The protocol of an IronRSM replica: Multi-Paxos with batching, sessions, votes by digest, log truncation, view
- * changes and catch-up (README.md; IronFleet, SOSP 2015, section 5.1). One function for each action; `undefined` where
- * it is not enabled.
+ * changes and catch-up (README.md; IronFleet, SOSP 2015, section 5.1). Each action is a function that returns
+ * `undefined` if it is not enabled.
  */
 import { actionsOf, anyKind, anytime, type StepOf, uncheckedProtocolOf } from '../../../src/protocol/actions.js';
 import { statusOf } from '../../../src/replication/protocol/answers.js';
@@ -79,11 +79,11 @@ const processFromMember = (
   }
 };
 
-/** Who asks to be let in may have been removed, and alone know of it. */
+/** The sender may be ahead: a removed replica can be the only one to know of its removal. */
 const processJoin = (s: Replica, source: EndPoint, m: Message<'join'>): Effect =>
   m.configuration > membershipOf(s).configuration ? nothing(newsHeard(s, source)) : processAdmitted(s, source, m);
 
-/** Who is no member is behind, or this replica is: one of them has to hear of it. */
+/** Either the outsider or this replica may be behind, and the lagging side must find out. */
 const processFromOutsider = (s: Replica, { source, message: m }: Packet<RsmMessage>): Effect => {
   if (m.tag !== 'join' && m.tag !== 'heartbeat') return processTransfer(s, source, m);
   const { configuration } = membershipOf(s);
@@ -101,23 +101,23 @@ const process = (s: Replica, packet: Packet<RsmMessage>, now: number): Effect =>
   if (m.tag === 'change' || m.tag === 'upgrade') return processAdmitted(s, source, m);
   const sender = indexIn(s, source);
   if (sender >= 0) return processFromMember(s, sender, packet, now);
-  // From a stranger, or of a kind that replicas do not take: consumed without effect.
+  // A packet from an unknown sender is consumed without effect.
   return isOutsider(s, source) ? processFromOutsider(s, packet) : nothing(s);
 };
 
 const { when, at, onAt, choosing } = actionsOf<Replica, RsmMessage>();
 
-/** The protocol that judges every replica. */
+/** The protocol against which every replica is checked. */
 export const ironrsmProtocol = uncheckedProtocolOf('ironrsm', initReplica, {
   process: onAt(anyKind, process),
   enterNewView: at(anytime, newViewEntered),
   enterPhase2: when(phase2Entered),
-  // What frees room in the pipeline stands before what fills it.
+  // Actions that free pipeline slots run before those that fill them.
   truncate: when(truncated),
   decide: when(decided),
   execute: when(executed),
   catchUp: when(catchUpContinued),
-  // An observation, and any digest will do: no step rests on it.
+  // The digest is only an observation. No step depends on it, so any value is allowed.
   tellDigest: choosing<StateDigest>(() => []).when((s, { opn, digest }) => ({
     state: s,
     sends: toOthers(s, { tag: 'stateDigest', opn, digest }),
@@ -130,7 +130,7 @@ export const ironrsmProtocol = uncheckedProtocolOf('ironrsm', initReplica, {
   turnReadsAway: when(turnedAway),
   checkViewTimeout: at(({ election }) => election.epochEndMs, viewTimeoutChecked),
   checkSuspicions: at(anytime, suspicionsChecked),
-  // A replica that runs by itself leads until it ends.
+  // A replica without host code never transfers leadership.
   handOver: choosing<number>(() => []).at(anytime, (s, now, to) => (isLeading(s) ? handedOver(s, now, to) : undefined)),
   heartbeat: at(({ timers }) => timers.nextHeartbeatMs, heartbeat),
   checkProgress: choosing(whomToAsk).at(({ timers }) => timers.nextProgressCheckMs, checkProgress),

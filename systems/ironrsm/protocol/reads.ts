@@ -35,15 +35,15 @@ export const processRead = (s: Replica, client: EndPoint, m: Message<'read'>): E
   }
   const { round, queue: q } = s.reads;
   if (m.value.length > requestBytesMax || areReadsFull(s, m.value)) return nothing(s);
-  // A round that is under way may have been confirmed before the question was asked. All that anybody may have been
-  // told of lies below `opn`: it was proposed in this ballot, or reported in its promises.
+  // The read needs a new round, because the current round may have been confirmed before it arrived. Every write
+  // acknowledged in this or an earlier ballot lies below `opn`: it was truncated, proposed here, or reported in a 1b.
   const { reader, number, value } = m;
   const opn = Math.max(nextProposal(s), votedMax(s.proposer) + 1);
   const read: Read = { client, reader, number, value, round: successor(round), opn };
   return nothing(withReads(s, appended(q, read)));
 };
 
-/** `undefined` unless this replica leads, and something was asked since the last round began. */
+/** `undefined` unless this replica leads, and a read has arrived since the last round began. */
 export const roundBegun = (s: Replica): Effect | undefined => {
   const { round, queue } = s.reads;
   if (queue.items.size === 0 || !isLeading(s)) return undefined;
@@ -69,12 +69,12 @@ export const processConfirmed = (s: Replica, sender: number, { ballot, round }: 
   return withReads(s, reads.queue, reads.round, reads.confirmed.with(sender, round));
 };
 
-/** The last round that a quorum confirmed: with it all before it are. */
+/** The highest round that a quorum has confirmed, which covers all earlier rounds. */
 const confirmedRound = (s: Replica): number => s.reads.confirmed.toSorted((a, b) => b - a)[quorumOf(s) - 1] ?? 0;
 
 /**
- * As `roundBegun`, with no more asked than a quorum takes (thrifty: Moraru, Andersen and Kaminsky, SOSP 2013).
- * `undefined` unless reads wait whose round is the last or before it, and a quorum has confirmed the last.
+ * Like `roundBegun`, but asks only a quorum (thrifty: Moraru, Andersen and Kaminsky, SOSP 2013). Enabled only if a
+ * quorum has confirmed the last round, and a read of that round or an earlier one is still queued.
  */
 export const thriftyRoundBegun = (s: Replica): Effect | undefined => {
   const { round, confirmed, queue } = s.reads;
@@ -87,7 +87,7 @@ export const thriftyRoundBegun = (s: Replica): Effect | undefined => {
   return { state: begun.state, sends: toQuickest.slice(0, quorumOf(s) - 1).concat(toMe) };
 };
 
-/** `undefined` where no read may be answered: of the oldest, all that may be are, up to the bytes of a batch. */
+/** Answers the ready reads in order, until the replies reach `batchBytesMax`. `undefined` if none is ready. */
 export const answered = (s: Replica): Effect | undefined => {
   const { queue: q } = s.reads;
   const { opsComplete } = s.executor;
@@ -105,7 +105,7 @@ export const answered = (s: Replica): Effect | undefined => {
   return sends.length === 0 ? undefined : { state: withReads(s, dropped(q, sends.length)), sends };
 };
 
-/** `undefined` unless reads wait at a replica that leads no more. */
+/** `undefined` unless reads are queued at a replica that no longer leads. */
 export const turnedAway = (s: Replica): Effect | undefined => {
   const { queue: q } = s.reads;
   if (q.items.size === 0 || isLeading(s)) return undefined;

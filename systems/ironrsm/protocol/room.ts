@@ -1,4 +1,4 @@
-/** Whether a table of what clients asked takes one more (README.md, "Hold" and "read"). */
+/** Capacity checks for the tables of requests and reads (README.md, "Hold" and "read"). */
 
 import { sumOver } from '../../../src/protocol/maps/sum-over.js';
 import { isTableFull } from '../../../src/replication/protocol/room.js';

@@ -38,7 +38,7 @@ export {
   type Transfer,
 } from '../../../src/replication/protocol/state.js';
 
-/** What never changes: the cluster's configuration, and which replica this is. */
+/** A replica's constants: the cluster configuration and its own address. */
 export interface Constants {
   readonly configuration: Configuration;
   readonly me: EndPoint;
@@ -74,7 +74,7 @@ export interface Proposer {
   /** By replica index. */
   readonly promises: PersistentMap<number, Promised>;
   readonly nextOpn: number;
-  /** The highest of the promises': a leader's stamps are its clock's time and this. */
+  /** The highest `ahead` among the promises. The leader stamps batches with its clock plus this offset. */
   readonly ahead: number;
 }
 
@@ -124,10 +124,10 @@ export interface Timers {
   readonly opsAtLastCheck: number;
 }
 
-/** A replica as its protocol sees it: the roles of Multi-Paxos, and what they share. */
+/** A replica's protocol state: the Multi-Paxos roles and their shared state. */
 export interface Replica {
   readonly constants: Constants;
-  /** Drawn by a replica that came back without its memory; 0: that with which the cluster began. */
+  /** The incarnation ID: 0 at bootstrap, and random for a replica that rejoins after losing its state. */
   readonly life: number;
   readonly proposer: Proposer;
   readonly acceptor: Acceptor;
@@ -139,12 +139,12 @@ export interface Replica {
   readonly reads: Reads;
 }
 
-/** Where an action leads. */
+/** An action's next state and sent packets. */
 export type Effect = Successor<Replica, RsmMessage>;
 
 /**
- * `{ ...s, ...roles }`, field by field, and for rare steps too: each spread gives its object another shape, and where
- * V8 has met five shapes it looks every field up in a table from then on.
+ * Equivalent to `{ ...s, ...roles }`, but keeps a single object shape. Use it even in rare steps: each spread creates
+ * another shape, and once V8 has seen five at an access, it falls back to slow table lookups.
  */
 export const withRoles = (s: Replica, roles: Partial<Omit<Replica, 'constants' | 'life'>>): Replica => ({
   constants: s.constants,
@@ -159,7 +159,7 @@ export const withRoles = (s: Replica, roles: Partial<Omit<Replica, 'constants' |
   reads: roles.reads ?? s.reads,
 });
 
-/** `{ ...a, ...change }`, as `withRoles`. */
+/** Equivalent to `{ ...a, ...change }`; see `withRoles`. */
 export const acceptorWith = (a: Acceptor, change: Partial<Acceptor>): Acceptor => ({
   maxBal: change.maxBal ?? a.maxBal,
   votes: change.votes ?? a.votes,
@@ -169,7 +169,7 @@ export const acceptorWith = (a: Acceptor, change: Partial<Acceptor>): Acceptor =
   clock: change.clock ?? a.clock,
 });
 
-/** `{ ...t, ...change }`, as `withRoles`. */
+/** Equivalent to `{ ...t, ...change }`; see `withRoles`. */
 export const timersWith = (t: Timers, change: Partial<Timers>): Timers => ({
   nextHeartbeatMs: change.nextHeartbeatMs ?? t.nextHeartbeatMs,
   nextProgressCheckMs: change.nextProgressCheckMs ?? t.nextProgressCheckMs,
@@ -177,14 +177,14 @@ export const timersWith = (t: Timers, change: Partial<Timers>): Timers => ({
   opsAtLastCheck: change.opsAtLastCheck ?? t.opsAtLastCheck,
 });
 
-/** The reads of a new ballot; the next one takes the position `next`. */
+/** The empty read state of a new ballot. Its queue starts at position `next`. */
 export const noReads = ({ members }: Pick<Membership, 'members'>, next: number): Reads => ({
   round: 0,
   confirmed: members.map(() => 0),
   queue: queueOf(next),
 });
 
-/** A replica before its first step: of a cluster that begins, or one that is to become a member. */
+/** The initial state of a replica, whether it is an initial member or joins later. */
 export const initReplica = (configuration: Configuration, me: EndPoint): Replica => {
   const index = configuration.replicas.indexOf(me);
   const { viewTimeoutMs, retransmitPeriodMs } = configuration.parameters;
@@ -224,10 +224,10 @@ export const initReplica = (configuration: Configuration, me: EndPoint): Replica
   };
 };
 
-/** A packet to every member, oneself included. */
+/** A packet to every member, including this replica. */
 export const toAll = (s: Replica, message: RsmMessage): readonly Packet<RsmMessage>[] =>
   membershipOf(s).members.map(({ address }) => packetTo(s, address, message));
 
-/** A packet to every member but oneself. */
+/** A packet to every other member. */
 export const toOthers = (s: Replica, message: RsmMessage): readonly Packet<RsmMessage>[] =>
   toAll(s, message).filter((p) => p.target !== s.constants.me);

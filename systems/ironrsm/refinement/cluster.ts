@@ -1,6 +1,4 @@
-/**
- * What is stated over a whole cluster of IronRSM: its ghost history, its invariants, and how it refines the service.
- */
+/** IronRSM's cluster-level checks: ghost history, invariants, and refinement of the spec. */
 
 import type { ClusterModel } from '../../../src/refinement/cluster/cluster.js';
 import { serviceRefinement } from '../../../src/replication/refinement/cluster.js';
@@ -24,8 +22,8 @@ export const ironrsmCluster = (
   },
   invariants: ironrsmInvariants,
   refinement: serviceRefinement<Replica, RsmMessage, RsmHistory>(configuration, ({ sent }) => {
-    // Votes and proposals in the set of sent packets say what was chosen, and their order among reads what that was
-    // when one was asked, whatever the running history says.
+    // Rebuild the history from the sent packets, independently of the incremental one. Proposals and votes show which
+    // batches were chosen, and their order relative to each read shows which were chosen before it.
     const history = new RsmHistory(configuration);
     history.remember([...sent.packets()].filter(({ message: { tag } }) => fromScratch.has(tag)));
     return history;

@@ -106,5 +106,5 @@ const tables: readonly Component<ReplicaHost, Replica>[] = [
   ),
 ];
 
-/** All of them; together they cover the protocol's state. */
+/** Together, the components cover the protocol's state. */
 export const components: readonly Component<ReplicaHost, Replica>[] = [...wholes, ...tables];

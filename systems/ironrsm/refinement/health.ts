@@ -1,10 +1,10 @@
-/** What operators are told of a replica, whoever acts in it. */
+/** Health reporting that needs no host code. */
 
 import type { NodeHealth } from '../../../src/refinement/health.js';
 import { healthFrom } from '../../../src/replication/refinement/health.js';
 import { isLeading, membershipOf, type Replica } from '../protocol/protocol.js';
 
-/** How a replica is, by its protocol. */
+/** A replica's health, derived from its protocol state. */
 export const replicaHealth = (s: Replica): NodeHealth => {
   const { executor, proposer, acceptor, transfer, reads } = s;
   const { sessions } = executor.machine;

@@ -1,6 +1,4 @@
-/**
- * The host code of IronRSM and how its state is the protocol's. With components.ts the only place that knows both.
- */
+/** Maps IronRSM's host code to its protocol, together with components.ts and restore.ts. */
 import { hostedBy, type KnownMembers, type SystemDefinition } from '../../../src/refinement/definition.js';
 import { activeVersion, counters, knownMembers } from '../../../src/replication/abstraction/hosted.js';
 import { healthFrom } from '../../../src/replication/refinement/health.js';
@@ -18,7 +16,7 @@ export { activeVersion, counters };
 
 export const createHost = (constants: Configuration, me: EndPoint): ReplicaHost => new ReplicaHost(constants, me);
 
-/** What operators are told of a replica. */
+/** A replica's health, derived from its host's state. */
 export const health = ({ executor, members: known, election, proposer, acceptor, transfer, reads }: ReplicaHost) =>
   healthFrom({
     membership: known.current,
@@ -37,10 +35,10 @@ export const health = ({ executor, members: known, election, proposer, acceptor,
     app: executor.app,
   });
 
-/** What a replica knows of the members. */
+/** A replica's view of the membership. */
 export const members: KnownMembers<ReplicaHost> = knownMembers((host) => host.hasLeft);
 
-/** A replica that is about to stop gives up its lead. */
+/** Transfers leadership before a replica stops. */
 export const handOver = (host: ReplicaHost): boolean => host.handOver();
 
 /** Replicas that run the host code. */

@@ -1,7 +1,6 @@
 /**
- * The inverse of the abstraction function: host code goes on where the protocol of a replica that comes back stands.
- * What the state does not hold begins anew: whom the replica asked last, what it heard of other replicas' digests, and
- * from whom it heard since its start.
+ * The inverse of the abstraction function: loads a recovered protocol state into the host. Host-only state starts
+ * fresh, such as the peers asked last, their digests, and which peers have been in contact.
  */
 import { ascending, fill, restoreService } from '../../../src/replication/abstraction/restore.js';
 import type { ReplicaHost } from '../host/host.js';
@@ -48,7 +47,7 @@ const restoreReads = ({ reads }: ReplicaHost, { reads: r }: Replica): void => {
   for (const read of itemsOf(r.queue)) reads.queue.push(read);
 };
 
-/** `host` took no step yet, and owns what is in `s`. */
+/** `host` must not have taken a step. It takes ownership of the contents of `s`. */
 export const restore = (host: ReplicaHost, s: Replica): void => {
   restoreService(host, s);
   restoreAcceptor(host, s);

@@ -10,7 +10,7 @@ import { defaultsIn, type ParametersIn, type ParameterTable } from '../../../src
 
 export { type Limits, limitNames } from '../../../src/replication/shared/configuration.js';
 
-/** Tunable numbers: default, least, most, meaning; what is not a node's own business is the same on every node. */
+/** Each parameter's default, minimum, maximum and description. Those not marked `own` are cluster-wide. */
 export const parameterTable = {
   logLengthMax: service.logLengthMax,
   voteBytesMax: [1 << 26, 1024, 2 ** 30, 'bytes voted for and not truncated above which no request is proposed', 'own'],
@@ -47,7 +47,7 @@ export const parameterTable = {
   retransmitPeriodMsMax: [1000, 5, 600_000, 'the longest time between two progress checks', 'own'],
 } as const satisfies ParameterTable;
 
-/** A value for each of `parameterTable`. */
+/** A value for each parameter in `parameterTable`. */
 export type Parameters = ParametersIn<typeof parameterTable>;
 
 /** The defaults; docs/configuration.md explains them. */
@@ -58,5 +58,5 @@ export interface Configuration extends ServiceConfiguration<Parameters> {
   readonly parameters: Parameters;
 }
 
-/** The limits with which a cluster begins. */
+/** A cluster's initial limits. */
 export const firstLimits: (parameters: Parameters) => Limits = serviceLimits;

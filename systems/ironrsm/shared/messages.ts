@@ -14,7 +14,7 @@ import { successor, UnsafeInteger } from '../../../src/spec/nat.js';
 
 export * from '../../../src/replication/shared/messages.js';
 
-/** The seqno after `seqno`. Throws where that is of the next configuration, so that no view slips into it. */
+/** The next ballot seqno. Throws if it would cross into the next configuration's range. */
 export const seqnoAfter = (seqno: number): number => {
   const next = successor(seqno);
   if (next % ballotSpan === 0) throw new UnsafeInteger(`the views of a configuration end with seqno ${seqno}`);
@@ -50,7 +50,7 @@ type PaxosMessage =
 /** Every message of the system. */
 export type RsmMessage = ServiceMessage | PaxosMessage;
 
-/** One message of a kind. */
+/** The message with tag `T`. */
 export type Message<T extends RsmMessage['tag']> = Extract<RsmMessage, { tag: T }>;
 
 /** A kind is encoded by its index, so none may move. */
@@ -82,8 +82,8 @@ const paxosMessages = <S>(S: IronSchemable<S>) => {
 /** The messages of protocol version 1. */
 export const firstRsmSchema = engineSchema<PaxosMessage>(paxosMessages, 1) as Schema<RsmMessage>;
 
-/** The one description of every message. The nine kinds of Multi-Paxos leave no position unused. */
+/** The wire schema of all messages. The nine Multi-Paxos kinds leave no position unused. */
 export const rsmSchema = engineSchema<PaxosMessage>(paxosMessages) as Schema<RsmMessage>;
 
-/** Messages to bytes and back. */
+/** Encodes and decodes IronRSM's messages. */
 export const rsmCodec = codecOf(rsmSchema);

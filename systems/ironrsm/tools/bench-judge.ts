@@ -1,6 +1,6 @@
 /**
- * `ironkeel bench judge`: what the judge of a leader costs in a step, at several sizes of log, sessions and state. One
- * process, no sockets: a leader with its judge, and another replica's votes and heartbeats made by hand.
+ * `ironkeel bench judge`: measures the judge's cost per step on a leader, for several sizes of log, session table and
+ * state. It runs in one process without sockets, and synthesizes a follower's votes and heartbeats.
  */
 
 import { PhasedStepIo } from '../../../src/host/step/phased-step-io.js';
@@ -21,7 +21,7 @@ import type { RsmTypes } from '../refinement/types.js';
 import { type Configuration, defaultParameters } from '../shared/configuration.js';
 import { type Ballot, digestOf, joined, type RsmMessage, rsmCodec } from '../shared/messages.js';
 
-/** What a leader holds while it is measured. */
+/** The size of the leader's state during a measurement. */
 export interface JudgeSize {
   /** Operations of the log, above the truncation point. */
   readonly logLength: number;
@@ -35,17 +35,17 @@ export interface JudgeSize {
 export interface JudgeRow extends JudgeSize {
   readonly [name: string]: number;
   readonly steps: number;
-  /** Judging alone, median of the steps. */
+  /** The judge's median time per step. */
   readonly microsPerStep: number;
   readonly microsPerRequest: number;
   /** The host's own step, median, for comparison. */
   readonly hostMicrosPerStep: number;
 }
 
-/** Requests that a measured step takes. */
+/** The number of requests in a measured step. */
 export const requestsPerStep = 32;
 
-/** Bytes of the value that each of them sets. */
+/** The size of the value that each request sets. */
 export const valueBytes = 1000;
 
 const warmUpSteps = 300;
@@ -54,7 +54,7 @@ const measuredSteps = 1500;
 const replicas = [1, 2, 3].map((i) => endPoint(`10.0.0.${i}:7000`));
 const [leader, follower] = replicas as [EndPoint, EndPoint, EndPoint];
 
-/** Sessions are told apart by their ids alone: one end point may have many. */
+/** Sessions are identified by ID, so they can all share one endpoint. */
 const client = endPoint('10.0.1.1:9000');
 
 const commandFor = (key: number): Uint8Array =>
@@ -67,13 +67,10 @@ const commandFor = (key: number): Uint8Array =>
     }),
   ]);
 
-/** One heartbeat in so many steps of a millisecond each. */
+/** The clock advances by 1 ms per step. */
 const heartbeatPeriodMs = 20;
 
-/**
- * A leader whose proposals one follower answers at once. The follower reports checkpoints, and so says how long the log
- * is.
- */
+/** A leader with a follower that votes immediately. The follower's checkpoints control the log's length. */
 class JudgedLeader {
   readonly #host: ReplicaHost;
   readonly #judge: HostJudge<RsmTypes>;
@@ -125,7 +122,7 @@ class JudgedLeader {
     return bytes;
   }
 
-  /** One step; answers its 1a's and 2a's in the follower's name, and keeps what it opened. */
+  /** Takes a step, answers its 1a's and 2a's as the follower, and records the sessions that it opened. */
   step(): void {
     const begun = performance.now();
     this.#host.next(this.#io.begin(++this.#step));
@@ -145,13 +142,13 @@ class JudgedLeader {
       this.#receive(client, { tag: 'open', token: this.#step * 4096 + i, ordered: false, opener: '' });
   }
 
-  /** Asks `count` requests, of one session after the other. */
+  /** Submits `count` requests, from the sessions in turn. */
   ask(from: number, count: number, key: (i: number) => number): void {
     for (let i = 0; i < count; i++) {
       const session = this.#sessions[(from + i) % this.#sessions.length];
       if (session === undefined) throw new Error('no session was opened');
       const seqno = ++session.seqno;
-      // What was asked two steps ago is answered.
+      // Requests from two steps ago have been answered.
       const floor = Math.max(1, seqno - 3 * Math.ceil(requestsPerStep / this.#sessions.length));
       const { id, token } = session;
       const value = commandFor(key(i));
@@ -206,7 +203,7 @@ const filled = (size: JudgeSize, keys: number): JudgedLeader => {
     node.report(size.logLength);
     node.step();
   }
-  // Small operations: the log's length is what is varied, not its bytes.
+  // Use small batches, to vary the log's length rather than its bytes.
   for (let i = 0; node.logLength < size.logLength; i++) {
     node.ask(i, 1, () => 0);
     node.report(size.logLength);

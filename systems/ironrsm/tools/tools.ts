@@ -1,4 +1,4 @@
-/** What IronRSM adds to the command line. */
+/** IronRSM's CLI tools. */
 import { serviceTools } from '../../../src/replication/tools/tools.js';
 
 export const { operations, store, bench, service } = serviceTools({

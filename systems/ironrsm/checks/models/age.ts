@@ -1,32 +1,32 @@
 /**
- * The log's clock as a model for the explorer (README.md, "The log's clock"): three replicas whose clocks run equally
- * fast, and proposals that take their time. A client hears the log's time, sends a write r, and gives up; later
- * somebody asks another write, w. The log may still hold r, or get it late: r must never take effect after w.
+ * A model of the log's clock (README.md, "The log's clock"), with three replicas, no clock drift, and delayed
+ * proposals. A client learns the log's time, sends a write r, and times out. Another write, w, is submitted later. The
+ * log may still hold r or receive it late, but r must never take effect after w.
  */
 import { type ActionModel, always, sometimes } from '../../../../src/checks/explorer/index.js';
 
-/** A batch that was proposed. `o` is what others ask, at any time. */
+/** A proposed batch. `o` stands for other clients' requests, which may arrive at any time. */
 interface Proposal {
   readonly stamp: number;
   readonly value: 'o' | 'r' | 'w';
   readonly voters: readonly number[];
 }
 
-/** r: until when the log may execute it, and when its client gives up. */
+/** The deadline of r in the log's time, and when its client times out. */
 interface Sent {
   readonly until: number;
   readonly givenUpAt: number;
 }
 
-/** All clocks show `now`: who takes the log to have another time keeps what that is `ahead` of it. */
+/** All local clocks read `now`. Each estimate of the log's time is stored as an offset from it. */
 export interface AgeState {
   readonly now: number;
-  /** By replica. */
+  /** Each replica's offset. */
   readonly ahead: readonly number[];
-  /** The leader's. */
+  /** The leader's offset. */
   readonly leading: number;
   readonly proposal: Proposal | null;
-  /** The client's, once it heard the log's time. */
+  /** The client's offset, once it has learned the log's time. */
   readonly heard: number | null;
   readonly sent: Sent | null;
   /** The state's time, and the writes executed. */
@@ -34,12 +34,12 @@ export interface AgeState {
   readonly log: string;
 }
 
-/** What may happen next. */
+/** The model's actions. */
 export type AgeAction =
   | { readonly tag: 'tick' | 'hear' | 'send' }
   | { readonly tag: 'propose'; readonly value: Proposal['value'] }
   | { readonly tag: 'vote'; readonly replica: number }
-  /** The first of a quorum comes to lead. */
+  /** The first member of this quorum becomes the leader. */
   | { readonly tag: 'lead'; readonly members: readonly number[] };
 
 const replicas = [0, 1, 2] as const;
@@ -71,7 +71,7 @@ const executed = (s: AgeState, { stamp, value }: Proposal): AgeState => {
 const voted = (s: AgeState, replica: number): AgeState | undefined => {
   const { proposal, now } = s;
   if (proposal === null || proposal.voters.includes(replica)) return undefined;
-  // A proposal that took long must not set the clock back.
+  // A delayed proposal must not set the clock back.
   const ahead = s.ahead.with(replica, Math.max(s.ahead[replica] as number, proposal.stamp - now));
   const voters = [...proposal.voters, replica].sort();
   return voters.length < quorum
@@ -79,7 +79,7 @@ const voted = (s: AgeState, replica: number): AgeState | undefined => {
     : executed({ ...s, ahead }, proposal);
 };
 
-/** What one of the quorum voted for is proposed again, with its stamp. */
+/** If any member of the quorum voted for the proposal, the new leader proposes it again with its original stamp. */
 const led = (s: AgeState, members: readonly number[]): AgeState => {
   const leading = Math.max(...members.map((i) => s.ahead[i] as number));
   const { proposal } = s;
@@ -111,7 +111,8 @@ const next =
   };
 
 /**
- * `timeout`: after which the client gives up; `end`: how long it is looked at. At first one replica heard nothing yet.
+ * The client gives up after `timeout`, and the model runs until `end`. One replica starts with a stale estimate of the
+ * log's time.
  */
 export const ageModel = (timeout: number, end: number): ActionModel<AgeState, AgeAction> => ({
   name: `a request that is given up after ${timeout} of ${end} ms`,

@@ -1,6 +1,6 @@
 /**
- * The acceptors of IronRSM's protocol on durable nodes that crash: one operation, and a leader for each ballot, which
- * proposes once, by the rule of Paxos, and may crash as well.
+ * A model of IronRSM's acceptors on durable nodes that crash, for one operation. Each ballot has a leader, which
+ * proposes once by the Paxos rule and may also crash.
  */
 import { type CrashingCluster, crashModel, type NamedStep } from '../../../../src/checks/explorer/crash-model.js';
 import { always, sometimes } from '../../../../src/checks/explorer/index.js';
@@ -20,7 +20,7 @@ const addresses = [1, 2, 3].map((i) => endPoint(`10.0.0.${i}:7000`));
 const configuration = { replicas: addresses, app: counter, parameters: defaultParameters };
 const replicas = addresses.map((me) => initReplica(configuration, me));
 
-/** What the leader of a ballot says to all. */
+/** A broadcast from the ballot's leader. */
 const toAll = (message: Message<'1a' | '2a'>): Sent =>
   addresses.map((target) => ({ source: addresses[message.ballot.proposer] as EndPoint, target, message }));
 
@@ -42,7 +42,7 @@ function* acceptorSteps(acceptor: Acceptor, node: number, sent: Sent): Steps {
   }
 }
 
-/** With the promises of any two: the value of their highest vote, or one of its own. */
+/** Given any two promises, the leader proposes the value of their highest vote, or its own if they have none. */
 function* leaderSteps(proposer: number, sent: Sent): Steps {
   const promises = sent.flatMap(({ source, message: m }) =>
     m.tag === '1b' && m.ballot.proposer === proposer ? [{ source, votes: m.votes }] : [],
@@ -57,7 +57,7 @@ function* leaderSteps(proposer: number, sent: Sent): Steps {
     }
 }
 
-/** The digests for which two acceptors' votes have left, once for each ballot. */
+/** The digests for which two acceptors have sent votes, listed once per ballot. */
 const chosen = ({ sent }: CrashingCluster<Node, RsmMessage>): readonly string[] => {
   const votes = [...sent.values()].flatMap(({ source, message: m }) =>
     m.tag === '2b' ? [{ source, vote: `${m.ballot.proposer}:${m.digest}` }] : [],
@@ -66,7 +66,7 @@ const chosen = ({ sent }: CrashingCluster<Node, RsmMessage>): readonly string[] 
   return [...new Set(shared.map(({ vote }) => vote))].map((vote) => vote.slice(vote.indexOf(':')));
 };
 
-/** Three acceptors, and up to three `ballots`; `waitingMax` steps of each node may wait for its disk. */
+/** Three acceptors and up to three `ballots`. Each node may have up to `waitingMax` unsynced steps. */
 export const acceptorCrashes = (ballots: number, waitingMax: number) => {
   const proposers = [...addresses.keys()].slice(0, ballots);
   const asked = proposers.flatMap((proposer) => toAll({ tag: '1a', ballot: { seqno: 1, proposer }, sentMs: 0 }));

@@ -1,7 +1,4 @@
-/**
- * A small cluster of IronRSM's real host code, for the explorer: every order in which its packets may arrive, each step
- * judged.
- */
+/** Runs IronRSM's real host code in the model checker, over every packet order. The judge checks each step. */
 import {
   type HostedState,
   type HostedStep,
@@ -17,7 +14,7 @@ import { ironrsmDefinition } from '../../refinement/host.js';
 import type { RsmTypes } from '../../refinement/types.js';
 import { defaultParameters } from '../../shared/configuration.js';
 
-/** Whether no two replicas executed different batches as one operation. */
+/** Whether the other replicas' logs agree with the first replica's, at the positions that both hold. */
 const logsAgree = (replicas: readonly Replica[]): boolean => {
   const [first, ...others] = replicas;
   if (first === undefined) return true;

@@ -1,14 +1,14 @@
 /**
- * One change of members as a model for the explorer (README.md, "Configurations"; after the Voting algorithm of
- * Lamport's proof of Paxos): three replicas of the old configuration, one of which has another in its place in the new
- * one, so that two majorities need not meet. What each operation number comes to must be one value, whoever crashes.
+ * A model of one membership change (README.md, "Configurations"), after the Voting algorithm in Lamport's proof of
+ * Paxos. One of three replicas is replaced, so an old and a new majority need not intersect. Each log position must
+ * have at most one effective value, whichever replica crashes.
  */
 import { type ActionModel, always, sometimes } from '../../../../src/checks/explorer/index.js';
 
 /** `c`: the change; `x` and `y`: anything else. */
 type Value = 'c' | 'x' | 'y';
 
-/** A configuration's ballots. By place `ballot * operations + operation`, and by member. */
+/** A configuration's voting state. Arrays are indexed by member, or by place: `ballot * operations + operation`. */
 interface Voting {
   readonly proposed: readonly (Value | null)[];
   /** The highest ballot that a member promised or voted in. The first needs no promise: none lies below it. */
@@ -19,20 +19,20 @@ interface Voting {
 /** The old configuration and the new one. */
 export interface MembersState {
   readonly votings: readonly [Voting, Voting];
-  /** The replicas that have executed the change. Of the one that leaves it does not matter: it may vote on. */
+  /** Which replicas have executed the change. The departing replica never does, so it may keep voting. */
   readonly knows: readonly boolean[];
-  /** Who takes no step any more. */
+  /** The crashed replica, if any. */
   readonly crashed: number | null;
 }
 
-/** What may happen next; `of` is a configuration, 0 or 1, and `member` a place in it. */
+/** The model's actions. `of` is a configuration, 0 or 1, and `member` an index in it. */
 export type MembersAction =
   | { readonly tag: 'promise'; readonly of: 0 | 1; readonly member: number; readonly ballot: number }
   | { readonly tag: 'propose'; readonly of: 0 | 1; readonly place: number; readonly value: Value }
   | { readonly tag: 'vote'; readonly of: 0 | 1; readonly member: number; readonly place: number }
   | { readonly tag: 'learn' | 'crash'; readonly replica: number };
 
-/** The replicas in their places. */
+/** The members of each configuration. */
 const members = [
   [0, 1, 2],
   [0, 1, 3],
@@ -48,7 +48,7 @@ const emptyVoting = (places: number): Voting => ({
   voted: members[0].map(() => Array.from({ length: places }, () => false)),
 });
 
-/** Its steps and what they lead to, for so many ballots of each configuration and so many operations. */
+/** The model's transitions, for given numbers of ballots and operations. */
 class Change {
   readonly #ballots: number;
   readonly #operations: number;
@@ -63,7 +63,7 @@ class Change {
     return { votings, knows: Array.from({ length: replicas }, () => false), crashed: null };
   }
 
-  /** The new configuration has one ballot: what several do to each other is the same in both. */
+  /** The new configuration needs only one ballot, because the old one already covers competing ballots. */
   #placesIn(of: 0 | 1): number {
     return (of === 0 ? this.#ballots : 1) * this.#operations;
   }
@@ -108,7 +108,7 @@ class Change {
     }
   }
 
-  /** The value that a configuration chose for an operation; two where it chose both. */
+  /** The values that a configuration chose for an operation. */
   chosen(s: MembersState, of: 0 | 1, operation: number): readonly Value[] {
     const { proposed, voted } = s.votings[of];
     const values = new Set<Value>();
@@ -119,7 +119,7 @@ class Change {
     return [...values];
   }
 
-  /** The operation with which the old configuration ends; `undefined` while that is not chosen, or not known. */
+  /** The position that ends the old configuration, or `undefined` until it and all earlier positions are chosen. */
   changeAt(s: MembersState): number | undefined {
     for (let operation = 0; operation < this.#operations; operation++) {
       const values = this.chosen(s, 0, operation);
@@ -129,14 +129,14 @@ class Change {
     return undefined;
   }
 
-  /** The values of an operation that somebody may execute. */
+  /** The values that a replica could execute at this position. */
   counting(s: MembersState, operation: number): readonly Value[] {
     const end = this.changeAt(s) ?? Infinity;
     const old = operation > end ? [] : this.chosen(s, 0, operation);
     return [...new Set([...old, ...this.chosen(s, 1, operation)])];
   }
 
-  /** Whether a member acts in a configuration: in the new one once it has executed the change. */
+  /** Whether a member acts in a configuration. It switches to the new one when it executes the change. */
   #acts({ knows, crashed }: MembersState, of: 0 | 1, member: number): boolean {
     const replica = members[of][member] as number;
     return replica !== crashed && knows[replica] === (of === 1);
@@ -153,7 +153,7 @@ class Change {
     return this.#with(s, of, { promised: promised.with(member, ballot) });
   }
 
-  /** Some majority has promised, and of its votes below the one of the highest ballot is for this value. */
+  /** Requires a majority of promises whose highest earlier vote, if any, is for this value. */
   #proposed(s: MembersState, { of, place, value }: MembersAction & { tag: 'propose' }): MembersState | undefined {
     const { proposed, promised, voted } = s.votings[of];
     const ballot = Math.floor(place / this.#operations);
@@ -164,7 +164,7 @@ class Change {
     const able = members[of].map((_, member) => member).filter((member) => (promised[member] as number) >= ballot);
     const isFree = (allowed: (highest: Value | undefined) => boolean): boolean =>
       isMajority(able.filter((member) => allowed(this.#highest(voted[member], proposed, ballot, operation))).length);
-    // With two ballots there is one below: a majority is free, or all that it voted for is this value.
+    // There is at most one lower ballot, so a majority must have no votes, or only votes for this value.
     const permits = isFree((highest) => highest === undefined) || isFree((highest) => (highest ?? value) === value);
     return permits ? this.#with(s, of, { proposed: proposed.with(place, value) }) : undefined;
   }
@@ -195,7 +195,7 @@ class Change {
   }
 }
 
-/** So many `ballots`, 1 or 2, of the old configuration, and `operations` numbers. */
+/** `ballots` is the number of ballots in the old configuration, 1 or 2. `operations` is the log's length. */
 export const membersModel = (ballots: number, operations: number): ActionModel<MembersState, MembersAction> => {
   const change = new Change(ballots, operations);
   const numbers = Array.from({ length: operations }, (_, i) => i);

@@ -1,14 +1,14 @@
 /**
- * Exactly-once as a model for the explorer (README.md, "Executing a batch", "What clients add"): the sessions that
- * replicas hold, which are bounded, against the ghost of everything ever executed, which is not. The log is reduced to
- * its order: what was sent may be executed at any time, in any order, never, or again and again, as after view changes.
- * A session may end at any time: others want its room. Its client then asks again, in another session, for what it is
- * told was never executed.
+ * A model of exactly-once execution (src/replication/README.md, "Executing a batch", "What clients add"). It checks the
+ * replicas' bounded session state against an unbounded ghost record of all executions.
+ *
+ * A sent request may appear in the log at any time, in any order, repeatedly or never, as after view changes. A session
+ * may be evicted at any time. Its client then opens another, and resubmits the requests reported as not executed.
  */
 import { type ActionModel, always, alwaysStep, sometimes } from '../../../../src/checks/explorer/index.js';
 import { violated } from '../../../../src/spec/check.js';
 
-/** A request as it was sent, for ever in the set. `value`: an operation by the name that `nameOf` gave it. */
+/** A sent request, which stays in the set forever. `value` is the operation's name, from `nameOf`. */
 export interface SentRequest {
   readonly session: number;
   readonly seqno: number;
@@ -22,7 +22,7 @@ interface Numbered {
   readonly value: string;
 }
 
-/** A live session; `high`: the highest seqno executed; `done`: what was executed at or above the floor, by seqno. */
+/** A live session. `high` is its highest executed seqno, and `done` lists its executions from the floor up. */
 export interface LiveSession {
   readonly id: number;
   readonly floor: number;
@@ -30,7 +30,7 @@ export interface LiveSession {
   readonly done: readonly Numbered[];
 }
 
-/** The client of a session. `open`: what it asked for and has no outcome of; `waiting`: what it has yet to ask for. */
+/** A session's client. `open` holds its requests in flight, and `waiting` the operations still to be sent. */
 interface ModelClient {
   readonly next: number;
   readonly open: readonly Numbered[];
@@ -40,21 +40,21 @@ interface ModelClient {
 export interface SessionsState {
   /** By session; ids are given in this order. */
   readonly clients: readonly ModelClient[];
-  /** Sorted, without doubles. */
+  /** Sorted, without duplicates. */
   readonly sent: readonly SentRequest[];
   readonly live: readonly LiveSession[];
-  /** Of each session that ended: the highest seqno that it executed. */
+  /** The highest executed seqno of each ended session. */
   readonly highs: readonly { readonly id: number; readonly high: number }[];
-  /** Ghost: every execution, as `session.seqno.value`, sorted. One that stands here twice was executed twice. */
+  /** Ghost state: every execution as `session.seqno.value`, sorted. A duplicate entry means a double execution. */
   readonly executed: readonly string[];
 }
 
-/** What becomes of a request that the log executes. */
+/** The outcome of a request when the log reaches it. */
 export type Fate = 'execute' | 'answerAgain' | 'refuseReused' | 'tellEnded' | 'ignore';
 
-/** A field is a witness: which session, seqno, request. */
+/** The model's actions. Their fields are the witnesses. */
 export type SessionsAction =
-  /** `after`: the session that its client had before; null where it had none. */
+  /** `after` is the client's previous session, or null. */
   | { readonly tag: 'open'; readonly after: number | null }
   | { readonly tag: 'end'; readonly session: number }
   | ClientAction
@@ -64,16 +64,16 @@ export type SessionsAction =
 type ClientAction =
   | { readonly tag: 'ask'; readonly session: number }
   | { readonly tag: 'askAgain' | 'learn' | 'giveUp' | 'misuse'; readonly session: number; readonly seqno: number }
-  /** It learns that its session ended; `known`: whether the replicas still know with what. */
+  /** The client learns that its session ended. `known` says whether the replicas still have its highest seqno. */
   | { readonly tag: 'hearOfEnd'; readonly session: number; readonly known: boolean };
 
 /**
- * The rule that is explored: what becomes of a request, once its floor counts. `session` is undefined where it is not
- * live.
+ * The rule under test, which decides a request's outcome after its floor is applied. `session` is undefined if it is
+ * not live.
  */
 export type Rule = (session: LiveSession | undefined, request: SentRequest, window: number) => Fate;
 
-/** The rule of README.md. */
+/** The rule in src/replication/README.md. */
 export const exactlyOnce: Rule = (session, { seqno, floor, value }, window) => {
   if (session === undefined) return 'tellEnded';
   if (floor > seqno || seqno < session.floor || seqno >= session.floor + window) return 'ignore';
@@ -85,10 +85,10 @@ export const exactlyOnce: Rule = (session, { seqno, floor, value }, window) => {
 const window = 2;
 const sessionsMax = 1;
 
-/** What a client with a bug sends under seqnos that it used. */
+/** The value that a faulty client sends under a reused seqno. */
 const misused = 'b';
 
-/** Of an operation that is asked for the first time, under this seqno of this session. */
+/** Names an operation after the session and seqno under which it was first sent. */
 const nameOf = (session: number, seqno: number): string => `a${session}${seqno}`;
 
 const executionText = ({ session, seqno, value }: Omit<SentRequest, 'floor'>): string => `${session}.${seqno}.${value}`;
@@ -108,7 +108,7 @@ const withSent = (s: SessionsState, request: SentRequest): SessionsState => {
 /** The lowest seqno whose outcome the client does not know. */
 const floorOf = ({ open, next }: ModelClient): number => Math.min(next, ...open.map(({ seqno }) => seqno));
 
-/** The session once the request's floor counts. */
+/** The session after applying the request's floor. */
 const raised = (session: LiveSession | undefined, { floor, seqno }: SentRequest): LiveSession | undefined =>
   session === undefined || floor > seqno || floor <= session.floor
     ? session
@@ -134,7 +134,6 @@ const actionsUnder = (rule: Rule, seqnos: number) =>
     for (const request of s.sent) yield { tag: fateOf(s, request, rule), request };
   };
 
-/** What the client of a session does. */
 const clientStep = (s: SessionsState, action: ClientAction, seqnos: number): SessionsState | undefined => {
   const { session } = action;
   const client = s.clients[session] as ModelClient;
@@ -152,7 +151,7 @@ const clientStep = (s: SessionsState, action: ClientAction, seqnos: number): Ses
       return withSent(withClient(asking), { session, seqno: next, floor, value });
     }
     case 'misuse':
-      // A client with a bug: a seqno that it used, or one beyond its window.
+      // A faulty client reuses a seqno, or sends one beyond its window.
       return withSent(s, { session, seqno: action.seqno, floor: 1, value: misused });
     case 'hearOfEnd': {
       const high = s.highs.find(({ id }) => id === session)?.high;
@@ -184,7 +183,7 @@ const executed = (s: SessionsState, request: SentRequest, fate: Fate): SessionsS
 };
 
 const opened = (s: SessionsState, after: number | null): SessionsState | undefined => {
-  // There is no room: a client asks until there is.
+  // The session table is full, so the client must retry later.
   if (s.live.length >= sessionsMax) return undefined;
   const before = after === null ? undefined : s.clients[after];
   const clients = s.clients.map((client) => (client === before ? { ...client, waiting: [] } : client));
@@ -252,16 +251,16 @@ const endedRest = alwaysStep<SessionsState, SessionsAction>(
     before.executed.length === after.executed.length,
 );
 
-/** In a session that is not the one in which it was asked for first. */
+/** Whether an operation executed in a session other than the one in which it was first sent. */
 const isExecutedElsewhere = (text: string): boolean => {
   const [session, , value] = text.split('.') as [string, string, string];
   return value !== misused && !value.startsWith(`a${session}`);
 };
 
 /**
- * `sessions` sessions whose clients ask, ask again, give up, go on in another session, and use the last of `seqnos`
- * seqnos for something else too; one session lives, in a window of two. `told`: what clients hear of the highest seqno
- * that their session executed.
+ * A model with `sessions` sessions, one live at a time, and a window of two. Clients send, retry, time out, move to a
+ * new session, and reuse the last of their `seqnos` for another value. `told` maps an ended session's highest executed
+ * seqno to the value reported to its client.
  */
 export const sessionsModel = (
   sessions: number,

@@ -1,4 +1,4 @@
-/** Wrong ways to keep the log's clock, planted in its model, for the explorer (`models/age.ts`). */
+/** Bugs injected into the model of the log's clock (`models/age.ts`), for the model checker. */
 import type { ExplorationPlant, Patch } from '../../../../src/checks/plants/plant.js';
 
 const patch = (find: string, replace: string): Patch => ({
@@ -9,7 +9,6 @@ const patch = (find: string, replace: string): Patch => ({
 
 const bounds = { size: 1, bound: 3 };
 
-/** In the order of their numbers. */
 export const agePlants: readonly ExplorationPlant[] = [
   {
     id: 'A1',

@@ -1,7 +1,6 @@
-/** Bugs of what a replica answers without the log. */
+/** Bugs in the replies that a replica sends without going through the log. */
 import { counterOnly, defaults, hostFile, library, protocol, protocolFile, quick, type RsmPlant } from './places.js';
 
-/** In the order of their numbers. */
 export const answerPlants: readonly RsmPlant[] = [
   {
     id: 'R69',

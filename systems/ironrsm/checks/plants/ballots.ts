@@ -1,4 +1,4 @@
-/** Bugs of ballots, votes and quorums. */
+/** Bugs in ballots, votes and quorums. */
 import { defaults, host, library, long, manyDelays, protocol, quick, type RsmPlant, shortEpochs } from './places.js';
 
 const hostAlone = 'host';
@@ -49,7 +49,7 @@ const quorums: readonly RsmPlant[] = [
         replace: 'this.promises',
       },
     ],
-    // Of two replicas each must hear the other's 1b, so that phase 1 lasts.
+    // With two replicas, each needs the other's 1b, which prolongs phase 1.
     hunt: {
       runs: 400,
       steps: 1500,

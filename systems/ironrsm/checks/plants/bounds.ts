@@ -1,7 +1,6 @@
-/** Bugs of what is bounded or shared, which no comparison of host and protocol shows: both do the same. */
+/** Bugs in bounds and shared code. Host and protocol behave alike, so comparing them finds nothing. */
 import { defaults, host, hostFile, library, protocol, quick, type RsmPlant } from './places.js';
 
-/** In the order of their numbers. */
 export const boundPlants: readonly RsmPlant[] = [
   {
     id: 'R62',

@@ -1,5 +1,5 @@
 /**
- * What judging by the change must notice (docs/reduction.md, "Judging by the change"), and faults of the checks
+ * Bugs that incremental checking must detect (docs/reduction.md, "Judging by the change"), and faults in the checks
  * themselves.
  */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
@@ -47,7 +47,7 @@ const changes: readonly Plant[] = [
   },
 ];
 
-/** A judge that makes its state of the host's after every step. */
+/** Makes the judge copy the host's state after every step. */
 const copyOfTheHost = `const after = ((s, { proposer: p, acceptor: a, learner: l, executor: e, transfer: t, election: v }) => {
   const between = (q) => PersistentMap.of(Array.from({ length: q.next - q.first }, (_, i) => [q.first + i, q.at(q.first + i)]));
   const { queue } = p;

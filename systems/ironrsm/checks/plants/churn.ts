@@ -1,8 +1,7 @@
-/** Bugs that depose leaders who do nothing wrong. Clients are answered all the same. */
+/** Bugs that depose healthy leaders, although clients still get replies. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, hostFile, library, protocol } from './places.js';
 
-/** In the order of their numbers. */
 export const churnPlants: readonly Plant[] = [
   {
     id: 'R71',

@@ -13,7 +13,6 @@ const huntWith = (...faults: readonly string[]): RsmHunt => ({
   systemOptions: { changes: false },
 });
 
-/** All of them. */
 export const diskLossPlants: readonly RsmPlant[] = [
   {
     id: 'DL1',

@@ -1,4 +1,4 @@
-/** Bugs of replies and execution. */
+/** Bugs in replies and execution. */
 import type { Patch } from '../../../../src/checks/plants/plant.js';
 import {
   counterOnly,
@@ -13,9 +13,7 @@ import {
   withoutFolds,
 } from './places.js';
 
-/**
- * What a value would be answered with now, and the state after it: of the protocol's machine, of the host's executor.
- */
+/** Adds speculative execution to the protocol and the host: `guessed` returns a request's reply and next state. */
 const guesses: readonly Patch[] = [
   {
     file: library('protocol/machine'),
@@ -183,5 +181,4 @@ const execution: readonly RsmPlant[] = [
   },
 ];
 
-/** In the order of their numbers. */
 export const executionPlants: readonly RsmPlant[] = [...answers, ...execution];

@@ -1,6 +1,6 @@
 /**
- * Known bugs of ballots and quorums, planted in IronRSM's protocol alone, for the explorer: each with the smallest
- * bounds that show it. The judge of a node is of no help against them, since the protocol is what it judges by.
+ * Known ballot and quorum bugs, injected into IronRSM's protocol for the model checker, each with the smallest bounds
+ * that expose it. A node's judge cannot find them, because the protocol is its reference.
  */
 
 import type { ExplorationPlant } from '../../../../src/checks/plants/plant.js';
@@ -11,7 +11,6 @@ const file = (name: string): string => `systems/ironrsm/${name}.js`;
 /** Three acceptors, two ballots, one operation. */
 const small = { size: 3, bound: 2, operations: 1 };
 
-/** In the order of their numbers. */
 export const ironrsmExplorationPlants: readonly ExplorationPlant[] = [
   {
     id: 'R15',

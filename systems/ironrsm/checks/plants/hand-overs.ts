@@ -1,4 +1,4 @@
-/** Bugs of leaders that hand over. */
+/** Bugs in leadership transfer. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, protocol } from './places.js';
 

@@ -17,7 +17,6 @@ const huntWith = (...faults: readonly string[]): RsmHunt => ({
 
 const common = { seenIn: 'none known', simulatedOnly: true };
 
-/** All of them. */
 export const lifecyclePlants: readonly RsmPlant[] = [
   {
     ...common,

@@ -1,4 +1,4 @@
-/** Bugs of the log, its truncation and state transfer. */
+/** Bugs in the log, its truncation and state transfer. */
 import {
   counterOnly,
   defaults,
@@ -138,7 +138,7 @@ const stateTransfer: readonly RsmPlant[] = [
           this.#send(sender, piece);`,
       },
     ],
-    // No disks: a state with a field more is refused there.
+    // Run without disks, because recovery would refuse a state with an extra field.
     hunt: {
       runs: 200,
       steps: 1000,
@@ -246,5 +246,4 @@ const stateTransfer: readonly RsmPlant[] = [
   },
 ];
 
-/** In the order of topics. */
 export const logPlants: readonly RsmPlant[] = [...truncation, ...stateTransfer];

@@ -1,4 +1,4 @@
-/** Wrong ways to change members, planted in the model of one change, for the explorer (`models/members.ts`). */
+/** Bugs injected into the model of a membership change (`models/members.ts`), for the model checker. */
 import type { ExplorationPlant, Patch } from '../../../../src/checks/plants/plant.js';
 
 const patch = (find: string, replace: string): Patch => ({
@@ -9,7 +9,6 @@ const patch = (find: string, replace: string): Patch => ({
 
 const bounds = { size: 1, bound: 2 };
 
-/** In the order of their numbers. */
 export const membersExplorationPlants: readonly ExplorationPlant[] = [
   {
     id: 'C1',

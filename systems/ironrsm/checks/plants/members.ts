@@ -1,4 +1,4 @@
-/** Bugs of configurations: which replicas count, in which lives, and from when on. */
+/** Bugs in reconfiguration: which incarnations may vote, and from which log position. */
 import {
   defaults,
   host,
@@ -13,20 +13,19 @@ import {
 
 const planted = 'protocol and host';
 
-/** Replicas lose their memory, and are let in again. */
+/** Replicas lose their state and rejoin. */
 const hunt: RsmHunt = { runs: 200, steps: 1000, faults: ['forget', 'loss', 'delay', 'reorder'] };
 
 /** Members are added, removed and replaced. */
 const changing: RsmHunt = { runs: 200, steps: 1000, changes: true, faults: ['loss', 'delay', 'reorder', 'partition'] };
 
-/** Limits that change all the time, and sessions that come up against them. */
+/** Limits change often, and sessions reach them. */
 const limiting: RsmHunt = {
   ...changing,
   parameters: { sessionsMax: 2, sessionShare: 100, sessionIdleMs: 0, batchRequestsMax: 8, retainOpsMax: 1 },
   systemOptions: { limitsShare: 0.9 },
 };
 
-/** In the order of their numbers. */
 export const memberPlants: readonly RsmPlant[] = [
   {
     id: 'R10',
@@ -46,7 +45,7 @@ export const memberPlants: readonly RsmPlant[] = [
     patches: [
       { file: protocol('configurations'), find: 'learner: { maxBal, slots: PersistentMap.empty() },', replace: '' },
       { file: hostFile, find: 'this.learner.enter(first);', replace: '' },
-      // As host code, which asks members alone: an old vote may be that of one more.
+      // Match the host, which asks only members. An old vote's index may be out of range by now.
       {
         file: protocol('learner'),
         find: 'sender !== indexOf(s)',

@@ -1,4 +1,4 @@
-/** Where plants are planted, and how long they are looked for. */
+/** The files that plants patch, and the simulation settings that search for them. */
 import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
 import type { RsmSteering } from '../../../../src/replication/checks/simulation/steering.js';
 import type { Parameters } from '../../shared/configuration.js';
@@ -21,13 +21,13 @@ export const protocolFile = 'systems/ironrsm/protocol/protocol.js';
 
 /** For bugs that show wherever requests are executed. */
 export const quick: RsmHunt = { runs: 60, steps: 1000 };
-/** What plain `simulate` does. */
+/** The default settings of `simulate`. */
 export const defaults: RsmHunt = { runs: 2000, steps: 1000, mixed: true };
-/** For bugs that show only where views change often. */
+/** For bugs that need frequent view changes. */
 export const long: RsmHunt = { runs: 400, steps: 3000 };
-/** For bugs that stop progress: short safety phases, since what counts comes after the faults heal. */
+/** For liveness bugs. The safety phase is short, because these bugs show after the faults heal. */
 export const live: RsmHunt = { runs: 200, steps: 600 };
-/** Controls must stay green over this much. */
+/** The runs that a control must pass. */
 export const control: RsmHunt = { runs: 20, steps: 1000 };
 
 /** View timeouts that are short and barely grow: views change often, and a proposer soon leads again. */

@@ -1,7 +1,7 @@
 /**
- * Known bugs of consensus, planted in IronRSM one at a time, and controls. RC, RED and SEC bugs are in the host alone,
- * and its judge must stop it; INV, REF, LIN and LIVE bugs are in protocol and host alike, so that the host refinement
- * stays silent.
+ * Known consensus bugs, injected into IronRSM one at a time, plus harmless controls. RC, RED and SEC bugs typically
+ * change only the host, so the judge must catch them. INV, REF, LIN and LIVE bugs change protocol and host alike, so
+ * the host still refines the protocol.
  */
 
 import type { ExplorationPlant, Plant } from '../../../../src/checks/plants/plant.js';
@@ -31,7 +31,7 @@ import { storagePlants } from './storage.js';
 import { ttlPlants } from './ttls.js';
 import { versionPlants } from './versions.js';
 
-/** The corpus for IronRSM, by number. */
+/** All of IronRSM's plants, by topic. */
 export const plants: readonly Plant[] = [
   ...ballotPlants,
   ...memberPlants,
@@ -56,7 +56,7 @@ export const plants: readonly Plant[] = [
   ...controlPlants,
 ];
 
-/** Those for the explorer, by model. */
+/** The plants for the model checker, by model. */
 export const explorationPlants: Readonly<Record<string, readonly ExplorationPlant[]>> = {
   ironrsm: ironrsmExplorationPlants,
   age: agePlants,

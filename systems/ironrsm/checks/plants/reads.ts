@@ -39,7 +39,7 @@ const cutOff: RsmHunt = {
   withoutInvariants: ['a replica answers a read only after executing every operation chosen before the read'],
 };
 
-/** The service says nothing about reads any more: only the clients' history can tell. */
+/** Makes the spec accept any read result, so only the clients' history can expose the bug. */
 const silentSpec: Patch = {
   file: library('spec'),
   find: "const why = m.tag === 'answer' ? misread(state, target, m, sent, c) :",
@@ -55,7 +55,6 @@ const unconfirmed: readonly Patch[] = ['protocol', 'host'].map((side) => ({
 
 const bothSides = 'protocol and host; read-heavy clients';
 
-/** R38 first. */
 export const readPlants: readonly RsmPlant[] = [
   {
     id: 'R38',

@@ -1,4 +1,4 @@
-/** Bugs of sessions: what is executed, how often, and until when. */
+/** Bugs in sessions: which requests execute, how often, and until when. */
 import { impatientClients } from './clocks.js';
 import {
   counterOnly,
@@ -13,7 +13,6 @@ import {
   withoutFolds,
 } from './places.js';
 
-/** In the order of their numbers. */
 export const sessionPlants: readonly RsmPlant[] = [
   {
     id: 'R35',
@@ -155,7 +154,7 @@ export const sessionPlants: readonly RsmPlant[] = [
         find: 'if (record === undefined) continue;',
         replace: 'if (record?.seqno !== seqno) continue;',
       },
-      // Replies below the floor are never dropped: making room among them would not end.
+      // The patch never drops replies below the floor, so eviction from a full cache would loop forever.
     ],
     hunt: { ...long, parameters: { replyBytesMax: 1 << 26 }, systemOptions: counterOnly, ...withoutFolds },
   },
@@ -273,7 +272,7 @@ export const sessionPlants: readonly RsmPlant[] = [
       "an ended session's last executed seqno is reported one too low, so its client repeats that request in the next session",
     seenIn: 'no known case; a risk of sessions',
     planted: 'protocol and host, with a spec that allows any seqno; few sessions, the counter',
-    // The counter is too high in the end; that shows earlier where no outcome is unknown.
+    // The counter ends up too high. Linearizability fails earlier if no request has an unknown outcome.
     checks: ['LIN', 'LIVE'],
     patches: [
       {

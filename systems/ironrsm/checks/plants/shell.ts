@@ -118,5 +118,4 @@ const shell: readonly RsmPlant[] = [
   },
 ];
 
-/** In the order of their numbers. */
 export const shellPlants: readonly RsmPlant[] = [...elections, ...shell];

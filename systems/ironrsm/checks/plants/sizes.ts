@@ -1,16 +1,15 @@
-/** Bugs of host code that only show where something has grown to a size: simulations draw these sizes small. */
+/** Host bugs that need a structure to reach a size threshold. Simulations lower those thresholds. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { crashes } from '../../../../src/checks/plants/storage.js';
 import { defaults, library } from './places.js';
 
-/** In the order of their numbers. */
 export const sizePlants: readonly Plant[] = [
   {
     id: 'R66',
     title: 'compacting a queue drops one item too many',
     seenIn: 'folklore',
     planted: 'host, from 1,024 entries',
-    // The host throws where it asks for the lost item within the same step.
+    // The host throws if it accesses the lost item in the same step.
     checks: ['RC', 'HOST'],
     simulatedOnly: true,
     patches: [

@@ -1,4 +1,4 @@
-/** Bugs of a node that keeps its steps on a disk, and comes back by them. */
+/** Bugs in the WAL, checkpoints and recovery. */
 import { crashes, leavesEarly } from '../../../../src/checks/plants/storage.js';
 import type { RsmHunt, RsmPlant } from './places.js';
 
@@ -11,7 +11,7 @@ const noHoles: Partial<RsmHunt> = { withoutChecks: ['torn writes'] };
 /** Disks fail in every run, and a power failure soon shows what they hold. */
 const failingDisks: RsmHunt = { ...crashes, faults: ['power', 'disk'], strengths: { power: 2, disk: 10 } };
 
-/** What a node promises and does must be on its disk before others hear of it. */
+/** A node's promises and votes must be durable before it sends them. */
 const order: readonly RsmPlant[] = [
   {
     id: 'R1',
@@ -72,7 +72,7 @@ const order: readonly RsmPlant[] = [
   },
 ];
 
-/** Of answers only what others have on their disks may leave before its step is on this node's. */
+/** A reply may skip this node's sync only if the batch is already durable on a quorum. */
 const settled: readonly RsmPlant[] = [
   {
     id: 'SA1',
@@ -210,5 +210,4 @@ const recovery: readonly RsmPlant[] = [
   },
 ];
 
-/** All of them. */
 export const storagePlants: readonly RsmPlant[] = [...order, ...settled, ...failures, ...recovery];

@@ -1,4 +1,4 @@
-/** Bugs of the key-value application with keys that end, and with several commands at one moment. */
+/** Bugs in the key-value application's TTLs and atomic command groups. */
 import { quick, type RsmHunt, type RsmPlant } from './places.js';
 
 const application = 'src/replication/shared/applications/kv.js';

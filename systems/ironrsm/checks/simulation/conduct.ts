@@ -1,4 +1,4 @@
-/** When a replica's host wakes, and how it hands over (README.md, "What the host adds"), by its protocol's state. */
+/** Checks the host's obligations on wake-ups and leadership transfer (README.md, "What the host adds"). */
 import type { Conduct, PassedStep } from '../../../../src/checks/simulator/conduct.js';
 import { type Check, holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
@@ -15,7 +15,7 @@ import { configurationIn, sameBallot } from '../../refinement/history/history.js
 import type { RsmTypes } from '../../refinement/types.js';
 import { tickPeriodMs, tickSilenceMsMax } from '../../shared/messages.js';
 
-/** Whether it has called for promises in its view, and lacks them, or has requests that are not executed. */
+/** Whether the replica is the current proposer, and awaits promises or has unexecuted requests. */
 const isProposing = ({ proposer: p, election, executor }: Replica): boolean =>
   p.phase !== 'idle' &&
   sameBallot(p.ballot, election.view) &&
@@ -28,7 +28,7 @@ const hasOutstanding = (s: Replica): boolean => {
   return open > 0 || lags || isProposing(s) || !isMember(s);
 };
 
-/** What waits for no packet and no time. */
+/** Actions that need neither a packet nor a timer. */
 const urgent = ['enterPhase2', 'decide', 'execute'] as const;
 
 const wakesInTime = ({ state: s, nowMs, wakeAtMs }: PassedStep<RsmTypes>): Check => {
@@ -70,7 +70,7 @@ const isBestSuccessor = (s: Replica, to: number, heardMs: ReadonlyMap<EndPoint, 
   return violated('POLICY_BROKEN', rule, { chosen, best });
 };
 
-/** What the host of a replica owes beyond its protocol. */
+/** The host's obligations beyond refining the protocol. */
 export const ironrsmConduct: Conduct<RsmTypes> = () => {
   const heardMs = new Map<EndPoint, number>();
   return (passed) => {

@@ -1,4 +1,4 @@
-/** What a replica is handed beside a run: packets, states and orders that are nearly right. */
+/** Inputs for differential tests: almost valid packets, states and admin commands, given to a fork of a replica. */
 import { type Detours, encodedIfValid, type Fork, type Leg } from '../../../../src/checks/simulator/detours.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { E } from '../../../../src/spec/prelude.js';
@@ -23,11 +23,11 @@ const anyMember = ({ state, random }: At): EndPoint => random.pick(membershipOf(
 const from = (source: EndPoint, messages: readonly RsmMessage[]): Legs =>
   messages.map((message) => ({ packets: [{ source, message }] }));
 
-/** What came, changed, and then as it was: from its sender, or from all members. Where nothing came, time passes. */
+/** Delivers a mutated packet, from its sender or all members, then the original. Without a packet, advances time. */
 const bentPacket = ({ state, packet, random, bent }: At): Legs => {
   if (packet === undefined) return [{ afterMs: random.pick([0, 100, 5_000]), packets: [] }];
   const came = packet.message;
-  // Which of two batches of one ballot a proposer takes is left open: there are never two.
+  // Keep the votes intact. A ballot never has two batches for a position, so the choice between them is unspecified.
   const message = came.tag === '1b' ? { ...bent(came), votes: came.votes } : bent(came);
   const sources = random.chance(0.5) ? [packet.source] : membershipOf(state).members.map(({ address }) => address);
   return [{ packets: sources.map((source) => ({ source, message })) }, { packets: [packet] }];
@@ -36,10 +36,10 @@ const bentPacket = ({ state, packet, random, bent }: At): Legs => {
 const sessionsOf = ({ state }: At): Uint8Array =>
   encodeSessions(state.executor.machine, state.constants.configuration.parameters.sessionWindow);
 
-/** Pieces of an application's state in one detour, at most. */
+/** The limit on application state pieces in one test. */
 const piecesMax = 4;
 
-/** The replica's own application with these sessions, as the state of one that is ahead. */
+/** A state transfer that seems to come from a replica ahead, built from the local application and these sessions. */
 const piecesOf = ({ state: { executor, constants } }: At, sessions: Uint8Array, bytesMax: number) => {
   const pieces: Message<'statePiece'>[] = [];
   const add = (bytes: Uint8Array, next: Cursor | null): void => {
@@ -63,7 +63,7 @@ const anyCursor = ({ random }: At): Cursor =>
     ? { tag: 'sessions', offset: random.pick([0, 1, 1 << 20]) }
     : { tag: 'app', after: random.pick([null, Uint8Array.of(random.int(0, 255))]) };
 
-/** A transfer with one piece too many: changed, late or early, or of another supplier. */
+/** A transfer with an extra piece that is mutated, out of order, or from another supplier. */
 const strayPiece = (fork: At): Legs => {
   const { random, bent } = fork;
   const pieces = piecesOf(fork, sessionsOf(fork), 1);
@@ -74,7 +74,7 @@ const strayPiece = (fork: At): Legs => {
   return from(supplier, pieces).toSpliced(pieces.indexOf(due), 0, ...extra);
 };
 
-/** A state that comes whole, and whose sessions may contradict each other. */
+/** A complete state transfer whose sessions may be inconsistent. */
 const bentState = (fork: At): Legs => {
   const record = sessionsCodec.decode(sessionsOf(fork));
   if (E.isLeft(record)) return [];
@@ -87,7 +87,7 @@ const bentState = (fork: At): Legs => {
     : [{ packets: piecesOf(fork, bytes, 1 << 16).map((message) => ({ source, message })) }];
 };
 
-/** A replica that lacks everything asks for pieces that there may not be. */
+/** A replica with no state requests pieces that may not exist. */
 const strayRequests = (fork: At): Legs => {
   const request = (): RsmMessage => ({
     tag: 'stateRequest',
@@ -97,7 +97,7 @@ const strayRequests = (fork: At): Legs => {
   return from(anyMember(fork), [{ tag: 'catchUpRequest', opn: 0 }, request(), request()]);
 };
 
-/** Changes of the members that nobody has looked at come as decided: any, or the removal of all. */
+/** Supplies unvalidated membership changes as decided batches: random ones, or the removal of every member. */
 const anyChanges = (fork: At): Legs => {
   const { state, random } = fork;
   const { members, configuration: first } = membershipOf(state);
@@ -119,7 +119,7 @@ const anyChanges = (fork: At): Legs => {
 
 const invented = [strayPiece, bentState, bentState, strayRequests, anyChanges];
 
-/** The detours of IronRSM's runs. */
+/** IronRSM's differential tests. */
 export const ironrsmDetours: Detours<RsmTypes> = {
   definition: ironrsmDefinition,
   kindOf: (step) => (step.tag === 'process' ? step.packet.message.tag : `action ${step.tag}`),

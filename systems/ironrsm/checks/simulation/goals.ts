@@ -1,4 +1,4 @@
-/** What a campaign of IronRSM must have reached, or it was vacuous. */
+/** Coverage goals. A simulation campaign that does not reach them is vacuous. */
 
 import type { Transition } from '../../../../src/refinement/host/transition.js';
 import { ofAnswer, ofSessions, serviceGoals } from '../../../../src/replication/checks/simulation/goals.js';

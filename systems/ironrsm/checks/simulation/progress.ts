@@ -1,5 +1,5 @@
 /**
- * What is demanded of IronRSM once the faults have healed (IronFleet, SOSP 2015, section 5.1.4; Cloudflare's election
+ * IronRSM's liveness requirements after the faults heal (IronFleet, SOSP 2015, section 5.1.4; Cloudflare's election
  * storm of 2020).
  */
 
@@ -16,25 +16,26 @@ import type { Configuration } from '../../shared/configuration.js';
 import { type Ballot, ballotSpan, type Membership } from '../../shared/messages.js';
 
 /**
- * Five replicas may each have to be deposed once, and epochs double meanwhile; twice that is no storm. An epoch that
- * may not grow to 300 ms is too short for what a healed cluster owes: its views end while they bring it forward, and
- * there are as many more as its epochs are shorter.
+ * How many view changes are tolerated. Each of five replicas may need to be deposed while the epochs double, and the
+ * limit adds a margin. Epochs capped below 300 ms are too short for a healed cluster's backlog, so even productive
+ * views time out. The limit grows in proportion.
  */
 const viewChangesMaxOf = (longestEpochMs: number): number => 20 * Math.max(1, Math.ceil(300 / longestEpochMs));
 
-/** Views of one configuration in the order in which they follow each other. */
+/** Numbers the views of a configuration consecutively. */
 const viewNumber = ({ seqno, proposer }: Ballot, replicas: number): number =>
   (seqno % ballotSpan) * replicas + proposer;
 
 const latestViewOf = (hosts: readonly EndPoint[], stateOf: (host: EndPoint) => Replica): Ballot =>
   hosts.map((host) => stateOf(host).election.view).reduce((a, b) => (ballotOrder(a, b) < 0 ? b : a));
 
-/** What a replica holds raises its suspicion at the end of the second epoch; by the third the others have heard. */
+/** A held request raises suspicion at the end of the second epoch, and the peers learn of it during the third. */
 const epochsOfLastingView = 3;
 
 /**
- * Whether a view has lasted: a majority of its members has ended `epochsOfLastingView` epochs in it. To be asked after
- * every step. Not all of them: a few may hold what the leader never heard of, and their epochs stay long.
+ * Returns a predicate, to call after every step: has a majority completed `epochsOfLastingView` epochs in the latest
+ * view? A majority suffices because some replicas may hold requests that the leader never received, and their epochs
+ * stay long.
  */
 const viewLasts = ({ running, stateOf }: Healed<Replica>): (() => boolean) => {
   const seen = new Map<EndPoint, { readonly view: Ballot; readonly epochEndMs: number; readonly ended: number }>();
@@ -47,7 +48,7 @@ const viewLasts = ({ running, stateOf }: Healed<Replica>): (() => boolean) => {
   };
   return () => {
     const { members } = latestMembership(running, stateOf);
-    // Who is no member may believe in a view that nobody ever hears of.
+    // A non-member may be in a view that no other replica ever learns of.
     const present = members.map(({ address }) => address).filter((host) => running.includes(host));
     const latest = latestViewOf(present, stateOf);
     const content = present.filter((host) => endedIn(latest, host) >= epochsOfLastingView);
@@ -56,12 +57,12 @@ const viewLasts = ({ running, stateOf }: Healed<Replica>): (() => boolean) => {
 };
 
 /**
- * Every user has the outcome of its outstanding request and gets the reply to a new one, and all running replicas come
- * to the same number of executed operations; on the way there are not more than `viewChangesMaxOf` view changes, and a
- * counter is exact at the end. The slowest way there is 12 s long: every replica has just begun an epoch of the longest
- * length drawn (2,000 ms), a request is owed from one epoch to the next before it raises suspicion, and of five
- * replicas two that lead next have crashed: three views of two epochs each. Afterwards, while nobody asks, a view must
- * last.
+ * Requires that every user gets the outcome of its pending request and a reply to a new one, and that all running
+ * replicas reach the same log position. There may be at most `viewChangesMaxOf` view changes, and a counter must end up
+ * exact. Afterwards, a view must last while the clients are idle.
+ *
+ * The worst case takes 12 s, or three views of two epochs each. Every replica has just started the longest epoch (2,000
+ * ms), a request must wait through the next epoch to raise suspicion, and the next two leaders have crashed.
  */
 export const answersAndAgreement = (
   constants: Configuration,
@@ -83,7 +84,7 @@ export const answersAndAgreement = (
     return viewNumber(view, length) - (isSame ? viewNumber(viewAtHeal, length) : 0);
   };
   const viewChangesMax = viewChangesMaxOf(parameters.viewTimeoutMsMax);
-  // Far beyond the bound nothing is waited for: the check tells.
+  // Stop waiting once the limit is far exceeded. The final check then reports the storm.
   const storms = (): boolean => viewsSinceHeal() > 3 * viewChangesMax;
   const demanded = serviceProgress(constants, clients, history, healed, orders, () => {
     const viewChanges = viewsSinceHeal();

@@ -1,4 +1,4 @@
-/** IronRSM under simulation, and what a campaign must have reached. */
+/** IronRSM's simulation and its coverage goals. */
 import type { SimulatedSystem } from '../../../../src/checks/simulator/simulated-system.js';
 import { storageGoals } from '../../../../src/checks/simulator/storage/storage-goals.js';
 import {
@@ -19,7 +19,7 @@ import { ironrsmGoals, reached } from './goals.js';
 import { drawParameters } from './parameters.js';
 import { answersAndAgreement } from './progress.js';
 
-/** What a campaign fixes, where the seed would draw it otherwise. */
+/** The settings that a campaign fixes instead of deriving them from the seed. */
 export type Scenario = ServiceScenario<Parameters>;
 
 const parts = {
@@ -49,7 +49,7 @@ const engine: SimulatedEngine<RsmTypes> = {
   applicationGoals: ['executed request', 'view change', 'state transfer'],
 };
 
-/** Clusters and clients as a scenario wants them, the rest as the seed draws it. */
+/** A simulation with the scenario's settings. The seed determines the rest. */
 export const ironrsmSimulationOf = (fixed: Scenario): SimulatedSystem<RsmTypes> => ({
   ...parts,
   ...serviceSimulationOf(engine, fixed),
@@ -58,5 +58,5 @@ export const ironrsmSimulationOf = (fixed: Scenario): SimulatedSystem<RsmTypes> 
 /** What `ironkeel simulate ironrsm` runs. */
 export const ironrsmSimulation: SimulatedSystem<RsmTypes> = ironrsmSimulationOf({});
 
-/** The same with the application in the module at the path `place`. Throws where there is none, in one sentence. */
+/** The same simulation for an application in a user's module, given by path. Throws if the module has none. */
 export const simulationWith = serviceSimulation(engine);

@@ -1,6 +1,6 @@
 /**
- * Ghost history of an IronRSM cluster: what was proposed, promised, voted and chosen, read off the packets alone, and
- * the fold of the chosen operations. It shares no code with the protocol: quorums are counted here anew.
+ * The ghost history of an IronRSM cluster: proposals, promises, votes and chosen batches, derived from the packets, and
+ * the fold of the chosen operations. It counts quorums itself, and shares no code with the protocol.
  */
 
 import { listed } from '../../../../src/protocol/sent-packets.js';
@@ -23,7 +23,7 @@ export interface Proposed {
   readonly digest: Uint8Array;
 }
 
-/** The votes for one digest of one operation in one ballot; `senders` are indices in the ballot's configuration. */
+/** The votes for a given digest, operation and ballot. `senders` are indices in the ballot's configuration. */
 export interface Ballotted {
   readonly ballot: Ballot;
   readonly digest: Uint8Array;
@@ -36,14 +36,14 @@ export interface Promised {
   readonly message: Message<'1b'>;
 }
 
-/** What a quorum voted for in the ballots of one configuration; `batch`: where one 2a had it. */
+/** A digest that a quorum of a configuration chose. `batch` is set if exactly one proposed batch has that digest. */
 interface Chosen {
   readonly configuration: number;
   readonly digest: Uint8Array;
   readonly batch: Uint8Array | undefined;
 }
 
-/** Two different values where there may be one, or one where there is none. */
+/** Evidence of two values where only one is allowed, or of a value that should not exist. */
 export interface Conflict {
   readonly what: string;
   readonly opn: number;
@@ -64,7 +64,7 @@ export class RsmHistory extends ServiceHistory {
   proposalConflict: Conflict | undefined;
   chosenConflict: Conflict | undefined;
 
-  /** Takes in the packets of one change. */
+  /** Records the packets sent in a change. */
   remember(sends: readonly Packet<RsmMessage>[]): void {
     this.appended = 0;
     for (const { source, message } of sends) {
@@ -79,12 +79,12 @@ export class RsmHistory extends ServiceHistory {
     super.rememberPosition(host, state);
   }
 
-  /** The members of a ballot's configuration; those of the last one, where none like that has begun. */
+  /** The members of a ballot's configuration, or of the latest configuration if that one has not started. */
   membersAt(ballot: Ballot): Membership['members'] {
     return (this.memberships[configurationIn(ballot) - 1] ?? (this.memberships.at(-1) as Membership)).members;
   }
 
-  /** The index of `address` in a ballot's configuration; -1 for who is no member of it. */
+  /** The index of `address` in a ballot's configuration, or -1 for a non-member. */
   indexAt(ballot: Ballot, address: EndPoint): number {
     return this.membersAt(ballot).findIndex((member) => member.address === address);
   }
@@ -134,7 +134,7 @@ export class RsmHistory extends ServiceHistory {
     this.#fold();
   }
 
-  /** What a configuration chose from the beginning of the next one on is void. */
+  /** Folds in the newly chosen batches. A configuration's choices are void from the start of the next configuration. */
   #fold(): void {
     for (;;) {
       const opn = this.folds.length - 1;
@@ -146,7 +146,7 @@ export class RsmHistory extends ServiceHistory {
     }
   }
 
-  /** The batch that a chosen digest names: that of the 2a's that have it, which must be one. */
+  /** The proposed batch with a chosen digest. Records a conflict unless there is exactly one. */
   #resolved(opn: number, digest: Uint8Array): Uint8Array | undefined {
     const named = (this.proposals.get(opn) ?? []).filter((p) => equalBytes(p.digest, digest));
     const [first] = named;
@@ -160,13 +160,13 @@ export class RsmHistory extends ServiceHistory {
   }
 }
 
-/** The order of ballots as the checks see it, written apart from the one that hosts and protocol share. */
+/** Ballot order for the checks, implemented independently of the order that host and protocol share. */
 export const ballotOrder = (a: Ballot, b: Ballot): number => a.seqno - b.seqno || a.proposer - b.proposer;
 
-/** The configuration of a ballot as the checks see it, written apart too. */
+/** A ballot's configuration, also implemented independently. */
 export const configurationIn = (b: Ballot): number => Math.trunc(b.seqno / 0x1_0000_0000) + 1;
 
-/** Whether both are one ballot, as the checks see it. */
+/** Ballot equality for the checks. */
 export const sameBallot = (a: Ballot, b: Ballot): boolean => a.seqno === b.seqno && a.proposer === b.proposer;
 
 /** A ballot as a key. */

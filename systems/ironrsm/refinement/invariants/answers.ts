@@ -1,6 +1,6 @@
 /**
- * What a replica answers to the very packet that it takes. The service judges answers by all that a client ever sent,
- * which says too little where that client asked for two things under one seqno.
+ * Invariants that relate a reply to the packet that caused it. The spec checks replies against everything a client ever
+ * sent, which is too weak if the client used one seqno for two requests.
  */
 
 import type { ClusterInvariant } from '../../../../src/refinement/cluster/cluster.js';
@@ -39,7 +39,6 @@ const statusIsTrue: Invariant = everyAnswer(
 
 const service = namedServiceInvariants<Replica, RsmMessage, RsmHistory>();
 
-/** All of them. */
 export const answerInvariants: readonly Invariant[] = [
   service.repliesAreToTheirRequests,
   redirectsAreOfTheView,

@@ -1,6 +1,6 @@
 /**
- * What each table of a replica may hold, by the parameters: a table that only grows is a bug that no other invariant
- * sees (README.md, "A replica's state"). Of the sessions, `live` bounds what stands beside it.
+ * Size bounds for each of a replica's tables (README.md, "A replica's state"). No other invariant would notice a table
+ * that only grows. The auxiliary session tables are bounded by `live`.
  */
 
 import type { PersistentMap } from '../../../../src/protocol/maps/persistent-map.js';
@@ -26,7 +26,7 @@ const ofConsensus = (
     ['acceptor.votes', acceptor.votes.size, logLengthMax],
     ['acceptor.checkpoints', acceptor.checkpoints.length, members],
     ['learner.slots', learner.slots.size, logLengthMax],
-    // A ballot of an earlier configuration, which had more members, may still stand there.
+    // The promises may be left over from an earlier configuration with more members.
     ['proposer.promises', proposer.promises.size, hosts.size],
     ['proposer.queue', proposer.queue.items.size, requestsHeldMax],
     ['election.fresh and waiting', election.fresh.size + election.waiting.size, requestsHeldMax],
@@ -36,13 +36,13 @@ const ofConsensus = (
   ];
 };
 
-/** The bytes of long values, in each table of what clients asked. */
+/** Bounds the bytes of large values in each table of requests or reads. */
 const ofAsked = ({ constants, proposer, reads, election }: Replica): readonly Bound[] => {
   const { requestsHeldMax, heldBytesMax, requestBytesMax } = constants.configuration.parameters;
   const most = heldBytesMax + requestBytesMax;
   const bound = (name: string, ...tables: readonly Asked[]): Bound => {
     let bytes = 0;
-    // So few cannot be too much, and need not be read.
+    // Skip the scan if there are too few entries to exceed the bound.
     if (tables.reduce((count, { size }) => count + size, 0) * requestBytesMax <= most) return [name, bytes, most];
     for (const table of tables)
       for (const asked of table.values())
@@ -64,7 +64,7 @@ export const tablesAreBounded: ClusterInvariant<Replica, RsmMessage, RsmHistory>
     excessIn(ofConsensus(s, cluster)) ?? excessIn(ofAsked(s)) ?? excessIn(ofExecution(s, cluster)),
 );
 
-/** A pause that only doubles makes a short fault a long one. */
+/** Unbounded backoff would turn a short fault into a long outage. */
 export const pausesAreBounded: ClusterInvariant<Replica, RsmMessage, RsmHistory> = everyHost(
   'epochs and pauses are no longer than the parameters allow',
   'README.md, "checkSuspicions" and "checkProgress"',
@@ -90,7 +90,7 @@ const growth = <V>(
   return bytes;
 };
 
-/** Sums that are kept, so that no step counts: one that drifts stops a leader, or lets a log grow. */
+/** Checks the cached byte totals. A total that drifts would stall the leader or let the log grow. */
 export const sumsAreTrue: ClusterInvariant<Replica, RsmMessage, RsmHistory> = everyStep(
   'the bytes of votes and of the log are counted as they come and go',
   'README.md, "A replica\'s state"',

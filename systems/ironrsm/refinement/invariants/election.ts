@@ -1,6 +1,6 @@
 /**
- * No leader is deposed without a cause (README.md, "checkViewTimeout"). Safety does not need it, and clients are
- * answered without it, too: only more slowly, by one leader after the other.
+ * Invariants against deposing a leader without cause (README.md, "checkViewTimeout"). Needless elections break neither
+ * safety nor liveness, but they slow clients down.
  */
 import { type ClusterInvariant, everyStep } from '../../../../src/refinement/cluster/cluster.js';
 import type { Replica } from '../../protocol/protocol.js';
@@ -42,5 +42,4 @@ const suspicionsHaveACause: Invariant = everyStep(
   },
 );
 
-/** Both of them. */
 export const electionInvariants: readonly Invariant[] = [executedIsNotHeld, suspicionsHaveACause];

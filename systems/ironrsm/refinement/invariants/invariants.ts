@@ -10,7 +10,7 @@ import { messageInvariants } from './messages.js';
 import { readInvariants } from './reads.js';
 import { replicaInvariants } from './replicas.js';
 
-/** All of them: what was sent, then what the replicas hold. */
+/** All invariants, starting with those on the replicas' states. */
 export const ironrsmInvariants = [
   ...replicaInvariants,
   tablesAreBounded,

@@ -1,4 +1,6 @@
-/** Who may act in a configuration (README.md, "Configurations"; Lamport, Malkhi and Zhou, 2010, section 3.2). */
+/**
+ * Only members may act in a configuration (README.md, "Configurations"; Lamport, Malkhi and Zhou, 2010, section 3.2).
+ */
 import type { ClusterInvariant, Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import { holds, violated } from '../../../../src/spec/check.js';
 import type { Replica } from '../../protocol/protocol.js';
@@ -10,7 +12,7 @@ type Invariant = ClusterInvariant<Replica, RsmMessage, RsmHistory>;
 const name =
   'a replica proposes, promises or votes only in a configuration that includes it and whose start it has reached';
 
-/** The ballot in which a message acts. What was decided, or voted for, anybody may hand on. */
+/** The ballot of a message that requires membership. Any replica may supply batches. */
 const ballotOf = (m: RsmMessage): Ballot | undefined =>
   m.tag === '1a' || m.tag === '1b' || m.tag === '2a' || m.tag === '2b' ? m.ballot : undefined;
 
@@ -27,7 +29,7 @@ const strangerTo = (
   return { replica: me, life, belongs, configuration, since, opsComplete: executor.opsComplete };
 };
 
-/** Of every step: what a replica sent it may have sent in a life before. */
+/** Checked per step, because an older packet in the sent set may come from an earlier incarnation. */
 export const membersAct: Invariant = {
   name,
   source: 'README.md, "Configurations"',

@@ -1,5 +1,5 @@
 /**
- * Invariants about what was sent (IronFleet's RSL proof, CommonProof and Message1b, 2a, 2b files; Paxos Made Simple,
+ * Invariants on sent messages (IronFleet's RSL proof, CommonProof and Message1b, 2a, 2b files; Paxos Made Simple,
  * section 2.2).
  */
 
@@ -29,11 +29,11 @@ type Invariant = ClusterInvariant<Replica, RsmMessage, RsmHistory>;
 
 const before = (a: Ballot, b: Ballot): boolean => ballotOrder(a, b) < 0;
 
-/** A packet's source, `undefined` for strangers, about whom nothing is claimed. */
+/** A packet's source, or `undefined` if it is not a replica. The invariants do not constrain other senders. */
 const senderOf = (p: Packet<unknown>, c: RsmCluster): EndPoint | undefined =>
   c.hosts.has(p.source) ? p.source : undefined;
 
-/** The index of a packet's source in the configuration of its ballot, `undefined` for strangers. */
+/** The index of a packet's source in its ballot's configuration, or `undefined` if it is not a replica. */
 const indexOf = (p: Packet<{ readonly ballot: Ballot }>, c: RsmCluster): number | undefined =>
   c.hosts.has(p.source) ? c.history.indexAt(p.message.ballot, p.source) : undefined;
 
@@ -64,8 +64,8 @@ const voteBetween = (
 };
 
 /**
- * A vote of the 1b's sender, below its ballot and in its configuration, that the 1b hides: it reports none for the
- * operation, or an older one.
+ * Finds a vote that a 1b hides: its sender cast it in a lower ballot of the same configuration, but the 1b reports an
+ * older vote for that operation, or none.
  */
 const hiddenVote = (promised: Promised, opn: number, history: RsmHistory): Evidence => {
   const { sender, message } = promised;
@@ -144,7 +144,7 @@ const votesHaveProposals: Invariant = everyPacket(
   },
 );
 
-/** Whether some set of these promises, one for each of a majority, permits to propose `m`. */
+/** Whether some majority of these promises allows the proposal `m`. */
 const permits = (promises: readonly Promised[], replicas: number, m: Message<'2a'>): boolean => {
   const usable = promises.filter((p) => p.message.truncationPoint <= m.opn);
   // A set permits m if its highest vote for the operation has m's value, or it has no vote. So choose a bound b: the
@@ -199,7 +199,7 @@ const suppliedBatchesWereProposed: Invariant = everyPacket(
 
 const service = namedServiceInvariants<Replica, RsmMessage, RsmHistory>();
 
-/** In the order of strength: the first that is false says most about what went wrong. */
+/** Ordered so that the first violation is the most informative. */
 export const messageInvariants: readonly Invariant[] = [
   ballotsNameTheirProposer,
   reportedVotesWereProposed,

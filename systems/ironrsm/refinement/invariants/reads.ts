@@ -1,4 +1,4 @@
-/** Invariants about what the leader answers without the log (README.md, "Reads"). */
+/** Invariants on reads that bypass the log (README.md, "Reads"). */
 
 import { type ClusterInvariant, everyHost } from '../../../../src/refinement/cluster/cluster.js';
 import { namedServiceInvariants } from '../../../../src/replication/refinement/invariants/invariants.js';
@@ -23,7 +23,7 @@ const countedConfirmationsWereSent: Invariant = everyHost(
   },
 );
 
-// Of steps: a replica may promise a higher ballot once it has confirmed.
+// Checked per step, because a replica may promise a higher ballot after it has confirmed.
 const confirmedIsNotOutbid: Invariant = {
   name: 'a replica confirms no ballot below one that it has promised',
   source: 'Ongaro, Consensus: Bridging Theory and Practice, section 6.4',

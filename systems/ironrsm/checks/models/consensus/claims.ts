@@ -1,6 +1,6 @@
 /**
- * What is stated of the bounded model. Written from the messages in the set alone, by formulas of its own (a majority
- * is more than half), so that it shares nothing with the protocol that it judges.
+ * The properties of the bounded model. They are derived from the sent messages with their own formulas, such as that
+ * for a majority, so they share no code with the protocol that they check.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -132,7 +132,7 @@ const claims: Readonly<Record<string, Claim>> = {
   },
 };
 
-/** A verdict for each set of packets, which states share. */
+/** Memoizes `judge` per packet set, since many states share a set. */
 const once = <T>(judge: (sent: readonly RsmPacket[]) => T): ((sent: readonly RsmPacket[]) => T) => {
   const known = new Map<readonly RsmPacket[], T>();
   return (sent) => {
@@ -166,10 +166,10 @@ const executions = (acceptors: number): Bounded => {
 const isRaised = (before: readonly Ballot[], after: readonly Ballot[]): boolean =>
   after.every((ballot, i) => compare(before[i] as Ballot, ballot) <= 0);
 
-/** A stamp, and a list of nothing. */
+/** An empty batch is a stamp followed by an empty list. */
 const emptyBatch = (batch: Uint8Array): boolean => batch.length === 9 && batch[8] === 0x90;
 
-/** A proposal that takes over a vote that a promise for its ballot reports. */
+/** Whether some proposal adopts a vote that a promise for its ballot reported. */
 const takesOver = (sent: readonly RsmPacket[]): boolean =>
   of(sent, '2a').some(({ message: p }) =>
     of(sent, '1b').some(
@@ -178,7 +178,7 @@ const takesOver = (sent: readonly RsmPacket[]): boolean =>
     ),
   );
 
-/** Everything that is stated, for `acceptors` acceptors and `operations` operations. */
+/** All properties of the model with these bounds. */
 export const boundedClaims = (acceptors: number, ballots: number, operations: number): readonly Bounded[] => {
   const repeats = once(takesOver);
   const fills = once((sent) => of(sent, '2a').some(({ message }) => emptyBatch(message.batch)));

@@ -1,7 +1,7 @@
 /**
- * IronRSM as a model for the explorer, within bounds: two proposers, a few acceptors, one learner and executor, a few
- * ballots and operations. Every step is made of steps of the protocol itself, on the set of all packets sent. What is
- * left out, what is joined to one step, and why that is sound: docs/exploration.md, "Bounded IronRSM".
+ * A bounded model of IronRSM: two proposers, a few acceptors, one learner and executor, and a few ballots and
+ * operations. Each model step consists of real protocol steps over the set of sent packets. docs/exploration.md,
+ * "Bounded IronRSM", explains the reductions and why they are sound.
  */
 import type { SuccessorModel } from '../../../../../src/checks/explorer/index.js';
 import { type BoundedState, boundedClaims } from './claims.js';
@@ -9,7 +9,7 @@ import { Moves } from './moves.js';
 
 export type { BoundedState } from './claims.js';
 
-/** How far the model goes. */
+/** The model's bounds. */
 export interface Bounds {
   readonly acceptors: number;
   readonly ballots: number;

@@ -1,13 +1,11 @@
-/**
- * The learner of the bounded model: deliveries of votes, joined to the decision and the execution that they lead to.
- */
+/** The bounded model's learner. One model step combines the delivery of votes, the decision and the execution. */
 import type { EndPoint } from '../../../../../src/spec/endpoint.js';
 import { quorumSize } from '../../../protocol/protocol.js';
 import type { BoundedState } from './claims.js';
 import type { LearnerRole, Role, RsmPacket } from './roles.js';
 import type { Sent, SentPool } from './sent.js';
 
-/** The learner's steps, each taken once. */
+/** The learner's steps, memoized. */
 export class Learning {
   readonly #replicas: readonly EndPoint[];
   readonly #operations: number;
@@ -38,7 +36,7 @@ export class Learning {
       known = new Map();
       this.#known.set(learner, known);
     }
-    // Of votes and proposals together: one list for equal ones.
+    // Equal lists of votes and proposals are the same array, so it can serve as the cache key.
     const basis = this.#sets.tagged(sent, 'learn');
     const old = known.get(basis);
     if (old !== undefined) return old;
@@ -48,8 +46,8 @@ export class Learning {
   }
 
   /**
-   * Where the learner may come by up to a quorum of deliveries of votes for the next operation, and its batch, once
-   * that suffices.
+   * The states in which the learner has executed its next operation, after receiving the batch and up to a quorum of
+   * votes.
    */
   #outcomes(
     learner: LearnerRole,
@@ -69,7 +67,7 @@ export class Learning {
     return [...outcomes];
   }
 
-  /** The batch is fetched from one who voted for it: it is that of the proposal. */
+  /** Supplies the proposal's batch as a voter would, then decides and executes if possible. */
   #execute(role: LearnerRole, proposal: RsmPacket, opn: number, outcomes: Set<LearnerRole>): void {
     const { message } = proposal;
     if (message.tag !== '2a' || message.opn !== opn) return;

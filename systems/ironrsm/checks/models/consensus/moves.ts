@@ -1,7 +1,4 @@
-/**
- * The steps of the bounded model: steps of the protocol's roles, joined as docs/exploration.md says ("Bounded
- * IronRSM").
- */
+/** The bounded model's steps, which combine protocol steps as described in docs/exploration.md, "Bounded IronRSM". */
 import { type EndPoint, endPoint } from '../../../../../src/spec/endpoint.js';
 import { quorumSize, type ReplicaStep } from '../../../protocol/protocol.js';
 import type { Ballot, RsmMessage } from '../../../shared/messages.js';
@@ -26,14 +23,14 @@ type Emit = (action: string, next: BoundedState) => void;
 const proposerCount = 2;
 const clients = [endPoint('10.0.1.1:9000'), endPoint('10.0.1.2:9000')] as const;
 
-/** The ballots of the model in their order: the proposers in turn. */
+/** The model's ballots in order. The proposers alternate. */
 const ballotAt = (i: number): Ballot => ({ seqno: 1 + Math.floor(i / proposerCount), proposer: i % proposerCount });
 
 const words = ({ seqno, proposer }: Ballot): string => `${seqno}.${proposer}`;
 
 /**
- * In which order the requests of both clients reach a proposer; that of the first is fixed, since the names of clients
- * mean nothing.
+ * The orders in which the two clients' requests can reach a proposer. Clients are symmetric, so the first proposer
+ * needs only one order.
  */
 const ordersOf = (proposer: number): readonly (readonly number[])[] =>
   proposer === 0
@@ -51,7 +48,7 @@ interface Word {
   readonly sends: readonly RsmPacket[];
 }
 
-/** All moves of one model, each taken once. */
+/** Generates the model's successor states, from memoized protocol steps. */
 export class Moves {
   readonly #ballots: number;
   readonly #operations: number;
@@ -123,7 +120,7 @@ export class Moves {
     );
   }
 
-  /** The state whose parts are those of the pools: a state that came from another thread is a copy. */
+  /** Interns the parts of a state. A state from another thread is a copy, whose parts are not in the pools. */
   #pooled(state: BoundedState): BoundedState {
     const sent = this.#sets.of(state.sent).packets;
     if (sent === state.sent) return state;
@@ -145,9 +142,8 @@ export class Moves {
   }
 
   /**
-   * One ballot more is possible in every state. It is shown, as a state beyond the bounds, only where nothing is left
-   * to execute: so no state is taken for an end that is none, and one in which something is left and nothing can happen
-   * is a deadlock.
+   * Another ballot can start in any state, but this step out of bounds is emitted only once everything is executed. A
+   * finished state then does not look terminal, while a stuck state with work left counts as a deadlock.
    */
   #beyond(state: BoundedState, sent: Sent, emit: Emit): void {
     const ballot = ballotAt(this.#ballots);
@@ -175,7 +171,7 @@ export class Moves {
       const prepared = this.#sets.plus(sent, started.sends);
       for (const words of this.#wordsFor(state, prepared, p, started))
         this.#led(state, prepared, p, started, words, order, emit);
-      // A proposer that has its requests already gets them no second time: the order is free once.
+      // A proposer that already holds the requests ignores duplicates, so their order matters only the first time.
       if (from.election.fresh.size > 0 || from.election.waiting.size > 0) return;
     }
   }
@@ -184,7 +180,7 @@ export class Moves {
     return role.pool.of(value).value;
   }
 
-  /** The view moves, its proposer prepares, and hears of both requests. */
+  /** The view changes, and its proposer sends a 1a and receives both requests. */
   #starting(ballot: Ballot, order: readonly number[]): readonly ReplicaStep[] {
     const target = this.#replicas[ballot.proposer] as RsmPacket['target'];
     const packet = (source: RsmPacket['source'], message: RsmMessage): ReplicaStep => ({
@@ -203,8 +199,8 @@ export class Moves {
   }
 
   /**
-   * Every way in which a quorum or more gives its word: each acceptor now, or by a 1b that it sent to this proposer
-   * before.
+   * Every way to collect promises from at least a quorum. Each acceptor promises now, or contributes a 1b that it sent
+   * to this proposer earlier.
    */
   #wordsFor(state: BoundedState, sent: Sent, p: number, started: Taken<ProposerRole>): readonly (readonly Word[])[] {
     const me = this.#replicas[p];
@@ -262,7 +258,7 @@ export class Moves {
     });
   }
 
-  /** Every way to propose all that may be proposed. */
+  /** Enumerates every maximal sequence of proposals. */
   #nominate(
     role: Role<ProposerRole>,
     from: ProposerRole,

@@ -1,7 +1,6 @@
 /**
- * The replicas of the bounded model as roles that take steps of the protocol itself. A role is the part of a replica's
- * state that its steps read and change; each step is taken in a replica that is otherwise as at first, and must leave
- * the rest so.
+ * Splits the bounded model's replicas into roles that take real protocol steps. A role is the part of a replica's state
+ * that its steps read and write. Each step runs in an otherwise initial replica, and must leave the rest unchanged.
  */
 import { PartPool } from '../../../../../src/checks/explorer/part-pool.js';
 import { equalValues } from '../../../../../src/refinement/values/index.js';
@@ -47,37 +46,37 @@ export const boundedConfiguration = (acceptors: number): Configuration => ({
   },
 });
 
-/** Where a step leads. `sends` is kept: one array for one step. */
+/** The result of a step. It is cached, so the same step always returns the same `sends` array. */
 export interface Taken<R> {
   readonly role: R;
   readonly sends: readonly RsmPacket[];
 }
 
-/** How a role lies in a replica. */
+/** How to insert a role into a replica, and extract it. */
 interface Shape<R> {
   readonly into: (replica: Replica, role: R) => Replica;
   readonly from: (replica: Replica) => R;
 }
 
-/** A step of a role did what the model holds to be impossible: the reductions would not be sound. */
+/** A step violated an assumption of the model, so its reductions would be unsound. */
 export class ReductionFault extends Error {
   override readonly name = 'ReductionFault';
 }
 
-/** What the model's network holds of a packet that is sent; it drops the rest. */
+/** Maps a sent packet to the packets that the model's network keeps. */
 export type Hearing = (packet: RsmPacket) => readonly RsmPacket[];
 
-/** What matters to agreement. Every vote comes to `learner`, so that it hears all that any replica may hear. */
+/** Keeps the packets that affect agreement. All votes go to `learner`, so it sees any vote that a replica could. */
 export const heardBy =
   (learner: EndPoint): Hearing =>
   (packet) => {
     const { message, source, target } = packet;
     if (message.tag !== '2b') return ['1a', '1b', '2a'].includes(message.tag) ? [packet] : [];
-    // Whom else a voter tells depends on how many replicas there are; itself it always does.
+    // A voter always sends its vote to itself. The other recipients depend on the cluster's size.
     return target === source ? [{ ...packet, target: learner }] : [];
   };
 
-/** One role of one replica: its states, each kept once, and its steps, each taken once. */
+/** One role of one replica, with interned states and memoized steps. */
 export class Role<R extends object> {
   readonly initial: R;
   readonly pool = new PartPool<R>();
@@ -94,8 +93,8 @@ export class Role<R extends object> {
   }
 
   /**
-   * What `steps` are called, so that they need not be taken again, is `key`, an object or a text. The first step that
-   * is not enabled ends them all: `undefined`.
+   * Takes `steps` in order, and caches the result under `key`, an object or a string. Returns `undefined` if any step
+   * is not enabled.
    */
   take(from: R, key: unknown, steps: () => readonly ReplicaStep[]): Taken<R> | undefined {
     let known = this.#taken.get(from);
@@ -105,7 +104,7 @@ export class Role<R extends object> {
     }
     if (known.has(key)) return known.get(key);
     const taken = this.#steps(from, steps());
-    // Twice: a step that is no function of the state is noticed.
+    // Run the steps twice to detect nondeterminism.
     const again = this.#steps(from, steps());
     if (taken?.role !== again?.role || !equalValues(taken?.sends ?? [], again?.sends ?? []))
       throw new ReductionFault(`a step of the protocol is not deterministic: ${JSON.stringify(steps()[0]?.tag)}`);

@@ -1,10 +1,10 @@
-/** Sets of sent packets of the bounded model, each kept once, and what follows from a set alone. */
+/** Interns the bounded model's sets of sent packets, and caches values derived from them. */
 import { PartPool } from '../../../../../src/checks/explorer/part-pool.js';
 import type { Packet } from '../../../../../src/spec/packet.js';
 import type { RsmMessage } from '../../../shared/messages.js';
 
 type RsmPacket = Packet<RsmMessage>;
-/** Kinds of messages, and both that a learner needs. */
+/** A message tag, or `learn` for 2a and 2b together. */
 type Kind = RsmMessage['tag'] | 'learn';
 
 /** A set of packets: `packets` are distinct, in an order that depends on the set alone. */
@@ -14,7 +14,7 @@ export interface Sent {
   readonly lo: number;
   /** Numbers of the packets, ascending; thread-local. */
   readonly numbers: readonly number[];
-  /** Lists of packets by kind, and larger sets by what they have more, as far as they were asked for. */
+  /** Lazy caches: the packets by kind, and the supersets by the packets added. */
   readonly tagged: Map<Kind, readonly RsmPacket[]>;
   readonly plus: Map<readonly RsmPacket[], Sent>;
 }
@@ -27,7 +27,7 @@ interface Numbered {
   readonly lo: number;
 }
 
-/** All sets met so far. */
+/** All sets seen so far. */
 export class SentPool {
   readonly #packets = new PartPool<RsmPacket>();
   readonly #numbered = new Map<RsmPacket, Numbered>();
@@ -36,7 +36,7 @@ export class SentPool {
   readonly #byIdentity = new Map<readonly RsmPacket[], Sent>();
   readonly #lists = new Map<string, readonly RsmPacket[]>();
 
-  /** The packet that equals `packet`, one object for all. */
+  /** The interned copy of `packet`. */
   packet(packet: RsmPacket): RsmPacket {
     return this.#number(packet).packet;
   }
@@ -73,7 +73,7 @@ export class SentPool {
     const members = numbers.map((n) => this.#all[n] as Numbered);
     let [hi, lo] = [0x9e3779b9 | 0, members.length];
     for (const m of members) [hi, lo] = [(hi + m.hi) | 0, (lo + m.lo) | 0];
-    // By fingerprint: the numbers differ from thread to thread.
+    // Sort by fingerprint, because packet numbers differ between threads.
     const packets = [...members].sort((a, b) => a.hi - b.hi || a.lo - b.lo).map(({ packet }) => packet);
     const sent: Sent = { packets, hi, lo, numbers, tagged: new Map(), plus: new Map() };
     this.#sets.set(key, sent);
@@ -81,7 +81,7 @@ export class SentPool {
     return sent;
   }
 
-  /** `sent` with more packets; `more` is kept, and recognized by its identity. */
+  /** The union of `sent` and `more`, cached by the identity of `more`. */
   plus(sent: Sent, more: readonly RsmPacket[]): Sent {
     if (more.length === 0) return sent;
     const known = sent.plus.get(more);
@@ -98,7 +98,7 @@ export class SentPool {
     return this.#ofNumbers([...numbers].sort((a, b) => a - b));
   }
 
-  /** The packets of one kind: one array for equal lists, so that it can stand as a key. */
+  /** The packets of one kind. Equal lists are the same array, so the result can serve as a map key. */
   tagged(sent: Sent, tag: Kind): readonly RsmPacket[] {
     const known = sent.tagged.get(tag);
     if (known !== undefined) return known;

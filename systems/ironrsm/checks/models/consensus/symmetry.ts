@@ -92,7 +92,7 @@ const isBefore = (a: Int32Array, b: Int32Array): boolean => {
   return false;
 };
 
-/** Finds what stands for all states that are equal up to the names of acceptors. */
+/** Finds the representative of states that differ only by a permutation of the acceptors. */
 export class Symmetry {
   readonly #proposers: readonly Role<ProposerRole>[];
   readonly #learner: Role<LearnerRole>;
@@ -119,7 +119,7 @@ export class Symmetry {
     }));
   }
 
-  /** The one with the least key. */
+  /** The permuted state with the smallest key. */
   canonical(state: BoundedState): BoundedState {
     let best = state;
     let least: Int32Array | undefined;

@@ -1,18 +1,15 @@
-/**
- * What is true of acceptors and ballots: the conjuncts of one inductive invariant, over ballots by their rank, with 0
- * for none.
- */
+/** The conjuncts of an inductive invariant over acceptors and ballots. Ballots are given by rank, with 0 for none. */
 import type { EndPoint } from '../../../../../src/spec/endpoint.js';
 import type { Ballot } from '../../../shared/messages.js';
 import { type AcceptorsState, subsetsOf } from './state.js';
 
-/** A batch in a ballot; the batch by its name in the domain. */
+/** A proposal or vote. `batch` is the batch's name in the domain. */
 export interface Cast {
   readonly ballot: number;
   readonly batch: string;
 }
 
-/** An acceptor with what it sent. `promises`: 1b's, with the vote that each reports. */
+/** An acceptor and its sent messages. `promises` are its 1b's, each with the vote that it reports. */
 export interface AcceptorView {
   readonly maxBal: number;
   readonly vote: Cast | null;
@@ -28,8 +25,8 @@ export interface View {
 }
 
 /**
- * A part of the invariant. A local one speaks of one acceptor and the proposals: it is true of a state if it is of each
- * acceptor alone.
+ * A part of the invariant. A local conjunct involves only one acceptor and the proposals, so it can be checked for each
+ * acceptor separately.
  */
 export interface Conjunct {
   readonly name: string;
@@ -39,7 +36,7 @@ export interface Conjunct {
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-/** Reads a state; `names` of digests are learned from the proposals and votes with batches. */
+/** Abstracts a state, replacing ballots by their ranks, and batches and digests by their names. */
 export const viewOf =
   (replicas: readonly EndPoint[], ballots: readonly Ballot[]) =>
   ({ acceptors, sent, digests }: AcceptorsState): View => {
@@ -84,8 +81,8 @@ const local = (name: string, holds: (acceptor: AcceptorView, view: View) => bool
 const whole = (name: string, holds: (view: View) => boolean): Conjunct => ({ name, local: false, holds });
 
 /**
- * The vote that a proposal has to take over, as far as the promises of `quorum` report one; `undefined` where one of
- * them is missing.
+ * The highest vote that `quorum` reports, which a proposal must adopt. Returns null if there is no vote, and
+ * `undefined` if a promise is missing.
  */
 const bound = (quorum: readonly AcceptorView[], ballot: number): Cast | null | undefined => {
   let highest: Cast | null = null;

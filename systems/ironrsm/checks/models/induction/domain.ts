@@ -1,7 +1,4 @@
-/**
- * All states of acceptors and packets for one operation, in a small domain; and the steps of the protocol from each of
- * them.
- */
+/** Enumerates a small domain of acceptor states and packets for one operation, and the protocol's steps from each. */
 import { PersistentMap } from '../../../../../src/protocol/maps/persistent-map.js';
 import { type EndPoint, endPoint } from '../../../../../src/spec/endpoint.js';
 import { quorumSize, type ReplicaStep } from '../../../protocol/protocol.js';
@@ -53,7 +50,7 @@ export class Steps {
     return { acceptors: this.#acceptors.map((role) => role.initial), sent: [], digests: this.digests };
   }
 
-  /** The role that equals `role`: one object. */
+  /** The interned copy of `role`. */
   acceptor(i: number, role: AcceptorRole): AcceptorRole {
     return (this.#acceptors[i] as Role<AcceptorRole>).pool.of(role).value;
   }
@@ -72,7 +69,7 @@ export class Steps {
     }
   }
 
-  /** A ballot begins; or, where it has begun and proposed nothing, it proposes on the word of a quorum. */
+  /** Starts a ballot. A ballot that has started but not proposed instead proposes, given a quorum of promises. */
   #begin(state: AcceptorsState, ballot: Ballot, emit: (action: string, next: AcceptorsState) => void): void {
     const role = this.#proposers[ballot.proposer] as Role<ProposerRole>;
     const isOfBallot = ({ message: m }: RsmPacket, tag: RsmMessage['tag']): boolean =>
@@ -132,7 +129,7 @@ const withAll = (sent: readonly RsmPacket[], more: readonly RsmPacket[]): readon
   return [...sent, ...more.filter((packet) => !names.has(nameOf(packet)))];
 };
 
-/** All lists with one item of each list. */
+/** The Cartesian product. */
 function* product<T>(lists: readonly (readonly T[])[]): Iterable<readonly T[]> {
   const [first, ...rest] = lists;
   if (first === undefined) yield [];

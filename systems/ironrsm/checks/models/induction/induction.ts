@@ -1,15 +1,15 @@
 /**
- * The invariants of IronRSM's acceptors and ballots as an inductive whole, for one operation: with them, at most one
- * batch is ever chosen (Lamport, Paxos Made Simple; the induction of IronFleet's RSL over ballots). Judged by one step
- * of the protocol from every state of a small domain that satisfies them, reachable or not. A proposer is what it sent:
- * its promises are joined to its proposal, as in docs/exploration.md, "Bounded IronRSM".
+ * Checks that the invariants of IronRSM's acceptors and ballots are inductive, for one operation. They imply that at
+ * most one batch is chosen (Lamport, Paxos Made Simple; the induction over ballots in IronFleet's RSL). The check takes
+ * one protocol step from every state of a small domain that satisfies them, reachable or not. A proposer is represented
+ * by its sent messages, and collects promises and proposes in one step (docs/exploration.md, "Bounded IronRSM").
  */
 import { type InductionResult, judgeInduction } from '../../../../../src/checks/explorer/index.js';
 import { conjuncts, viewOf } from './conjuncts.js';
 import { acceptorDomain, Steps } from './domain.js';
 import type { AcceptorsState } from './state.js';
 
-/** Judges all conjuncts, or all but one, over `acceptors` acceptors, `ballots` ballots and two batches. */
+/** Checks all conjuncts except `without`, for two batches and the given numbers of acceptors and ballots. */
 export const acceptorInduction = (acceptors: number, ballots: number, without?: string): InductionResult => {
   const kept = conjuncts(acceptors).filter(({ name }) => name !== without);
   const steps = new Steps(acceptors, ballots);
@@ -27,5 +27,4 @@ export const acceptorInduction = (acceptors: number, ballots: number, without?: 
   });
 };
 
-/** The names of the conjuncts. */
 export const conjunctNames = (acceptors: number): readonly string[] => conjuncts(acceptors).map(({ name }) => name);

@@ -8,7 +8,7 @@ export interface AcceptorsState {
   readonly digests: Names;
 }
 
-/** The names of batches by their bytes and by their digests, in hexadecimal, cut at 32 digits. */
+/** Batch names, keyed by the hexadecimal form of the batch (`batches`) and of its digest (`names`). */
 export interface Names {
   readonly batches: ReadonlyMap<string, string>;
   readonly names: ReadonlyMap<string, string>;
