@@ -1,7 +1,7 @@
-/** A node of a cluster as files hold it: traces, counterexamples, snapshots. */
+/** Validates a node's entry in traces, counterexamples and snapshots. */
 import * as t from 'io-ts';
 
-/** `ClusterNode`, its address not looked at. */
+/** The io-ts type of `ClusterNode`. It accepts any string as the address. */
 export const writtenNodeType = t.intersection([
   t.type({ id: t.string, address: t.string }),
   t.partial({ joined: t.boolean, roles: t.readonlyArray(t.string), group: t.string }),

@@ -4,15 +4,15 @@ import type { MapValue } from '../../protocol/maps/map-value.js';
 import { compareKeys } from '../../protocol/maps/persistent-map/hash.js';
 import { kindIfAny, type PlainObject, type Primitive } from '../../protocol/values/kind.js';
 
-/** Characters of a shown value, unless told otherwise. */
+/** The default length limit, in characters. */
 const budgetDefault = 600;
 
-/** Maps up to this size are shown in the order of their keys, larger ones in that of their iteration. */
+/** Maps up to this size are shown sorted by key, and larger ones in iteration order. */
 const sortedSizeMax = 1_000;
 
 /**
- * A short text of `value`, a function of its contents alone: at most `budget` characters, and a mark where it was cut.
- * Only printable ASCII comes out, whatever goes in. What is no protocol value is named by its type.
+ * Formats `value` as printable ASCII. The text depends only on the value's contents, and is truncated with `...` after
+ * `budget` characters. Anything that is not a protocol value is shown as its type name.
  */
 export const showValue = (value: unknown, budget: number = budgetDefault): string => {
   const page = new Page(budget);
@@ -92,7 +92,7 @@ const writeItems = <A>(items: Iterable<A>, page: Page, writeItem: (item: A) => v
 
 const isName = /^[A-Za-z_]\w*$/;
 
-/** The keys of an object in an order that does not depend on how it was written down. */
+/** An object's keys in a canonical order: `tag` first, and the rest sorted. */
 const tagFirst = (o: PlainObject): readonly string[] => {
   const keys = Object.keys(o).sort();
   return 'tag' in o ? ['tag', ...keys.filter((key) => key !== 'tag')] : keys;
@@ -104,7 +104,7 @@ const inOrder = (map: MapValue<string | number, unknown>): Iterable<string | num
 /** Longer texts and byte strings are cut before they are escaped, not after. */
 const textMax = 200;
 
-/** Text in quotes, with everything but printable ASCII escaped, and cut at a length of its own. */
+/** Quotes `text`, truncates it at `textMax`, and escapes everything but printable ASCII. */
 const showText = (text: string): string => {
   const quoted = JSON.stringify(text.slice(0, textMax)).replace(
     /[^ -~]/g,
@@ -121,7 +121,7 @@ const showPrimitive = (value: Primitive): string => {
 
 const printable = /^[ -~]*$/;
 
-/** Bytes as text where they are printable ASCII, in hexadecimal digits otherwise. */
+/** Shows bytes as text if they are printable ASCII, and otherwise in hexadecimal. */
 const showBytes = (bytes: Uint8Array): string => {
   const head = Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, textMax));
   const text = head.toString('latin1');
