@@ -1,6 +1,6 @@
-/** What a transport counts. Numbers since it was opened; nothing is dropped without being counted. */
+/** A transport's counters, which accumulate from when it is opened. Each reason for a drop has its own. */
 
-/** A datagram that was dropped whole, by what was wrong with it; in the order in which the checks are made. */
+/** The reasons for dropping a whole datagram. */
 export type DatagramDrop =
   /** From port 0, or from or for another host than its envelope names. */
   | 'droppedSource'
@@ -12,54 +12,54 @@ export type DatagramDrop =
   | 'droppedChecksum'
   | 'droppedMalformed'
   | 'droppedTooMany'
-  /** Of another configuration of the cluster. */
+  /** The sender uses a protocol version other than the agreed one. */
   | 'droppedConfiguration'
-  /** Of another birth of the cluster; or this node takes part in none yet. */
+  /** The cluster ID differs, or this node has not finished bootstrap. */
   | 'droppedBirth'
-  /** Of a member in a life that does not belong to this birth: it has forgotten, or somebody speaks in its name. */
+  /** The sender's incarnation ID is not the known one: the member lost its state, or is being impersonated. */
   | 'droppedLife'
-  /** Of a client, while this node is about to stop and takes no further requests. */
+  /** From a client, while this node is shutting down and accepts no new requests. */
   | 'droppedStopping';
 
-/** A chunk that was dropped although its datagram was in order. */
+/** The reasons for dropping a chunk in a valid datagram. */
 export type ChunkDrop =
-  /** Of a message that has arrived whole. */
+  /** Its message is already complete. */
   | 'droppedChunkFinished'
   | 'droppedChunkDuplicate'
   | 'droppedChunkConflict'
-  /** Of a message beyond the limits. */
+  /** Its message exceeds the size limits. */
   | 'droppedChunkTooLarge'
-  /** Too far behind the first one that is missing. */
+  /** It is too far ahead of the first missing chunk. */
   | 'droppedChunkAhead'
-  /** Others hold the memory that it would need. */
+  /** There is no reassembly memory left for it. */
   | 'droppedChunkNoRoom'
   | 'droppedChunkDigest';
 
-/** An ack that was dropped although its datagram was in order. */
+/** The reasons for dropping an ack in a valid datagram. */
 export type AckDrop =
-  /** Of no message that is under way to whoever sent the ack. */
+  /** It matches no message in flight to its sender. */
   | 'droppedAckUnknown'
-  /** Of an attempt at the message that its receiver has given up. */
+  /** It belongs to a reassembly attempt that the receiver has abandoned. */
   | 'droppedAckStale'
-  /** It says that chunks arrived which were never sent. */
+  /** It acknowledges chunks that were never sent. */
   | 'droppedAckFalse';
 
-/** A datagram that was dropped before it was opened: only where there are keys. */
+/** The reasons for which the encryption layer drops a datagram. */
 export type SealDrop =
-  /** It is none of those that travel where there are keys: from a program without them, or garbage. */
+  /** It is not in the encrypted format: garbage, or from a program without keys. */
   | 'droppedUnsealed'
-  /** It was not made with the keys that it names, or there are none. */
+  /** It failed authentication, or its session keys are unknown or expired. */
   | 'droppedForged'
   | 'droppedReplayed'
-  /** A handshake with a key that may not speak from there. */
+  /** A handshake with a key that is not authorized for its source address. */
   | 'droppedKey'
-  /** A handshake for which there was no time. */
+  /** A handshake that was rate-limited. */
   | 'droppedBusy';
 
 type Other =
   /**
-   * Every datagram that the socket handed over: `bundlesReceived`, `chunksReceived`, `acksReceived`, `asidesReceived`,
-   * `handshakesReceived` and all drops of datagrams, chunks and acks add up to it.
+   * All datagrams received. It is the sum of `bundlesReceived`, `chunksReceived`, `acksReceived`, `asidesReceived`,
+   * `handshakesReceived`, and all dropped datagrams, chunks and acks.
    */
   | 'datagramsReceived'
   | 'bytesReceived'
@@ -67,44 +67,40 @@ type Other =
   | 'bundlesReceived'
   | 'chunksReceived'
   | 'acksReceived'
-  /** Messages about who takes part, which stand outside of every birth. */
+  /** Control-channel messages, such as those of bootstrap, which are accepted with any cluster ID. */
   | 'asidesReceived'
-  /** Datagrams of handshakes, where there are keys. */
+  /** The encryption layer's handshake and keepalive datagrams. */
   | 'handshakesReceived'
-  /** Frames that were not sent because no keys for their target were to be had. */
+  /** Frames that were not sent because there were no session keys for their target. */
   | 'sendsWithoutKeys'
   /**
-   * Messages in bundles, and messages put together from chunks: `messagesReceived`, `droppedInvalidMessage` and
-   * `droppedInboxFull` add up to it.
+   * Bundled and reassembled messages: the sum of `messagesReceived`, `droppedInvalidMessage` and `droppedInboxFull`.
    */
   | 'messagesArrived'
   /** Messages that entered the inbox. */
   | 'messagesReceived'
   | 'droppedInvalidMessage'
   | 'droppedInboxFull'
-  /** Messages given up although some of their chunks had come: no new one for too long, or too much held. */
+  /** Partly received messages that were evicted after a timeout, or to stay within the limits. */
   | 'evictedPartialMessages'
   | 'messagesSent'
-  /**
-   * Messages sent in chunks: those under way, `chunkedArrived` and the four ways in which one ends without add up to
-   * it.
-   */
+  /** Messages sent in chunks: the sum of those in flight, `chunkedArrived`, and the four failure counters below. */
   | 'messagesChunked'
-  /** Chunked messages of which the receiver said that they arrived. */
+  /** Chunked messages that the receiver acknowledged in full. */
   | 'chunkedArrived'
   /** Chunked messages that were given up: no progress for too long, or a receiver that started over too often. */
   | 'chunkedGivenUp'
-  /** Chunked messages that were given up because too much was held. */
+  /** Chunked messages that were evicted to stay within the sender's memory limit. */
   | 'chunkedPushedOut'
   /** Chunked messages beyond the limits of their receiver. */
   | 'chunkedRefused'
   /** Chunked messages that were dropped when the transport was closed or silenced. */
   | 'chunkedAbandoned'
-  /** Messages of which an equal one was under way to the same node: one of the two is sent. */
+  /** Messages that were dropped because an equal one was already in flight to the same target. */
   | 'chunkedAlready'
-  /** Messages that were dropped because too much was under way to the same node. */
+  /** Messages that were dropped because their target's queue, or the clients' share of memory, was full. */
   | 'chunkedNotTaken'
-  /** Chunks sent, and how many of these were sent before. */
+  /** All chunks sent. `chunksSentAgain` counts the retransmissions among them. */
   | 'chunksSent'
   | 'chunksSentAgain'
   | 'acksSent'
@@ -112,7 +108,7 @@ type Other =
   | 'bytesSent'
   /** Datagrams that the operating system refused to send, or whose target's name has no address. */
   | 'sendFailures'
-  /** Messages above `messageBytesMax`, which were not sent. */
+  /** Messages that were not sent because they were empty or above `messageBytesMax`. */
   | 'sendsTooLarge'
   /** Errors of the socket that belong to no single send. */
   | 'socketErrors';

@@ -23,15 +23,15 @@ import type { DatagramDrop } from './counters.js';
 export const magic = 0x494b;
 
 /**
- * The version of the wire that this build speaks. Whatever else a later one changes, its datagrams begin with `magic`
- * and their version, so that nodes of two builds can tell their operators why they do not hear each other.
+ * This build's wire version. Datagrams of every future version must still start with `magic` and their version, so that
+ * incompatible nodes can report why they cannot communicate.
  */
 export const wireVersion = 3;
 
 /** Bytes of the shortest datagram of any version. */
 const shortestBytes = 8;
 
-/** The version of the wire in which a datagram of any bytes speaks, if that is not this build's. */
+/** The wire version of an untrusted datagram, if it has our magic and a version other than this build's. */
 export const otherVersionIn = (datagram: Uint8Array): number | undefined => {
   const isOurs = datagram.length >= shortestBytes && uint16(datagram, 0) === magic;
   return isOurs && datagram[2] !== wireVersion ? datagram[2] : undefined;
@@ -41,25 +41,25 @@ const chunkKind = 2;
 const ackKind = 3;
 const asideKind = 4;
 
-/** Where the part of a frame starts that its checksum covers. */
+/** The offset at which a frame's checksummed part starts. */
 const checkedFrom = 12;
 
-/** Where the body of a frame starts. */
+/** The offset of a frame's body. */
 export const frameHeaderBytes = 32;
 
-/** A speaker's life ends the header. */
+/** The size of the sender's incarnation ID, which is the header's last field. */
 const lifeBytes = 8;
 
-/** What a message costs in a bundle besides its own bytes. */
+/** The overhead of each message in a bundle. */
 export const bundledMessageHeaderBytes = 4;
 
 const chunkHeaderBytes = 23;
 const ackHeaderBytes = 17;
 
-/** What a chunk costs besides its bytes: the rest of the datagram carries them. */
+/** The overhead of a chunk. The rest of its datagram is payload. */
 export const chunkFrameBytes = frameHeaderBytes + chunkHeaderBytes;
 
-/** Bytes of an ack's bitmap, at most: an ack fits every datagram. */
+/** The size limit of an ack's bitmap, so that an ack fits the smallest datagram size. */
 export const ackBitmapBytesMax = 128;
 
 /** The limit of UDP over IPv4. */
@@ -68,18 +68,15 @@ export const datagramBytesLimit = 65_507;
 /** Message ids are below this. */
 export const messageIdSpan = 2 ** 48;
 
-/**
- * A part of a message that is larger than a datagram. All parts but the last are of one size, which follows from
- * `length` and `count`.
- */
+/** A piece of a message that exceeds a datagram. All but the last have the size `chunkSizeOf(length, count)`. */
 export interface Chunk {
   readonly tag: 'chunk';
   readonly id: number;
-  /** Whether the receiver is to answer with an ack. */
+  /** Whether the receiver should reply with an ack. */
   readonly ackWanted: boolean;
   readonly index: number;
   readonly count: number;
-  /** Bytes of the whole message, and their crc32. */
+  /** The size of the whole message. `digest` is its CRC-32. */
   readonly length: number;
   readonly digest: number;
   readonly bytes: Uint8Array;
@@ -87,18 +84,13 @@ export interface Chunk {
 
 const ackStatuses = ['partial', 'complete', 'refused'] as const;
 
-/**
- * What a receiver holds of a message that comes in chunks. It is an answer to a chunk, and is itself never answered.
- */
+/** A receiver's report of the chunks that it has. It replies to a chunk, and is never acknowledged itself. */
 export interface Ack {
   readonly tag: 'ack';
   readonly id: number;
-  /** Names the receiver's attempt to put the message together; another one starts from nothing. */
+  /** Identifies the receiver's reassembly attempt. A new attempt starts with no chunks. */
   readonly assembly: number;
-  /**
-   * `complete`: the message arrived; `refused`: it never will, for it is beyond the receiver's limits. Neither has a
-   * bitmap.
-   */
+  /** `complete` if the message arrived, or `refused` if it exceeds the receiver's limits. Neither has a bitmap. */
   readonly status: (typeof ackStatuses)[number];
   /** The first chunk that is missing. */
   readonly missing: number;
@@ -106,14 +98,14 @@ export interface Ack {
   readonly bitmap: Uint8Array;
 }
 
-/** What a datagram carries. The byte strings are views of it. */
+/** The content of a datagram. Its byte strings are views of the datagram. */
 export type Frame =
   | { readonly tag: 'bundle'; readonly messages: readonly Uint8Array[] }
   | { readonly tag: 'aside'; readonly message: Uint8Array }
   | Chunk
   | Ack;
 
-/** As whom a node speaks: the cluster's configuration, its birth, and the node's own life in it. */
+/** A sender's identity: the agreed protocol version, the cluster ID (`birth`) and its incarnation ID (`life`). */
 export interface Speaker {
   /** Below 2^32. */
   readonly configuration: number;
@@ -121,19 +113,19 @@ export interface Speaker {
   readonly life: number;
 }
 
-/** Who is no member, such as a client. */
+/** The identity of a sender that has no cluster ID yet, such as a new client. */
 export const outsider: Speaker = { configuration: 0, birth: 0, life: 0 };
 
-/** The header that all frames of one speaker share, but for kind and checksum. Nobody writes to it. */
+/** The header that all frames of a sender share, apart from kind and checksum. It must not be modified. */
 export type FrameHead = Buffer;
 
-/** The number that names a cluster in every frame, so that two clusters on one network do not hear each other. */
+/** The checksum of the cluster name. Every frame carries it, so that clusters on one network ignore each other. */
 export const clusterIdOf = (clusterName: string): number => crc32(clusterName);
 
-/** Bytes of each chunk but the last, which has what remains. */
+/** The size of every chunk but the last, which holds the remainder. */
 export const chunkSizeOf = (length: number, count: number): number => Math.ceil(length / count);
 
-/** Makes the header of a speaker's frames. */
+/** Builds the header template for a sender's frames. */
 export const frameHeadOf = (clusterId: number, { configuration, birth, life }: Speaker = outsider): FrameHead => {
   const head = Buffer.alloc(frameHeaderBytes);
   head.writeUInt16BE(magic, 0);
@@ -150,14 +142,14 @@ const isAlike = (datagram: Uint8Array, head: FrameHead, until: number): boolean 
   return true;
 };
 
-/** Whether a datagram that `readFrame` let pass says that `head`'s speaker speaks. */
+/** Whether a datagram that `readFrame` accepted has the same sender identity as `head`. */
 export const isSpokenBy = (datagram: Uint8Array, head: FrameHead): boolean => isAlike(datagram, head, frameHeaderBytes);
 
-/** Whether it names the configuration and the birth of `head`'s speaker, in whatever life. */
+/** Like `isSpokenBy`, but ignores the incarnation ID. */
 export const isSpokenIn = (datagram: Uint8Array, head: FrameHead): boolean =>
   isAlike(datagram, head, frameHeaderBytes - lifeBytes);
 
-/** Who speaks in a datagram that `readFrame` let pass; numbers beyond the safe integers come out rounded. */
+/** The sender identity in a datagram that `readFrame` accepted. Numbers beyond the safe integers are rounded. */
 export const speakerIn = (datagram: Uint8Array): Speaker => {
   const uint64 = (at: number): number => uint32(datagram, at) * 2 ** 32 + uint32(datagram, at + 4);
   return {
@@ -198,11 +190,11 @@ const readBundle = (datagram: Uint8Array, messagesMax: number): E.Either<Datagra
     if (at + bundledMessageHeaderBytes > datagram.length) return drops.droppedMalformed;
     const length = uint32(datagram, at);
     at += bundledMessageHeaderBytes;
-    // No message is empty: otherwise one datagram could hold very many.
+    // Reject empty messages, or a single datagram could hold very many.
     if (length === 0 || length > datagram.length - at) return drops.droppedMalformed;
     if (messages.length === messagesMax) return drops.droppedTooMany;
     const message = new Uint8Array(datagram.buffer, datagram.byteOffset + at, length);
-    // An array that grows from nothing takes room for seventeen.
+    // Fast path for a single message: pushing to an empty array would allocate 17 slots.
     if (messages.length === 0 && at + length === datagram.length)
       return E.right({ tag: 'bundle', messages: [message] });
     messages.push(message);
@@ -226,7 +218,7 @@ const readChunk = (datagram: Uint8Array): E.Either<DatagramDrop, Frame> => {
     datagram.length - chunkFrameBytes,
   );
   if (wanted > 1 || count < 2 || index >= count) return drops.droppedMalformed;
-  // Where the chunk lies follows from its index alone, so that no two can overlap and no length can be false.
+  // The index alone determines a chunk's offset and size, so chunks cannot overlap or misstate the length.
   const size = chunkSizeOf(length, count);
   const last = length - (count - 1) * size;
   if (last < 1 || bytes.length !== (index === count - 1 ? last : size)) return drops.droppedMalformed;
@@ -247,8 +239,8 @@ const readAck = (datagram: Uint8Array): E.Either<DatagramDrop, Frame> => {
 };
 
 /**
- * Reads a datagram of any bytes, the cheapest checks first; never throws. `Left` names the counter of what was wrong.
- * A bundle of more than `messagesMax` messages is refused.
+ * Parses an untrusted datagram, with the cheapest checks first, and never throws. `Left` names the drop counter.
+ * Rejects a bundle of more than `messagesMax` messages.
  */
 export const readFrame = (
   datagram: Uint8Array,
@@ -274,10 +266,7 @@ const seal = (datagram: Buffer, head: FrameHead, kind: number): Buffer => {
   return datagram;
 };
 
-/**
- * Writes messages `from` (inclusive) to `to` (exclusive) in one datagram, copying each once. `bodyBytes` is what they
- * take, headers included.
- */
+/** Bundles the messages from index `from` up to `to` in a datagram. `bodyBytes` is their size, including headers. */
 export const writeBundle = (
   messages: readonly Uint8Array[],
   from: number,
@@ -319,7 +308,7 @@ export const writeAck = (ack: Omit<Ack, 'tag'>, head: FrameHead): Buffer => {
   return seal(datagram, head, ackKind);
 };
 
-/** Writes one message about who takes part as a datagram. */
+/** Writes a control-channel message as a datagram. */
 export const writeAside = (message: Uint8Array, head: FrameHead): Buffer => {
   const datagram = Buffer.allocUnsafe(frameHeaderBytes + message.length);
   datagram.set(message, frameHeaderBytes);

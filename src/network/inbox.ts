@@ -8,14 +8,14 @@ import type { Packet } from '../spec/packet.js';
 export interface Datum<M> {
   readonly packet: Packet<M>;
   readonly bytes: Uint8Array;
-  /** What the decoded message takes in memory besides, as `decodedBytesOf` tells; absent where nobody looked. */
+  /** The additional memory of the decoded message, from `decodedBytesOf`. Absent if it was not measured. */
   readonly decodedBytes?: number;
 }
 
-/** About what an object or a view takes in V8, and a place in an array. */
+/** The approximate V8 sizes of an object or view, and of an array slot. */
 const [objectBytes, itemBytes] = [112, 16];
 
-/** Bytes of the objects of a decoded message, about: an empty byte string has two on the wire, and a hundred here. */
+/** Estimates the heap size of a decoded message. An empty byte string takes 2 bytes on the wire, but over 100 here. */
 export const decodedBytesOf = (value: unknown): number => {
   if (typeof value !== 'object' || value === null) return 0;
   let bytes = objectBytes;
@@ -39,7 +39,7 @@ export class Inbox<M> {
   crowdedBytes?: number;
   readonly #capacity: number;
   readonly #bytesMax: number;
-  /** A ring; its length is a power of two that grows with need. */
+  /** A ring buffer that grows on demand. Its length is a power of two. */
   #slots: (Datum<M> | undefined)[] = new Array<Datum<M> | undefined>(slotsMin).fill(undefined);
   #head = 0;
   #size = 0;
@@ -47,14 +47,14 @@ export class Inbox<M> {
   #dropped = 0;
   readonly #filters: ((message: M, source: EndPoint) => boolean)[] = [];
 
-  /** Holds at most `capacity` packets, of at most `bytesMax` bytes together (but one packet of any size). */
+  /** Holds at most `capacity` packets and `bytesMax` bytes. An empty inbox accepts a packet of any size. */
   constructor(capacity: number, bytesMax: number = 64 * 1024 * 1024) {
     if (!Number.isSafeInteger(capacity) || capacity < 1) throw new RangeError('an inbox must hold at least one packet');
     this.#capacity = capacity;
     this.#bytesMax = bytesMax;
   }
 
-  /** Packets that wait. */
+  /** The number of queued packets. */
   get size(): number {
     return this.#size;
   }
@@ -69,7 +69,7 @@ export class Inbox<M> {
     this.#filters.push(accepts);
   }
 
-  /** Adds a packet at the end; `false` (and counted) where the inbox is full. */
+  /** Appends a packet. If the inbox is full, counts a drop and returns `false`. */
   push(arrived: Datum<M>): boolean {
     const datum = this.screen?.(arrived) ?? arrived;
     const bytes = this.#bytes + countedBytes(datum);
@@ -86,7 +86,7 @@ export class Inbox<M> {
     return true;
   }
 
-  /** Puts a packet that was taken back to its place, before all others: there is always room for it. */
+  /** Returns a removed packet to the front of the queue, regardless of the limits. */
   putBack(datum: Datum<M>): void {
     if (this.#size === this.#slots.length) this.#grow();
     this.#head = (this.#head - 1) & (this.#slots.length - 1);

@@ -1,36 +1,38 @@
 /**
- * Whom a member of a cluster believes: other members only in the birth that it takes part in, and only in the life that
- * belongs to it (src/birth/README.md). So nobody counts who has forgotten what he promised.
+ * Filters a member's incoming datagrams by cluster ID (`birth`) and incarnation ID (`life`); see src/birth/README.md.
+ * Otherwise a member that lost its state, and with it its promises, could still count toward a quorum.
  */
 import type { EndPoint } from '../spec/endpoint.js';
 import type { DatagramDrop } from './counters.js';
 import { clusterIdOf, type FrameHead, frameHeadOf, isSpokenBy, isSpokenIn, outsider, speakerIn } from './frame.js';
 
-/** What datagrams name until the cluster agrees on a later protocol version. IronRSM's ballots name its own. */
+/**
+ * The version in datagrams until the cluster agrees on a later one. IronRSM's ballots carry their own configuration.
+ */
 export const firstConfiguration = 1;
 
-/** What a member takes part in. */
+/** A member's view of its cluster: the protocol version, the cluster ID (`birth`) and the incarnation IDs. */
 export interface Standing {
-  /** The protocol version that the members have agreed on, below 2^32. Members that differ do not hear each other. */
+  /** The agreed protocol version, below 2^32. Members with different values drop each other's datagrams. */
   readonly configuration: number;
   readonly birth: number;
-  /** The life of each member that belongs to the birth. */
+  /** The accepted incarnation ID of each member. */
   readonly lives: ReadonlyMap<EndPoint, number>;
-  /** Whether everybody is heard in any life of this birth: their system itself lets others in, and knows them. */
+  /** Whether to accept any incarnation ID with this cluster ID, because the protocol tracks incarnations itself. */
   readonly hearsAllLives?: boolean;
 }
 
-/** Judges who speaks in a datagram. Until a birth is known nothing of the system is heard. */
+/** Checks the sender identity of datagrams. It accepts no protocol messages until the cluster ID is known. */
 export class Membership {
   readonly #clusterId: number;
   readonly #outsider: FrameHead;
-  /** Of a client that was answered in this birth. */
+  /** The header of a client that has learned this cluster ID. */
   #client: FrameHead;
   #standing: Standing | undefined;
   #heads = new Map<EndPoint, FrameHead>();
-  /** Those that came later and were not heard since. */
+  /** Members added after bootstrap whose incarnation ID is not known yet. */
   readonly #admitted = new Set<EndPoint>();
-  /** Whether clients are heard no longer. */
+  /** Set during shutdown, to drop new messages from clients. */
   isStopping = false;
   /** Called for each datagram of a node of this cluster that uses a protocol version below the agreed one. */
   onOlderVersion: (source: EndPoint, version: number) => void = () => undefined;
@@ -41,7 +43,7 @@ export class Membership {
     this.#client = this.#outsider;
   }
 
-  /** From now on members are heard in `standing` only. */
+  /** Starts accepting datagrams that match `standing`. */
   enter(standing: Standing): void {
     const { configuration, birth, lives } = standing;
     this.#standing = standing;
@@ -51,7 +53,7 @@ export class Membership {
     );
   }
 
-  /** The members have agreed on a later protocol version. They keep the lives in which they are known. */
+  /** Switches to a later protocol version that the members have agreed on. Their incarnation IDs stay the same. */
   raiseVersion(configuration: number): void {
     if (this.#standing === undefined) return;
     const raised = (head: FrameHead): FrameHead => frameHeadOf(this.#clusterId, { ...speakerIn(head), configuration });
@@ -61,26 +63,26 @@ export class Membership {
   }
 
   /**
-   * `member` belongs to the birth by now: in the life in which it speaks next, and no other. So somebody who forgot
-   * what he was told is not taken for him who was told it.
+   * Admits a member that was added after bootstrap, and pins the incarnation ID of its next datagram. If it later loses
+   * its state, its new incarnation is then not mistaken for the old one.
    */
   admit(member: EndPoint): void {
     if (!this.#heads.has(member)) this.#admitted.add(member);
   }
 
-  /** Whether it is known whom to believe. */
+  /** Whether the cluster ID is known. */
   get knowsBirth(): boolean {
     return this.#standing !== undefined;
   }
 
-  /** Why a datagram that `readFrame` let pass is not heard; `undefined` where it is. */
+  /** The reason to drop a datagram that `readFrame` accepted, or `undefined` to keep it. */
   objectionTo(source: EndPoint, datagram: Uint8Array): DatagramDrop | undefined {
     const standing = this.#standing;
     if (standing === undefined) return 'droppedBirth';
     if (this.#admitted.has(source)) this.#meet(source, datagram);
     const member = this.#heads.get(source);
     if (isSpokenBy(datagram, member ?? this.#client)) return undefined;
-    // Whoever has no life is no member.
+    // A sender without an incarnation ID is a client, even at a member's address.
     const hasLife = standing.hearsAllLives === true && !isSpokenBy(datagram, this.#client);
     if (hasLife && isSpokenIn(datagram, member ?? this.#client)) return undefined;
     if (member === undefined && isSpokenBy(datagram, this.#outsider)) return undefined;
@@ -94,19 +96,22 @@ export class Membership {
     return 'droppedConfiguration';
   }
 
-  /** Whether what `objectionTo` let pass comes from a client, and is to be dropped since this node stops. */
+  /** Whether to drop a datagram that `objectionTo` accepted, because it is a client's and this node is stopping. */
   turnsAway(datagram: Uint8Array): boolean {
     return this.isStopping && speakerIn(datagram).life === outsider.life;
   }
 
-  /** Who came later is known by its life from now on, if it speaks in one. */
+  /** Pins the incarnation ID of an admitted member, if the datagram has one and matches the cluster ID and version. */
   #meet(source: EndPoint, datagram: Uint8Array): void {
     if (!isSpokenIn(datagram, this.#client) || isSpokenBy(datagram, this.#client)) return;
     this.#admitted.delete(source);
     this.#heads.set(source, frameHeadOf(this.#clusterId, speakerIn(datagram)));
   }
 
-  /** Whether `source` is a client that believes in another birth: nobody else will tell it. */
+  /**
+   * Whether the cluster ID is known and `source` is not a known member. Such a client learns of a wrong cluster ID or
+   * wire version only if this node replies.
+   */
   isAstray(source: EndPoint): boolean {
     return this.#standing !== undefined && !this.#heads.has(source);
   }

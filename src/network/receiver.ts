@@ -1,6 +1,7 @@
 /**
- * The way of a datagram into the inbox: cheap checks, messages out of bundles and chunks, decode. Any bytes from anyone
- * end in the inbox or in a counter. The one thing that is answered is a chunk that asks for an ack.
+ * The receive path: validates a datagram, unbundles or reassembles its messages, and decodes them into the inbox.
+ * Invalid input is counted and dropped. The only replies are acks for chunks, and notices to clients with the wrong
+ * cluster ID or wire version.
  */
 import { addressOf, type EndPoint, isHostName, joinAddress, parseEndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
@@ -29,14 +30,14 @@ import { type TransportSizes, transportSizes } from './sizes.js';
 import type { TransportTime } from './transport-time.js';
 import { isWire2Probe } from './wire-2-probe.js';
 
-/** A datagram that was found in order, and is no aside. */
+/** A valid datagram that is not for the control channel. */
 interface Heard {
   readonly source: EndPoint;
   readonly datagram: Uint8Array;
   readonly frame: Exclude<Frame, { readonly tag: 'aside' }>;
 }
 
-/** What a `Receiver` works on. */
+/** The dependencies of a `Receiver`. */
 export interface ReceiverParts<M> {
   readonly me: EndPoint;
   readonly clusterName: string;
@@ -50,32 +51,29 @@ export interface ReceiverParts<M> {
   readonly readsBytes?: boolean;
   readonly sizes?: TransportSizes;
   readonly time: TransportTime;
-  /** Where the names of attempts to put a message together start. */
+  /** The first ID of a reassembly attempt. */
   readonly messageIdBase: number;
-  /** Opens what comes from `source`; `undefined` where nothing is in it. Absent where there are no keys. */
+  /** Decrypts a datagram, and returns `undefined` if it yields no frame. Unset without encryption. */
   readonly open: ((source: EndPoint, datagram: Uint8Array) => Uint8Array | undefined) | undefined;
-  /** A datagram was dropped before `open` saw it; `undefined` where its source is no end point. */
+  /** Called when a datagram is dropped before `open`. `source` is `undefined` if it is not a valid endpoint. */
   readonly unopened?: (source: EndPoint | undefined) => void;
-  /** Whether a message says the truth of its sender's key; absent where none says anything of it. */
+  /** Verifies the sender key that a message claims. Unset if no message claims one. */
   readonly isTrue: ((source: EndPoint, message: M) => boolean) | undefined;
   /** As in `TransportOptions`. */
   readonly sourceFor?: ((source: EndPoint, message: M) => EndPoint | null) | undefined;
-  /** Whom a member believes; absent for who is none. */
+  /** The filter on sender identities. Only members have one. */
   readonly membership: Membership | undefined;
-  /** Somebody speaks who takes part in a birth: for who is no member. */
+  /** On a client, called for each valid datagram that carries a cluster ID. */
   readonly heardSpeaker: (source: EndPoint, speaker: Speaker) => void;
-  /** Lets a client know, by any answer, that the cluster has another birth than it says. */
+  /** Sends a client a minimal reply, whose header shows the right cluster ID and wire version. */
   readonly correct: (source: EndPoint) => void;
-  /**
-   * `source` speaks this version of the wire, which is another than this build's, or its messages are none that this
-   * build knows.
-   */
+  /** Called when `source` uses another wire version, or sends a message that this build cannot decode. */
   readonly otherBuild: (source: EndPoint, version: number) => void;
-  /** Takes a message about who takes part; nobody writes to it. */
+  /** Receives a control-channel message, whose bytes never change. */
   readonly aside: (source: EndPoint, message: Uint8Array) => void;
   /** Sends an ack to the sender of a chunk. */
   readonly answer: (source: EndPoint, ack: Ack) => void;
-  /** Takes an ack for what this node sent. */
+  /** Receives an ack for a message that this node sent. */
   readonly acknowledge: (source: EndPoint, ack: Ack) => void;
 }
 
@@ -91,8 +89,8 @@ export class Receiver<M> {
   #sourcesCount = 0;
   readonly #early: Heard[] = [];
   /**
-   * The host gets its messages from bytes of its own: the journal's, which the judge reads, must not change with them.
-   * Inbox and journal count the bytes of messages, so neither kind keeps alive what came with them and was dropped.
+   * The host gets its own copy of each message, so that it cannot alter the journaled bytes that the judge reads.
+   * Neither copy may keep a much larger datagram alive, because the inbox and the journal count only message sizes.
    */
   readonly #pools: { readonly host: BytePool; readonly journal: BytePool } | undefined;
 
@@ -105,15 +103,15 @@ export class Receiver<M> {
     this.#reassembler = new Reassembler(parts.reassembly, parts.counters, parts.time, parts.messageIdBase, this.#sizes);
   }
 
-  /** Bytes of unfinished messages held, bookkeeping included. */
+  /** The memory held for partial messages, including overhead. */
   get heldBytes(): number {
     return this.#reassembler.heldBytes;
   }
 
   /**
-   * Takes a datagram, of any bytes, that came from `address` and `port`; `true` if the inbox gained a packet. Keeps
-   * views of `received`, which must not change afterwards. Never throws. `isUnknown`: the sender's identity is a host
-   * name that this node does not know. It may ask about the cluster, but the system must not see it as `address`.
+   * Handles an untrusted datagram, and returns whether the inbox gained a packet. Never throws. Keeps views of
+   * `received`, which must not change afterwards. `isUnknown` means that the sender has a host name that this node does
+   * not know. It may use the control channel, but the protocol must not see it as `address`.
    */
   take(received: Uint8Array, address: string, port: number, isUnknown = false): boolean {
     const { counters, open } = this.#parts;
@@ -125,15 +123,15 @@ export class Receiver<M> {
       this.#parts.unopened?.(source);
       return false;
     }
-    // Before keys: a handshake of another version is none either.
+    // Check the version before decrypting, because another version's handshake is unreadable too.
     const otherVersion = otherVersionIn(received);
     if (otherVersion !== undefined) {
       counters.droppedVersion++;
       this.#parts.unopened?.(source);
       // A current client probes a node that is slow to answer. It must not be logged as an old client.
       if (!isWire2Probe(received)) this.#parts.otherBuild(source, otherVersion);
-      // A client hears nothing else from a node that does not understand it. What is answered is longer than the
-      // answer, or two builds could answer each other for ever.
+      // Reply, or the client would see only silence. The request must be longer than the reply, so that two builds
+      // cannot answer each other forever.
       const isClient = this.#parts.membership?.isAstray(source) === true;
       if (isClient && received.length > this.#correctionBytes) this.#parts.correct(source);
       return false;
@@ -168,7 +166,7 @@ export class Receiver<M> {
     unopened?.(this.#sourceOf(address, port));
   }
 
-  /** What came before it was known whom to believe; `true` if the inbox gained a packet. */
+  /** Processes the datagrams buffered before the cluster ID was known. Returns whether the inbox gained a packet. */
   hearEarly(): boolean {
     let gained = false;
     for (const early of this.#early.splice(0)) gained = this.#hear(early) || gained;
@@ -178,7 +176,7 @@ export class Receiver<M> {
   #hear(heard: Heard): boolean {
     const { counters, membership } = this.#parts;
     const { source, datagram, frame } = heard;
-    // Members that take part a moment earlier have something to say at once, and not every system says it twice.
+    // Buffer datagrams from members that finished bootstrap slightly earlier, because not every protocol retransmits.
     const isEarly = membership?.knowsBirth === false && speakerIn(datagram).birth !== outsider.birth;
     if (isEarly && this.#early.length < this.#sizes.earlyMax) {
       this.#early.push(heard);
@@ -205,7 +203,7 @@ export class Receiver<M> {
     return gained;
   }
 
-  /** Forgets unfinished messages, and cancels all timers. */
+  /** Drops partial messages and buffered datagrams, and cancels all timers. */
   clear(): void {
     this.#reassembler.clear();
     this.#early.length = 0;
@@ -245,7 +243,7 @@ export class Receiver<M> {
       counters.droppedInvalidMessage++;
       return false;
     }
-    // A client takes each datagram's messages at once.
+    // A client drains its inbox after each datagram, so it needs no estimate.
     const decodedBytes = this.#pools === undefined ? 0 : decodedBytesOf(message.right);
     if (!inbox.push({ packet: { source: seenAs, target: me, message: message.right }, bytes, decodedBytes })) {
       counters.droppedInboxFull++;
@@ -255,7 +253,7 @@ export class Receiver<M> {
     return true;
   }
 
-  /** The end point of a sender; `undefined` for one that no packet can name, such as port 0. */
+  /** A sender's endpoint, or `undefined` if it is invalid (such as port 0) or reserved. */
   #sourceOf(address: string, port: number): EndPoint | undefined {
     const known = this.#sources.get(address)?.get(port);
     if (known !== undefined) return known;

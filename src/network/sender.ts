@@ -1,4 +1,4 @@
-/** The way of messages out of a node: small ones bundled per destination, large ones handed over to be paced. */
+/** The send path: bundles small messages per destination, and passes large ones to congestion control. */
 
 import { addressOf, type EndPoint, portOf } from '../spec/endpoint.js';
 import { largeMessageBytes } from '../spec/large-requests.js';
@@ -27,7 +27,7 @@ import type { TransportTime } from './transport-time.js';
 
 const datagramBytesMin = 256;
 
-/** What a `Sender` works on. */
+/** The dependencies of a `Sender`. */
 export interface SenderParts {
   readonly clusterName: string;
   /** The largest datagram to send: 1,200 across networks, up to 65,507 on loopback. */
@@ -35,13 +35,13 @@ export interface SenderParts {
   readonly bundleMessagesMax: number;
   /** The largest message to send; larger ones are counted and not sent. */
   readonly messageBytesMax: number;
-  /** Where the ids of chunked messages start, in this incarnation; ids of different incarnations must not meet. */
+  /** The first ID for chunked messages. The IDs of different incarnations must not overlap. */
   readonly messageIdBase: number;
   readonly pacing: PacingLimits;
   readonly sizes?: TransportSizes;
   readonly time: TransportTime;
   readonly counters: NetworkCounters;
-  /** Sends one frame, which nobody writes to afterwards. */
+  /** Sends a frame, which is never modified afterwards. */
   readonly emit: (frame: Buffer, port: number, address: string, target: EndPoint) => void;
 }
 
@@ -49,7 +49,7 @@ interface Outbox {
   readonly target: EndPoint;
   readonly address: string;
   readonly port: number;
-  /** `undefined` while none waits. A new list costs less than emptying one, which is a call into the engine. */
+  /** `undefined` while empty. Allocating a new array is cheaper than truncating one, which calls into V8's runtime. */
   messages: Uint8Array[] | undefined;
 }
 
@@ -60,7 +60,7 @@ interface Outbox {
 export class Sender {
   readonly #parts: SenderParts;
   readonly #clusterId: number;
-  /** Of frames that this node sends, as long as it speaks as the same. */
+  /** The header template of outgoing frames. `speakAs` replaces it. */
   #head: FrameHead;
   #bodyBytesMax: number;
   readonly #outboxes = new Map<EndPoint, Outbox>();
@@ -94,17 +94,17 @@ export class Sender {
     });
   }
 
-  /** Bytes of the longest message that leaves in one datagram. */
+  /** The size of the largest message that fits in one datagram. */
   get unchunkedBytesMax(): number {
     return this.#bodyBytesMax - bundledMessageHeaderBytes;
   }
 
-  /** Bytes of large messages held until they have arrived, bookkeeping included. */
+  /** The memory held for unacknowledged large messages and those queued behind them, including overhead. */
   get heldBytes(): number {
     return this.#outgoing.heldBytes + this.#order.heldBytes;
   }
 
-  /** Bytes in flight to a destination, and how many may be. */
+  /** The bytes in flight to `target`, and the size of its congestion window. */
   windowTo(target: EndPoint): Lane['window'] | undefined {
     return this.#outgoing.windowTo(target);
   }
@@ -114,7 +114,7 @@ export class Sender {
     this.#bodyBytesMax -= bytes;
   }
 
-  /** Keeps `bytes`, to which nobody may write any more. */
+  /** Queues `bytes` without copying. They must not be modified afterwards. */
   send(target: EndPoint, bytes: Uint8Array): void {
     if (bytes.length === 0 || bytes.length > this.#parts.messageBytesMax) {
       this.#parts.counters.sendsTooLarge++;
@@ -152,12 +152,12 @@ export class Sender {
     this.#emit(this.#outboxTo(target), writeAck(ack, this.#head));
   }
 
-  /** Sends a message about who takes part, at once. */
+  /** Sends a control-channel message immediately. */
   sendAside(target: EndPoint, message: Uint8Array): void {
     this.#emit(this.#outboxTo(target), writeAside(message, this.#head));
   }
 
-  /** Frames say from now on that `speaker` speaks. */
+  /** Sets the sender identity of all later frames. */
   speakAs(speaker: Speaker): void {
     this.#head = frameHeadOf(this.#clusterId, speaker);
   }

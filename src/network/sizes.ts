@@ -1,30 +1,29 @@
 /**
- * How much a transport remembers of others, and does for them at once. What is forgotten is found out again, so that
- * these change nothing that a message says; simulations draw them small, so that a short run forgets too.
+ * A transport's cache sizes and concurrency limits. They never affect the content of messages. Simulations use small
+ * values, so that short runs exercise eviction too.
  */
 
-/** What a transport has unless told otherwise. */
+/** The default sizes. */
 export const transportSizes = {
   /** Destinations that are remembered between flushes. */
   outboxesMax: 16_384,
-  /** Sources whose end points are remembered. A flood of addresses empties the memory; it does not fill it. */
+  /** Cached source endpoints. A flood of addresses clears the cache instead of growing it. */
   sourcesMax: 16_384,
-  /** Datagrams that are kept until it is known whom to believe. */
+  /** Datagrams that are buffered until the cluster ID is known. */
   earlyMax: 64,
-  /** Destinations whose windows are remembered while nothing is under way to them. */
+  /** Destinations whose congestion windows are retained while they are idle. */
   lanesMax: 1024,
   /**
-   * Large messages to one destination that have chunks in flight at once; more wait. Below what a receiver takes of one
-   * source.
+   * Large messages sent concurrently to a destination; more are queued. It is below the receiver's per-source limit.
    */
   activeMax: 32,
   /**
-   * Finished large messages that are remembered of each source, so that a late chunk is answered and does not begin
-   * them anew; and of how many sources.
+   * Completed message IDs retained per source, so that a late chunk is acknowledged and does not restart reassembly.
+   * `finishedSourcesMax` limits the number of sources.
    */
   finishedPerSourceMax: 256,
   finishedSourcesMax: 1024,
-  /** Sources with large messages under way; with one more, the message that has waited longest makes room. */
+  /** Sources with partial messages. Beyond this, the stalest messages are evicted. */
   sharesMax: 1024,
 } as const;
 

@@ -1,4 +1,4 @@
-/** Time as a transport has it: Node's own, or that of a simulation. */
+/** A transport's clock and timers, either real or simulated. */
 
 /** Calls `callback` once, `delayMs` from now; the result cancels it. */
 export type After = (delayMs: number, callback: () => void) => () => void;
@@ -10,26 +10,26 @@ export interface TransportTime {
   readonly after: After;
 }
 
-/** Node's timers. They keep no process alive: an open socket does. */
+/** Node's timers, unreferenced, because the open socket already keeps the process alive. */
 export const realAfter: After = (delayMs, callback) => {
   const timer = setTimeout(callback, Math.max(1, Math.ceil(delayMs))).unref();
   return () => clearTimeout(timer);
 };
 
-/** One timer for a time that is put off often: it is moved only when it fires too early, or would fire too late. */
+/** A timer whose deadline is cheap to postpone. It is rearmed only if it fires early, or would fire late. */
 export class Alarm {
   readonly #time: TransportTime;
   readonly #ring: () => void;
   #atMs = 0;
   #armed: { readonly atMs: number; readonly cancel: () => void } | undefined;
 
-  /** `ring` sets the alarm again where it wants to. */
+  /** The alarm fires once. `ring` may set it again. */
   constructor(time: TransportTime, ring: () => void) {
     this.#time = time;
     this.#ring = ring;
   }
 
-  /** Rings at `atMs`, in place of any earlier wish. */
+  /** Sets the deadline to `atMs`, replacing any previous one. */
   set(atMs: number): void {
     this.#atMs = atMs;
     if (this.#armed === undefined || atMs < this.#armed.atMs) this.#arm();
@@ -42,8 +42,7 @@ export class Alarm {
 
   #arm(): void {
     this.clear();
-    // At least a millisecond: sums of fractions round, and a timer that is early by that would be set for no time at
-    // all.
+    // Wait at least 1 ms. A timer that fired early by a rounding error could otherwise be rearmed with no delay.
     const cancel = this.#time.after(Math.max(1, this.#atMs - this.#time.nowMs()), this.#fire);
     this.#armed = { atMs: this.#atMs, cancel };
   }

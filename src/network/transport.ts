@@ -1,6 +1,6 @@
 /**
- * The transport of a node: its UDP sockets and the layers above them. Datagrams come from a socket's own events and go
- * out without a promise: a promise per datagram loses packets on the way in and time on the way out.
+ * A node's transport: its UDP sockets and the layers above them. It uses socket events and callbacks, because a promise
+ * per datagram would lose incoming packets and slow down sends.
  */
 import type * as dgram from 'node:dgram';
 import { isIP } from 'node:net';
@@ -33,47 +33,43 @@ import { type BoundSocket, bindSocket, Sockets, socketOptionsFor } from './socke
 import { type After, realAfter } from './transport-time.js';
 import { Wire2Prober } from './wire-2-probe.js';
 
-/** What `openTransport` needs. */
+/** The options of `openTransport`. */
 export interface TransportOptions<M> {
   /** Where to listen: an endpoint, which may have a host name, or an IP address with any free port. */
   readonly bind: EndPoint | { readonly address: string };
   /** For clients: whether to open further sockets for targets that cannot be reached from `bind`. */
   readonly opensMoreSockets?: boolean;
   readonly names?: NameOptions | undefined;
-  /** Only datagrams of the same cluster are heard. */
+  /** Datagrams with a different cluster name are dropped. */
   readonly clusterName: string;
   readonly codec: Codec<M>;
   /** The largest datagram to send: 1,200 across networks, up to 65,507 on loopback. All sizes are received. */
   readonly datagramBytesMax: number;
-  /** Packets that may wait; more are dropped and counted. */
+  /** The inbox's capacity. Further packets are dropped and counted. */
   readonly inboxMessagesMax: number;
-  /**
-   * Where the ids of chunked messages start; no incarnation of this node may use an id of another (clock or random).
-   */
+  /** The first ID for chunked messages. Derive it from the clock or at random, so that a restart reuses no ID. */
   readonly messageIdBase: number;
-  /** The clock for large messages, in milliseconds, which never goes back. */
+  /** A monotonic clock in milliseconds. */
   readonly nowMs: () => number;
-  /** Timers for large messages, which go with `nowMs`; default Node's. */
+  /** Timers on the clock `nowMs`. Defaults to Node's. */
   readonly after?: After;
-  /** Bounds on what is put together from chunks; the defaults are in `reassemblyDefaults`. */
+  /** Limits on incoming large messages. The defaults are in `reassemblyDefaults`. */
   readonly reassembly?: Partial<ReassemblyLimits>;
-  /** Bounds on large messages on their way out; the defaults are in `pacingDefaults`. */
+  /** Limits on outgoing large messages. The defaults are in `pacingDefaults`. */
   readonly pacing?: Partial<PacingLimits>;
-  /** How much is remembered and done at once; the defaults are in `transportSizes`. */
+  /** Cache sizes and concurrency limits. The defaults are in `transportSizes`. */
   readonly sizes?: Partial<TransportSizes>;
-  /**
-   * Messages per datagram, sent and accepted; all nodes of a cluster have the same. Default `bundleMessagesDefault`.
-   */
+  /** The most messages per datagram, sent or accepted. It must match on all nodes. Default: `bundleMessagesDefault`. */
   readonly bundleMessagesMax?: number;
-  /** A member hears nothing of its system before `enter`. Who is none, such as a client, hears everybody. */
+  /** A member receives no protocol messages before `enter`. Other transports, such as clients, accept any sender. */
   readonly member?: boolean;
-  /** `false` where nobody reads the bytes of what the inbox holds, as a judge does: messages are no copies then. */
+  /** Set it to `false` if no judge or journal reads the inbox's raw bytes. Messages are then decoded without a copy. */
   readonly readsBytes?: boolean;
-  /** Whoever has them hears only who has keys too (docs/adr/0016-keys.md). */
+  /** Enables encryption and authentication. Unencrypted datagrams are then dropped (docs/adr/0016-keys.md). */
   readonly keys?: TransportKeys | undefined;
   /**
-   * The key of which a message says that its sender has it, empty for none; `undefined` where it says nothing of it.
-   * Messages of which that is not true are dropped.
+   * The public key that a message claims for its sender: empty for no key, or `undefined` if it makes no claim.
+   * Messages with a false claim are dropped.
    */
   readonly openerOf?: ((message: M) => string | undefined) | undefined;
   /** The source that a message has in the inbox; null drops it. */
@@ -81,8 +77,8 @@ export interface TransportOptions<M> {
   /** The inverse of `sourceFor`, for `send`; null drops the message. */
   readonly targetFor?: ((target: EndPoint) => EndPoint | null) | undefined;
   /**
-   * Somebody runs another build, and is not understood: it speaks this version of the wire, or, where that is this
-   * build's own, messages that this one does not know. Called for each such datagram, of whoever sent it.
+   * Called for each datagram with another wire version, and for each message that this build cannot decode. In the
+   * second case, `version` is this build's own. The source may be unauthenticated.
    */
   readonly onOtherBuild?: ((source: EndPoint, version: number) => void) | undefined;
   /** For clients: until anything arrives, each target gets one probe that a node of wire version 2 answers. */
@@ -97,15 +93,14 @@ export interface OtherWire {
   readonly version: number;
 }
 
-/** Messages per datagram where nothing else is said. */
+/** The default limit on messages per datagram. */
 export const bundleMessagesDefault = 4096;
 
 const mebibyte = 1024 * 1024;
 
 /**
- * What is held of unfinished messages where nothing else is said. One source can hold one message of the largest size,
- * and all together two, so that one source cannot keep the others out. The age is above `giveUpMs` of a sender and its
- * last wait.
+ * The default reassembly limits. A source can hold one message of the maximum size, and all sources together two, so no
+ * source can lock out the others. The timeout exceeds a sender's `giveUpMs` plus its last retransmission timeout.
  */
 export const reassemblyDefaults: ReassemblyLimits = {
   messageBytesMax: 512 * mebibyte,
@@ -116,8 +111,9 @@ export const reassemblyDefaults: ReassemblyLimits = {
 };
 
 /**
- * How large messages leave where nothing else is said. The window fits Linux's default receive buffer of 208 KiB, which
- * holds 184 datagrams of 1,200 bytes, with a quarter to spare. Held are two messages of the largest size.
+ * The default limits for outgoing large messages. The window fits Linux's default receive buffer limit of 208 KiB,
+ * which holds 184 datagrams of 1,200 bytes, with a quarter to spare. The memory limit fits two messages of maximum
+ * size.
  */
 export const pacingDefaults: PacingLimits = {
   windowBytesMax: 160 * 1024,
@@ -127,12 +123,12 @@ export const pacingDefaults: PacingLimits = {
   orderMsMax: 50,
 };
 
-/** What a message says that is sent for its header's sake. An empty one is none. */
+/** A filler for frames in which only the header matters. An empty body would be invalid. */
 const anything = Uint8Array.of(0);
 
-/** An open socket with what it received and what waits to be sent. */
+/** Sends and receives messages over UDP, with bundling, chunking and optional encryption. */
 export class Transport<M> {
-  /** Where this node listens. */
+  /** The endpoint on which this transport listens. */
   readonly me: EndPoint;
   readonly inbox: Inbox<M>;
   readonly counters: NetworkCounters = newCounters();
@@ -147,9 +143,9 @@ export class Transport<M> {
   #onMessages: () => void = () => undefined;
   #onAside: (source: EndPoint, message: Uint8Array) => void = () => undefined;
   #onBirth: (source: EndPoint, birth: number) => boolean = () => false;
-  /** In which a client speaks. */
+  /** On a client, the cluster ID in outgoing frames. */
   #birth = outsider.birth;
-  /** As whom a member speaks. */
+  /** On a member, the sender identity in outgoing frames. */
   #speaker: Speaker | undefined;
   #clientTunnel: ClientTunnel | undefined;
   #nodeTunnel: NodeTunnel | undefined;
@@ -160,7 +156,7 @@ export class Transport<M> {
   #serverVersion: number | undefined;
   #closed: Promise<void> | undefined;
 
-  /** Takes over `socket`, which is bound to `me`, or all of `bound`; `openTransport` is the way to make one. */
+  /** Takes ownership of `socket`, which is bound to `me`, or of all of `bound`. Prefer `openTransport`. */
   constructor(socket: SocketAsPromised, me: EndPoint, options: TransportOptions<M>, bound?: readonly BoundSocket[]) {
     this.me = me;
     this.inbox = new Inbox(options.inboxMessagesMax);
@@ -181,7 +177,7 @@ export class Transport<M> {
     const sizes = { ...transportSizes, ...options.sizes };
     const common = { ...options, counters, bundleMessagesMax, time, sizes };
     const { shield } = this.#sockets;
-    // No parts begin with a spread: each such object gets a shape of its own, which slows a process of many clients.
+    // Avoid leading spreads below: they give each object its own V8 shape, which slows a process with many clients.
     const sealing =
       options.keys &&
       new Sealing({
@@ -324,7 +320,7 @@ export class Transport<M> {
     this.#prober = undefined;
   }
 
-  /** This transport's public key, by which others know who opens something; empty where it has none. */
+  /** This transport's public key in base64, for messages that name their sender's key. Empty without encryption. */
   get opener(): string {
     return this.#options.keys?.own.publicKey.toString('base64') ?? '';
   }
@@ -334,29 +330,27 @@ export class Transport<M> {
     return this.#sealing?.keyHeardFrom(source);
   }
 
-  /** Bytes of the longest message that leaves in one datagram. */
+  /** The size of the largest message that fits in one datagram. */
   get unchunkedBytesMax(): number {
     return this.#sender.unchunkedBytesMax;
   }
 
-  /** Packets that wait in the inbox. */
+  /** The number of packets in the inbox. */
   get pending(): number {
     return this.inbox.size;
   }
 
-  /** Bytes of unfinished messages held, bookkeeping included. */
+  /** The memory held for partly received messages, in bytes, including overhead. */
   get heldBytes(): number {
     return this.#receiver.heldBytes;
   }
 
-  /** Bytes of large messages held until they have arrived, bookkeeping included. */
+  /** The memory held for unacknowledged large messages, in bytes, including overhead. */
   get unacknowledgedBytes(): number {
     return this.#sender.heldBytes;
   }
 
-  /**
-   * Bytes of large messages in flight to a destination, and how many may be; `undefined` where none were sent of late.
-   */
+  /** The bytes in flight to `target`, and its congestion window; `undefined` without recent large messages. */
   windowTo(target: EndPoint): Lane['window'] | undefined {
     return this.#sender.windowTo(target);
   }
@@ -366,15 +360,14 @@ export class Transport<M> {
     this.#onMessages = callback;
   }
 
-  /** Calls back with each message about who takes part, which the callback may keep. */
+  /** Sets the handler of control-channel messages, such as those of bootstrap. It may keep the bytes. */
   onAside(callback: (source: EndPoint, message: Uint8Array) => void): void {
     this.#onAside = callback;
   }
 
   /**
-   * For who is no member: calls back where somebody speaks in another birth of the cluster than this transport does.
-   * `true`: it is a server, and this transport speaks in that birth from now on, so that members of another one do not
-   * hear it.
+   * For clients: calls back when a sender has a different cluster ID. Return `true` if the sender is a server. The
+   * transport then adopts that ID, so that members with any other ID reject its datagrams.
    */
   onBirth(callback: (source: EndPoint, birth: number) => boolean): void {
     this.#onBirth = callback;
@@ -389,8 +382,8 @@ export class Transport<M> {
   };
 
   /**
-   * `member` takes part in the cluster by now, in the life in which it is heard first, and has this public key, which
-   * is of use where there are keys.
+   * Registers a member that joined after bootstrap, and pins the incarnation ID of its next datagram. `key` is its
+   * public key, which is ignored without encryption.
    */
   know(member: EndPoint, key: string): void {
     this.#options.keys?.know(member, key);
@@ -403,13 +396,13 @@ export class Transport<M> {
     this.#router.know(peer);
   }
 
-  /** Sends a message about who takes part, at once and in one datagram. */
+  /** Sends a control-channel message immediately, in one datagram. */
   sendAside(target: EndPoint, message: Uint8Array): void {
     if (this.#silent) this.counters.sendFailures++;
     else this.#sender.sendAside(target, message);
   }
 
-  /** A member takes part from now on: it speaks as its life in this birth, and hears the others in theirs. */
+  /** For members: starts sending and accepting frames with the cluster ID and incarnation IDs of `standing`. */
   enter(standing: Standing): void {
     const life = standing.lives.get(this.me);
     if (this.#membership === undefined || life === undefined) throw new Error(`${this.me} is not a member`);
@@ -419,7 +412,7 @@ export class Transport<M> {
     if (this.#receiver.hearEarly()) this.#onMessages();
   }
 
-  /** After `enter`: the members have agreed on a later protocol version, and nodes below it are not heard any more. */
+  /** After `enter`, switches to a later agreed protocol version. Datagrams of nodes below it are then dropped. */
   raiseVersion(version: number): void {
     if (this.#speaker === undefined) throw new Error(`${this.me} has not joined a cluster`);
     this.#membership?.raiseVersion(version);
@@ -432,22 +425,19 @@ export class Transport<M> {
     if (this.#membership !== undefined) this.#membership.onOlderVersion = callback;
   }
 
-  /** From now on nothing new is heard of clients; what was sent to them still arrives. */
+  /** Drops all further messages from clients. Their acks are still handled, so replies in flight can complete. */
   turnClientsAway(): void {
     if (this.#membership !== undefined) this.#membership.isStopping = true;
   }
 
-  /**
-   * What the socket calls with each datagram, of any bytes; never throws. Acks and the chunks that they ask for may
-   * leave at once.
-   */
+  /** Handles an untrusted datagram from a socket, and never throws. It may immediately send acks or further chunks. */
   readonly receive = (datagram: Uint8Array, from: { readonly address: string; readonly port: number }): void => {
     if (this.#silent) return;
     if (this.#prober !== undefined) this.#stopProbing();
     this.#router.receive(datagram, from.address, from.port);
   };
 
-  /** Queues a message for `target` until `flush`; nobody may write to `bytes` any more. */
+  /** Queues a message for `target` until `flush`. `bytes` must not be modified afterwards. */
   send(target: EndPoint, bytes: Uint8Array): void {
     this.#prober?.asked(target);
     this.#clientTunnel?.onSend(target);
@@ -458,8 +448,8 @@ export class Transport<M> {
   }
 
   /**
-   * Hands all queued messages to the system, bundled per destination; those larger than a datagram leave as their
-   * receiver takes them in. A failure is counted, as the loss of a datagram.
+   * Sends all queued messages, bundled per destination. Those larger than a datagram are sent under congestion control.
+   * A failed send is counted, and treated as packet loss.
    */
   flush(): void {
     this.#sockets.together(this.#flushSender);
@@ -467,10 +457,7 @@ export class Transport<M> {
 
   readonly #flushSender = (): void => this.#sender.flush();
 
-  /**
-   * Drops all that is not yet sent or acknowledged; nothing leaves and nothing is heard any more. The socket stays
-   * open.
-   */
+  /** Drops all unsent and unacknowledged messages, and stops sending and receiving. The socket stays open. */
   silence(): void {
     this.#silent = true;
     this.#stopProbing();
@@ -482,8 +469,8 @@ export class Transport<M> {
   }
 
   /**
-   * Gives the socket to a new transport, as if this process had ended and another one was started in its place: for
-   * simulations, in which no socket can be opened meanwhile.
+   * Moves the sockets to a new transport, as if the process had restarted. For simulations, which cannot open a socket
+   * at that point.
    */
   successor(change: Pick<TransportOptions<M>, 'messageIdBase' | 'after'>): Transport<M> {
     this.silence();
@@ -491,7 +478,7 @@ export class Transport<M> {
     return new Transport((bound[0] as BoundSocket).socket, this.me, { ...this.#options, ...change }, bound);
   }
 
-  /** Closes the socket; what has not left is not sent. May be called again. */
+  /** Closes the sockets, and drops unsent messages. Idempotent. */
   close(): Promise<void> {
     this.silence();
     this.#closed ??= this.#sockets.close();

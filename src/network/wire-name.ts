@@ -1,4 +1,2 @@
-/**
- * The name that datagrams of a cluster carry, as a checksum: neither another cluster nor another system answers to it.
- */
+/** The name whose checksum every datagram carries, so that other clusters and other systems ignore it. */
 export const wireName = (cluster: string, system: string): string => `${system}/${cluster}`;

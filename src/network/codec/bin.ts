@@ -1,11 +1,11 @@
 /**
- * Byte strings on their way into msgpackr, which finds out that something is a `Uint8Array` only after it has tried
- * five other classes: that takes as long as the rest of a short message. A class of our own is tried first, and changes
- * nothing for others who use msgpackr in the process.
+ * A fast path for byte strings in msgpackr. It recognizes a `Uint8Array` only after trying five other classes, which
+ * takes as long as encoding the rest of a short message. A custom class is tried first, and does not affect other users
+ * of msgpackr in the process.
  */
 import { addExtension } from 'msgpackr';
 
-/** What MessagePack calls `bin`. Shares `bytes`. */
+/** A MessagePack `bin` value. It does not copy `bytes`. */
 export class Bin {
   readonly bytes: Uint8Array;
 
@@ -14,12 +14,12 @@ export class Bin {
   }
 }
 
-/** msgpackr's way to write in place, which its types leave out. */
+/** msgpackr's API for writing in place, which its type declarations omit. */
 type Allocate = (bytes: number) => { readonly target: Uint8Array; readonly position: number };
 
 const lengthBytesOf = (length: number): number => (length < 0x100 ? 1 : length < 0x1_0000 ? 2 : 4);
 
-/** Bytes that `bytes` take as a `bin`, with its header. */
+/** The encoded size of a `bin`, including its header. */
 const binLength = ({ length }: Uint8Array): number => 1 + lengthBytesOf(length) + length;
 
 /** Writes `bytes` as a `bin` into `target`, which has room for it from `position` on. */
@@ -36,5 +36,5 @@ const pack = ({ bytes }: Bin, allocate: Allocate): void => {
   writeBin(bytes, target, position);
 };
 
-// It must name a type, though none is written. This one no byte can hold, so it takes nobody's place.
+// An extension needs a type code, although none is written. This one does not fit in a byte, so it cannot collide.
 addExtension({ Class: Bin, type: 0x100, pack: pack as unknown as (value: unknown) => Uint8Array });

@@ -1,41 +1,41 @@
 /**
- * Small byte strings out of shared blocks: an allocation of its own costs each of them ten times as much, and the
- * garbage collector more.
+ * Allocates small byte strings from shared blocks. A separate buffer for each costs ten times as much, and adds work
+ * for the garbage collector.
  */
 import { compact } from '../../spec/bytes.js';
 
-/** Bytes of a block. Small: a block lives as long as any part of it. */
+/** Blocks are small, because any live view keeps its whole block alive. */
 const blockBytes = 4096;
 
-/** Longer byte strings have memory of their own. */
+/** Longer byte strings get their own buffer. */
 const pooledBytesMax = blockBytes / 4;
 
-/** So much more than a part is copied with it, and lies unused, since a view of the part costs more than its copy. */
+/** If a source is at most this fraction longer than the wanted range, copying it all is cheaper than making a view. */
 const besideShareMax = 1 / 4;
 
-/** Bytes that are copied one by one, for the same reason. */
+/** Up to this length, copying byte by byte is cheaper than making a view. */
 const shortBytesMax = 64;
 
 /**
- * Hands out byte strings. Whoever has one pool for strings that live about as long as each other wastes little: those
- * that are kept for long should not share blocks with those that are not.
+ * A pooled allocator of byte strings. Use separate pools for long-lived and short-lived strings, because each string
+ * keeps its whole block alive.
  */
 export class BytePool {
   #block = new ArrayBuffer(blockBytes);
   #bytes = new Uint8Array(this.#block);
   #used = 0;
 
-  /** `length` bytes, zero or not, that nobody else has; the caller's own. */
+  /** Allocates `length` bytes, which the caller owns. They may not be zeroed. */
   take(length: number): Uint8Array {
     if (length > pooledBytesMax) return new Uint8Array(length);
     this.#makeRoom(length);
     return this.#next(length);
   }
 
-  /** A copy of `bytes`, from `start` up to `end`; the caller's own. */
+  /** Copies `bytes` from `start` up to `end`. The caller owns the copy. */
   copy(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
     const length = end - start;
-    // The engine does not clear what it fills at once.
+    // V8 skips zeroing a buffer that it fills on construction.
     if (length > pooledBytesMax) return new Uint8Array(bytes.subarray(start, end));
     if (bytes.length - length <= length * besideShareMax) {
       this.#makeRoom(bytes.length);
@@ -49,12 +49,12 @@ export class BytePool {
     return own;
   }
 
-  /** `bytes` or a copy: whichever keeps little memory alive but its own, and that of others from this pool. */
+  /** Returns `bytes` or a copy, so that the result does not keep a much larger buffer outside this pool alive. */
   compact(bytes: Uint8Array): Uint8Array {
     return bytes.length > pooledBytesMax ? compact(bytes) : this.copy(bytes);
   }
 
-  /** Takes back what it handed out last, of which nobody keeps a view: it would fill a block that others keep alive. */
+  /** Frees the latest allocation, so that it wastes no space in a live block. No view of it may remain in use. */
   takeBack({ length }: Uint8Array): void {
     if (length <= pooledBytesMax) this.#used -= length;
   }

@@ -6,8 +6,8 @@ export interface Codec<M> {
   /** The message's bytes; the caller owns them. Throws on a message that its schema does not allow. */
   readonly encode: (message: M) => Uint8Array;
   /**
-   * `Left` with a short reason for bytes that are no valid message; never throws. Byte strings in the
-   * result are views of `bytes`, which must not change any more: whoever keeps a small one for long copies it.
+   * Never throws: invalid bytes give `Left` with a short reason. Byte strings in the result are views of `bytes`, which
+   * must not change afterwards. Copy a small one before keeping it for long.
    */
   readonly decode: (bytes: Uint8Array) => E.Either<string, M>;
 }

@@ -1,8 +1,7 @@
 /**
- * The codec of a schema: its wire form in MessagePack. msgpackr writes it; wire-reader.ts reads it, and accepts only
- * the canonical encoding of a value, so that equal messages have equal bytes in both directions. What comes from the
- * network never reaches msgpackr, which would also build maps, dates and records, recurse as deep as it is told, and
- * print what it refuses.
+ * Builds a MessagePack codec from a schema. msgpackr encodes, and wire-reader.ts decodes. Only the canonical encoding
+ * is accepted, so messages are equal exactly if their bytes are. Network input never reaches msgpackr, which would also
+ * build maps, dates and records, recurse without limit, and print the input that it rejects.
  */
 import { Packr } from 'msgpackr';
 import { E } from '../../spec/prelude.js';
@@ -12,16 +11,14 @@ import type { Schema } from './schema.js';
 import { wireOf } from './wire.js';
 import { FAIL, readerOf, readWhole } from './wire-reader.js';
 
-/**
- * msgpackr's flags for `pack`: answer with the buffer that it wrote to, and start again at the same place next time.
- */
+/** Flags that make msgpackr's `pack` return its internal buffer, and reuse the same space in the next call. */
 const reuseAndReset = 512 | 1024;
 
 const scratchBytes = 65_536;
 
 /**
- * All users of msgpackr in a process write to one buffer, which grows to four times the largest message. Beyond this
- * it is given up for a new one; never for an old one, of which others may hold views.
+ * All users of msgpackr in a process share one buffer, which grows to four times the largest message. Above this size
+ * it is replaced. The replacement must be new, because other code may hold views of an earlier buffer.
  */
 const packBufferBytesMax = 1024 * 1024;
 
@@ -57,7 +54,7 @@ export const codecOf = <M>(schema: Schema<M>): Codec<M> => {
     int64AsType: 'bigint',
   });
 
-  // A pool for each codec: what it encodes lives about as long as the rest of it.
+  // One pool per codec, because a codec's messages have similar lifetimes.
   const pool = new BytePool();
   return {
     encode: (message) => {

@@ -32,7 +32,7 @@ export const packEndPoint = (value: unknown): number | undefined => {
   return remember(packedByText, value, packed);
 };
 
-/** The end point that `packEndPoint` gave `packed` for; `undefined` for any other value. */
+/** The inverse of `packEndPoint`; `undefined` for an invalid value. */
 export const unpackEndPoint = (packed: unknown): EndPoint | undefined => {
   if (typeof packed !== 'number') return undefined;
   const known = textByPacked.get(packed);

@@ -1,7 +1,6 @@
 /**
- * One schema per message set, from which codec, guard, equality and generator come, so that they cannot disagree.
- * Built on the schemas of io-ts (Schemable), without what has no bound (strings, numbers, records) and with what
- * messages are made of.
+ * Message schemas. The codec, guard, equality and generator all derive from one schema, so they cannot disagree. It
+ * builds on io-ts's `Schemable`, with bounded types in place of unbounded strings, numbers and records.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
@@ -43,7 +42,7 @@ export interface IronSchemable<S> extends Pick<Schemable<S>, 'URI' | 'literal' |
   readonly firstOf?: <A>(members: readonly HKT<S, A>[], indexOf: (value: unknown) => number) => HKT<S, A>;
 }
 
-/** What an interpreter of schemas supplies: a meaning for each word. */
+/** An interpreter of schemas: an implementation of each building block, or "word". */
 export interface IronSchemable1<S extends URIS>
   extends Pick<Schemable1<S>, 'URI' | 'literal' | 'boolean' | 'nullable' | 'sum'> {
   readonly struct: <A>(fields: { [K in keyof A]: Kind<S, A[K]> }) => Kind<S, { readonly [K in keyof A]: A[K] }>;
@@ -92,27 +91,24 @@ export const withOptional = <S, A, Name extends string, B>(
   return S.extended?.(base, S.struct<A>({ ...fields, [name]: optional }) as Both, name) ?? base;
 };
 
-/** Reads a schema with the meanings of `words`. */
+/** Interprets a schema with the implementations in `words`. */
 export const interpret =
   <S extends URIS>(words: IronSchemable1<S>) =>
   <A>(described: Schema<A>): Kind<S, A> =>
-    // For an S that names a type constructor HKT<S, A> stands for Kind<S, A>; TypeScript has no way to say so (io-ts
-    // does the same).
+    // `HKT<S, A>` means `Kind<S, A>` here, but TypeScript cannot express that. io-ts uses the same cast.
     (described as unknown as (words: IronSchemable1<S>) => Kind<S, A>)(words);
 
-/** Whether `value` is a whole number from `min` to `max`, and not -0, which no encoding tells from 0. */
+/** Whether `value` is an integer from `min` to `max`. Rejects -0, which would be encoded like 0. */
 export const isInt = (value: unknown, min: number, max: number): value is number =>
   Number.isSafeInteger(value) && (value as number) >= min && (value as number) <= max && !Object.is(value, -0);
 
 const loneSurrogate = /\p{Surrogate}/u;
 
-/**
- * Whether `value` is text of at most `lengthMax` UTF-16 units without lone surrogates, which no encoding tells apart.
- */
+/** Whether `value` is a string of at most `lengthMax` UTF-16 units. Rejects lone surrogates, which UTF-8 would lose. */
 export const isText = (value: unknown, lengthMax: number): value is string =>
   typeof value === 'string' && value.length <= lengthMax && !loneSurrogate.test(value);
 
-/** Whether `value` has as many enumerable keys as `count`; with every declared key present, none is undeclared. */
+/** Whether `value` has exactly `count` enumerable keys. If all declared keys are present, this rules out extra ones. */
 export const hasKeyCount = (value: object, count: number): boolean => {
   let seen = 0;
   for (const _ in value) seen++;
@@ -161,7 +157,7 @@ const guardWords: IronSchemable1<Guard.URI> = {
   list: <A>(item: Guard.Guard<unknown, A>, lengthMax: number) => ({
     is: (u: unknown): u is readonly A[] => {
       if (!Array.isArray(u) || u.length > lengthMax) return false;
-      // Not `every`, which passes over holes.
+      // `every` would skip the holes of a sparse array.
       for (let i = 0; i < u.length; i++) if (!item.is(u[i])) return false;
       return true;
     },

@@ -1,9 +1,8 @@
 /**
- * Reads the wire form of a schema (wire.ts) from MessagePack bytes in one pass, into the value that the schema
- * describes. Only the canonical encoding is read: each token the shortest for its value, no maps, no floats but for
- * whole numbers beyond 32 bits, no byte left over; so equal messages have equal bytes in both directions. Written apart
- * from msgpackr, which writes the bytes: the codec's round trip holds one against the other
- * (docs/adr/0007-one-pass-decoding.md).
+ * Decodes a schema's wire form (wire.ts) from MessagePack in one pass. It accepts only the canonical encoding: the
+ * shortest token for each value, no maps, floats only for integers beyond 32 bits, and no trailing bytes. Messages are
+ * therefore equal exactly if their bytes are. It is independent of msgpackr, the encoder, so round-trip tests check
+ * each against the other (docs/adr/0007-one-pass-decoding.md).
  */
 import { isUtf8 } from 'node:buffer';
 import { type EndPoint, endPointLengthMax } from '../../spec/endpoint.js';
@@ -12,16 +11,16 @@ import type { Literal } from '../../spec/prelude.js';
 import { endPointInText, unpackEndPoint } from './packed-endpoint.js';
 import { type IronSchemable1, interpret } from './schema.js';
 
-/** What a reader answers where the bytes are no value of its schema: no allocation, no exception. */
+/** A reader's result for invalid bytes. A sentinel avoids the cost of an allocation or an exception. */
 export const FAIL: unique symbol = Symbol('the bytes do not match the schema');
 
-/** Reads one value at the cursor. Past the end it may answer anything: `readWhole` compares the cursor with the end. */
+/** Reads one value at the cursor. Past the end it may return anything, because `readWhole` checks the final cursor. */
 type Read<A> = () => A | typeof FAIL;
 
 /** A compiled schema. */
 export interface WireReader<A> {
   readonly read: Read<A>;
-  /** A struct's fields, so that a sum can read them behind its index. */
+  /** A struct's fields, so that a sum can read them after the member's index. */
   readonly fields?: readonly Field[];
   /** The one value of a literal, so that a sum can check its members' tags. */
   readonly only?: Literal;
@@ -38,10 +37,10 @@ declare module 'fp-ts/HKT.js' {
   }
 }
 
-// A read runs without interruption, so one cursor serves all.
+// Decoding is synchronous and never nested, so all readers share one cursor.
 let source: Uint8Array = new Uint8Array();
 let at = 0;
-/** The memory of `source`, once it was asked for: that is a call into the engine, as dear as making a view. */
+/** Caches `source.buffer`, whose getter is a native call that costs as much as creating a view. */
 let memory: ArrayBufferLike | undefined;
 
 const double = new DataView(new ArrayBuffer(8));
@@ -54,7 +53,7 @@ const uint16 = (): number => {
 
 const uint32 = (): number => uint16() * 65_536 + uint16();
 
-/** `value`, if no shorter token has it; else NaN. */
+/** Returns `value` if its token was the shortest possible, and NaN otherwise. */
 const shortest = (is: boolean, value: number): number => (is ? value : Number.NaN);
 
 /** A whole number that needs the eight bytes of a double. */
@@ -132,10 +131,10 @@ const readBytesLength = (): number => {
   return length >= 0x1_0000 ? length : -1;
 };
 
-/** The byte string at the cursor, a view; `undefined` where there is none of at most `lengthMax` bytes. */
+/** A view of the byte string at the cursor, or `undefined` if it is invalid or longer than `lengthMax`. */
 const readBytes = (lengthMax: number): Uint8Array | undefined => {
   const length = readBytesLength();
-  // Not below: past the end it is NaN, or undefined.
+  // The condition is negated so that it also rejects NaN and undefined, which a read past the end can yield.
   if (!(length >= 0 && length <= lengthMax && at + length <= source.length)) return undefined;
   memory ??= source.buffer;
   const view = new Uint8Array(memory, source.byteOffset + at, length);
@@ -226,7 +225,7 @@ const boolean: WireReader<boolean> = {
 const list = <A>(item: WireReader<A>, lengthMax: number): WireReader<readonly A[]> => ({
   read: () => {
     const length = readArrayLength();
-    // Each item takes a byte at least: a claim of more is refused before anything is done about it.
+    // Each item takes at least one byte, so reject an impossible length before doing any work.
     if (length < 0 || length > lengthMax || length > source.length - at) return FAIL;
     const value: A[] = [];
     for (let i = 0; i < length; i++) {
@@ -239,9 +238,9 @@ const list = <A>(item: WireReader<A>, lengthMax: number): WireReader<readonly A[
 });
 
 /**
- * Reads `fields` one after the other into an object of their names, with `constant` before them. Compiled to a function
- * of its own: with names and readers known the engine gives all objects one shape and reads without a loop, in a fifth
- * of the time. The names are those of the program's schemas, identifiers all (`fieldsOf`).
+ * Generates a function that reads `fields` into an object, after the properties in the source text `constant`. The
+ * unrolled code gives all objects one V8 shape, and is five times faster than a loop. Field names are safe to embed:
+ * they come from the program's schemas, and `fieldsOf` checks that they are identifiers.
  */
 const compiled = (constant: string, fields: readonly Field[]): Read<unknown> => {
   const lines = fields.map((_, i) => `const v${i} = r${i}(); if (v${i} === FAIL) return FAIL;`);
@@ -348,7 +347,7 @@ const readerWords: IronSchemable1<'IronWireReader'> = {
 /** The reader of a schema's values. Throws on a sum whose members do not carry their tags. */
 export const readerOf = interpret(readerWords);
 
-/** The value that all of `encoded` is, or `FAIL`. Byte strings in it are views of `encoded`. */
+/** Decodes all of `encoded` as one value, or returns `FAIL`. Byte strings in the result are views of `encoded`. */
 export const readWhole = <A>(reader: WireReader<A>, encoded: Uint8Array): A | typeof FAIL => {
   source = encoded;
   memory = undefined;

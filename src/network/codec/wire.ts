@@ -11,20 +11,20 @@ import { Bin } from './bin.js';
 import { endPointText, packEndPoint } from './packed-endpoint.js';
 import { type IronSchemable1, interpret, isInt, isText } from './schema.js';
 
-/** A value that its schema does not allow was about to be written. */
+/** Thrown on an attempt to encode a value that its schema does not allow. */
 export class WireError extends Error {
   override readonly name = 'WireError';
 }
 
-/** To the wire form. Two values have one wire form only if they are equal. */
+/** Converts values to their wire form. Different values have different wire forms. */
 export interface Wire<A> {
   /** Shares byte strings with `value`. Throws `WireError` on a value that the schema does not allow. */
   readonly toWire: (value: unknown) => unknown;
   /** A struct is compiled on first use, because a process needs few of its schemas. Returns the final `toWire`. */
   readonly compile?: () => (value: unknown) => unknown;
-  /** Ties the type to its schema; there is no value. */
+  /** A phantom field that carries the type. Absent at run time. */
   readonly _A?: A;
-  /** A struct's fields, so that a sum can lay them behind its index. */
+  /** A struct's fields, so that a sum can write them after the member's index. */
   readonly fields?: readonly Field[];
   /** The one value of a literal, so that a sum can check its members' tags. */
   readonly only?: Literal;
@@ -102,13 +102,13 @@ const list = <A>(item: Wire<A>, lengthMax: number): Wire<readonly A[]> => ({
   },
 });
 
-/** What is compiled for one struct: the wire form of an object with just these fields, behind what comes first. */
+/** A compiled struct encoder. It accepts only an object with the declared fields. */
 type ToArray = (value: unknown) => unknown[];
 
 /**
- * Lays the fields of an object behind `first`, the text of an expression (or empty); `keyCount` is the number of keys
- * that the object must have. Compiled to a function of its own, as in wire-reader.ts: with names and fields known the
- * engine reads without a loop, and makes the array at once.
+ * Generates a function that returns an object's fields as an array, after the source expression `first`, if any. The
+ * object must have `keyCount` keys, counting omitted optional ones. As in wire-reader.ts, unrolled code avoids a loop
+ * and allocates the result once.
  */
 const compiled = (first: string, fields: readonly Field[], keyCount: number): ToArray => {
   const writers = fields.map((_, i) => `const w${i} = writers[${i}];`);

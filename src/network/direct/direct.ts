@@ -1,6 +1,6 @@
 /**
- * A dgram module whose sockets make the system calls themselves (docs/adr/0026-a-direct-socket.md). `node:dgram` makes
- * a native object for each datagram that leaves, and 64 KiB for each that comes, which costs more than the kernel does.
+ * A dgram module whose sockets make system calls directly (docs/adr/0026-a-direct-socket.md). `node:dgram` allocates a
+ * native object per datagram sent and 64 KiB per datagram received, which costs more than the kernel's work.
  */
 import { AsyncResource } from 'node:async_hooks';
 import * as dgram from 'node:dgram';
@@ -24,10 +24,10 @@ const receiveBuffer = [1, 8] as const;
 /** `IPPROTO_IPV6` and `IPV6_V6ONLY`. */
 const ipv6Only = [41, 26] as const;
 
-/** Datagrams that wait while the system has no room for them; more fail. */
+/** The most datagrams queued while the kernel's send buffer is full. Further sends fail. */
 export const unsentMax = 4096;
 
-/** A receive buffer of Linux's least generous default holds what 250,000 short datagrams a second bring meanwhile. */
+/** Even Linux's smallest default receive buffer covers this pause at 250,000 short datagrams per second. */
 const restMs = 2;
 
 const { EAGAIN, EBADF, EINVAL, ENOBUFS } = constants.errno;
@@ -43,7 +43,7 @@ const resumed = (): void => {
   isResuming = false;
 };
 
-/** Node runs ticks and promises around callbacks of its own, and koffi's are none: one follows in this turn. */
+/** Node drains ticks and promises only around its own callbacks, not koffi's, so schedule one in this loop turn. */
 const resumeSoon = (): void => {
   if (!isResuming) setImmediate(resumed);
   isResuming = true;
@@ -51,7 +51,7 @@ const resumeSoon = (): void => {
 
 type Sent = (error: Error | null) => void;
 
-/** Datagrams to one place that can leave as one buffer, and who is told of each. */
+/** Datagrams to the same destination that can be sent as one buffer. `sent` is called for each. */
 interface Gathered extends Place {
   readonly datagrams: Uint8Array[];
   readonly sent: Sent;
@@ -67,7 +67,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   readonly #context = new AsyncResource('DirectSocket');
   readonly #place = Buffer.from(new ArrayBuffer(socketAddressBytes));
   readonly #unsent: (readonly [datagram: Uint8Array, port: number, address: string, sent: Sent])[] = [];
-  /** -1 while it is not open: its number may be that of another file by then. */
+  /** -1 unless the socket is open, because the kernel may reuse a closed descriptor for another file. */
   #fd = -1;
   #poll: Poll | undefined;
   #peer: Place | undefined;
@@ -88,12 +88,12 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
 
   bind({ address, port }: Place): this {
     const errno = isIP(address) === this.#family ? this.#open(address, port) : EINVAL;
-    // As in Node, whoever waits for the outcome may subscribe after the call.
+    // Emit asynchronously, as Node does, so that the caller can subscribe after this call.
     queueMicrotask(() => (errno === 0 ? this.emit('listening') : this.emit('error', systemError('bind', errno))));
     return this;
   }
 
-  /** From now on the system drops what others send. */
+  /** Makes the kernel drop datagrams from all other senders. */
   connect(port: number, address: string): void {
     this.#peer = { address, port };
     writePlace(this.#place, address, port);
@@ -123,7 +123,9 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     if (--this.#corks === 0) this.#sendGathered();
   }
 
-  /** Calls back at once, unless the datagram waits for room or for `uncork`. One that is connected takes no place. */
+  /**
+   * Calls back synchronously, unless the socket is corked or its buffer is full. A connected socket needs no address.
+   */
   send(datagram: Uint8Array, ...to: [port: number, address: string, sent: Sent] | [sent: Sent]): void {
     if (to.length === 3) this.#send(datagram, to[0], to[1], to[2]);
     else if (this.#peer === undefined) to[0](systemError('send', EINVAL));
@@ -144,13 +146,13 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   #sendGathered(): void {
     const all = this.#gathered;
     if (all.length === 0) return;
-    // Before anybody is called back, who may send more.
+    // Reset first, because a callback may send more.
     this.#gathered = [];
     const isOne = all.length === 1 && all[0]?.datagrams.length === 1;
     const left = isOne || this.#unsent.length > 0 ? 0 : this.#sendArea.send(this.#fd, all);
     for (let at = 0; at < all.length; at++) {
       const { address, port, datagrams, sent } = all[at] as Gathered;
-      // Refused also where the way cannot cut them, or each is longer than it carries: alone they may still leave.
+      // A batch also fails if the route lacks segmentation or its MTU is too small. Single sends may still work.
       for (const datagram of datagrams) {
         if (at < left) sent(null);
         else this.#sendAlone(datagram, port, address, sent);
@@ -176,14 +178,14 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     return this;
   }
 
-  /** 0, or why not. */
+  /** Returns 0 on success, or an errno. */
   #open(address: string, port: number): number {
     const calls = this.#calls;
     this.#fd = calls.socket(this.#family === 4 ? ipv4 : ipv6, socketType, 0);
     if (this.#fd < 0) return calls.errno();
     // Otherwise IPv4 senders would appear under a second, mapped address.
     if (this.#family === 6) calls.setsockopt(this.#fd, ...ipv6Only, Int32Array.of(1), Int32Array.BYTES_PER_ELEMENT);
-    // A wish, of which the system grants what it likes.
+    // Best effort: the kernel may grant a smaller buffer.
     if (this.#receiveBytes !== undefined)
       calls.setsockopt(this.#fd, ...receiveBuffer, Int32Array.of(this.#receiveBytes), Int32Array.BYTES_PER_ELEMENT);
     writePlace(this.#place, address, port);
@@ -193,7 +195,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     return 0;
   }
 
-  /** Whether the system took the datagram or refused it; not where it has no room now. */
+  /** Tries to send. Returns `false` if the send buffer is full, and otherwise reports the outcome to `sent`. */
   #handOver(datagram: Uint8Array, port: number, address: string, sent: Sent): boolean {
     const errno = this.#sendArea.sendOne(this.#fd, datagram, port, address) ? 0 : this.#calls.errno();
     if (errno === EAGAIN) return false;
@@ -205,7 +207,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     this.#poll?.start({ readable: this.#resting === undefined, writable: this.#unsent.length > 0 }, this.#onReady);
   }
 
-  // Not `AsyncResource.bind`, which rebuilds its list of arguments in each call.
+  // Avoids `AsyncResource.bind`, which rebuilds its argument list on each call.
   readonly #onReady = (status: number): void => this.#context.runInAsyncScope(this.#turn, this, status);
 
   #turn(status: number): void {
@@ -215,7 +217,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     this.#receive();
   }
 
-  /** What a listener throws is uncaught, as in Node, and costs no other datagram. koffi would keep it to itself. */
+  /** Rethrows a listener's error as uncaught, as Node does, without losing other datagrams. koffi would swallow it. */
   #tell(event: 'message' | 'error', what: Uint8Array | Error, source?: Place): void {
     try {
       this.emit(event, what, source);
@@ -235,7 +237,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   #receive(): void {
     const area = this.#area;
     const count = area.fill(this.#fd);
-    // Acks, and the chunks that acks let go.
+    // Batch the listeners' sends: acks, and the chunks that incoming acks release.
     this.cork();
     for (let i = 0; i < count && this.#fd >= 0; i++) this.#tell('message', area.datagram(i), area.source(i));
     this.uncork();
@@ -254,32 +256,32 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   }
 }
 
-/** What a direct socket can do against a flood. */
+/** The flood defenses of a direct socket. */
 export interface Shield {
   /**
-   * Once all that waits is handed over, datagrams may gather for a moment: waking up for one costs more than dropping
-   * it does (Mogul and Ramakrishnan, "Eliminating receive livelock", 1997).
+   * Pauses reading briefly once the receive queue is drained, so that datagrams are handled in batches. Waking up for a
+   * datagram costs more than dropping it (Mogul and Ramakrishnan, "Eliminating receive livelock", 1997).
    */
   rest(): void;
-  /** The system drops what these send and what `sieve` holds back, in place of what it dropped before. */
+  /** Makes the kernel drop datagrams from `senders`, and those that `sieve` rejects. Replaces the previous filter. */
   mute(senders: readonly Place[], sieve?: Sieve): void;
 }
 
-/** `undefined` for any other socket than a direct one. */
+/** Returns `undefined` unless `socket` is a direct socket. */
 export const shieldOf = (socket: dgram.Socket): Shield | undefined =>
   socket instanceof DirectSocket ? socket : undefined;
 
-/** As with Node's streams: what is sent between the two calls may wait for the second, and leaves in its order. */
+/** As with Node's streams, datagrams sent after `cork` may be buffered until `uncork`. Their order is preserved. */
 export interface Corkable {
   cork(): void;
   uncork(): void;
 }
 
-/** `undefined` for any other socket than a direct one. */
+/** Returns `undefined` unless `socket` is a direct socket. */
 export const corkableOf = (socket: dgram.Socket): Corkable | undefined =>
   socket instanceof DirectSocket ? socket : undefined;
 
-/** What a transport takes as `dgram`: of that module it has `createSocket` only. */
+/** A module for a transport's `dgram` option. It implements only `createSocket`. */
 export const directDgram = (calls: SystemCalls): typeof dgram => {
   const sendArea = new SendArea(calls);
   // One per family: the kernel shortens each header's address length to that of IPv4, which would cut off IPv6 senders.
@@ -294,7 +296,7 @@ export const directDgram = (calls: SystemCalls): typeof dgram => {
 
 let chosen: typeof dgram | undefined;
 
-/** The direct module where it can be had and the variable `IRONKEEL_SOCKET` is not `node`; else Node's own. */
+/** The direct module if it is available and `IRONKEEL_SOCKET` is not `node`; otherwise `node:dgram`. */
 export const machineDgram = (): typeof dgram => {
   if (chosen === undefined) {
     const calls = machineCalls();

@@ -2,39 +2,39 @@
 import { socketAddressBytes } from './socket-address.js';
 import type { SystemCalls } from './system-calls.js';
 
-/** Messages of one call. */
+/** The maximum number of messages per system call. */
 export const slots = 64;
 
-/** Holds the largest datagram; not a power of two, at whose distance all would share a few lines of the cache. */
+/** Fits the largest datagram. A power-of-two stride would map all slots to the same few cache sets. */
 const slotBytes = 65_536 + 256;
 
-/** `mmsghdr`: its size, and where its fields lie. */
+/** The size and field offsets of `mmsghdr`. */
 export const header = {
   ...{ bytes: 64, name: 0, nameLength: 8, vector: 16, vectorLength: 24 },
   ...{ control: 32, controlLength: 40, received: 56 },
 } as const;
 
-/** `iovec`: an address, and behind it a length. */
+/** `iovec`: an address, followed by a length. */
 const vector = { bytes: 16, length: 8 } as const;
 
-// The memory: all headers, all vectors, all places, all control messages, all data.
+// The layout: all headers, then all vectors, socket addresses, control messages and data.
 const vectorsAt = slots * header.bytes;
 const placesAt = vectorsAt + slots * vector.bytes;
 const controlsAt = placesAt + slots * socketAddressBytes;
 
 /**
- * Memory that points into itself, which it may: the engine never moves the bytes of an `ArrayBuffer`. Methods that end
- * in `At` tell where in it a part of a slot lies. Numbers are little-endian.
+ * A buffer with native pointers into itself, which is safe because V8 never moves an `ArrayBuffer`'s bytes. Methods
+ * that end in `At` return the offset of a part of a slot. Numbers are little-endian.
  */
 export class MessageHeaders {
   readonly memory: ArrayBuffer;
   readonly bytes: Buffer;
   readonly fields: DataView;
-  /** Where it lies in the process. */
+  /** The native address of `memory`. */
   readonly base: bigint;
   readonly #controlBytes: number;
 
-  /** Each slot has room for a control message of `controlBytes`, a multiple of 8, and tells of none yet. */
+  /** Reserves `controlBytes`, a multiple of 8, in each slot for a control message, whose length starts at 0. */
   constructor(calls: SystemCalls, controlBytes = 0) {
     this.#controlBytes = controlBytes;
     this.memory = new ArrayBuffer(this.dataAt(slots));
@@ -66,7 +66,7 @@ export class MessageHeaders {
     return this.controlAt(slots) + slot * slotBytes;
   }
 
-  /** So many bytes of a slot's data are sent, or may be received: all at first. */
+  /** Sets how many bytes a slot sends or can receive. Initially, that is the whole slot. */
   setLength(slot: number, length: number): void {
     this.fields.setUint32(vectorsAt + slot * vector.bytes + vector.length, length, true);
   }

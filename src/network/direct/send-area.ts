@@ -1,7 +1,7 @@
 /**
- * Many datagrams in one system call (`sendmmsg`). Those of one length to one place are one buffer in it, which the
- * kernel or the network card cuts (`UDP_SEGMENT`; de Bruijn and Dumazet, "Optimizing UDP for content delivery", 2018).
- * Their receivers cannot tell.
+ * Sends many datagrams in one system call (`sendmmsg`). Those with the same length and destination share a buffer,
+ * which the kernel or the network card segments (`UDP_SEGMENT`; de Bruijn and Dumazet, "Optimizing UDP for content
+ * delivery", 2018). Receivers see ordinary datagrams.
  */
 import { datagramBytesLimit } from '../frame.js';
 import { header, MessageHeaders, slots } from './message-headers.js';
@@ -11,22 +11,22 @@ import type { SystemCalls } from './system-calls.js';
 /** `SOL_UDP` and `UDP_SEGMENT`. */
 const segmentSize = [17, 103] as const;
 
-/** Datagrams that every kernel that cuts takes as one buffer. */
+/** The number of segments per buffer that every kernel with `UDP_SEGMENT` accepts. */
 const segmentsMax = 64;
 
-/** `cmsghdr` with a number of 16 bits: where its fields lie, its length, and that with its padding. */
+/** The field offsets, length and padded size of a `cmsghdr` with a 16-bit value. */
 const control = { level: 8, type: 12, data: 16, length: 18, bytes: 24 } as const;
 
-/** Datagrams to one place, each of which `mayFollow` those before it; never none. */
+/** A non-empty run of datagrams to the same destination, each of which `mayFollow` those before it. */
 export interface Segments extends Place {
   readonly datagrams: readonly Uint8Array[];
 }
 
-/** Whether the system of `fd` knows segments. One that does not might send them as one long datagram. */
+/** Whether the kernel supports `UDP_SEGMENT`. Without support, it might send the segments as one long datagram. */
 export const knowsSegments = (calls: SystemCalls, fd: number): boolean =>
   calls.getsockopt(fd, ...segmentSize, Int32Array.of(0), Int32Array.of(Int32Array.BYTES_PER_ELEMENT)) === 0;
 
-/** Whether `next` may follow `datagrams` in one buffer: all but the last have one length, and none is empty. */
+/** Whether `next` may join `datagrams` in one buffer. All but the last must be equally long, and none may be empty. */
 export const mayFollow = (datagrams: readonly Uint8Array[], next: Uint8Array): boolean => {
   const count = datagrams.length;
   const size = datagrams[0]?.length ?? 0;
@@ -34,7 +34,7 @@ export const mayFollow = (datagrams: readonly Uint8Array[], next: Uint8Array): b
   return count < segmentsMax && count * size + next.length <= datagramBytesLimit;
 };
 
-/** From where the kernel takes what one call sends. One area serves all sockets, one after the other. */
+/** The buffers for `sendmmsg`. All sockets take turns using one area. */
 export class SendArea {
   readonly #calls: SystemCalls;
   readonly #headers: MessageHeaders;
@@ -53,13 +53,13 @@ export class SendArea {
     }
   }
 
-  /** Sends one datagram; `false` where the system did not take it. */
+  /** Sends one datagram. Returns `false` if the system call fails. */
   sendOne(fd: number, datagram: Uint8Array, port: number, address: string): boolean {
     writePlace(this.#headers.bytes, address, port, this.#headers.placeAt(0));
     return this.#calls.sendto(fd, datagram, datagram.length, 0, this.#firstPlace, socketAddressBytes) >= 0;
   }
 
-  /** Sends `all` in their order, up to the first that the system refuses; how many left, each of them whole. */
+  /** Sends the runs in order, and stops at the first failure. Returns the number of runs sent, each in full. */
   send(fd: number, all: readonly Segments[]): number {
     for (let from = 0; ; from += slots) {
       let count = 0;
@@ -69,7 +69,7 @@ export class SendArea {
     }
   }
 
-  /** `false` for a datagram that no slot holds, and no system takes. */
+  /** Fills a slot. Returns `false` for a datagram above UDP's size limit. */
   #put(slot: number, { address, port, datagrams }: Segments): boolean {
     const headers = this.#headers;
     const size = (datagrams[0] as Uint8Array).length;

@@ -1,25 +1,28 @@
 /**
- * Has the kernel drop the datagrams of some senders, by a program of classic BPF, which needs no privilege (Linux,
- * Documentation/networking/filter.rst).
+ * Makes the kernel drop datagrams from selected senders. It uses a classic BPF program, which needs no privileges
+ * (Linux, Documentation/networking/filter.rst).
  */
 import { randomBytes } from 'node:crypto';
 import { isHostName } from '../../spec/endpoint.js';
 import { bytesOfIpv6, type Place } from './socket-address.js';
 import type { SystemCalls } from './system-calls.js';
 
-/** Three odd words of 32 bits, which the owner of a socket keeps to itself. */
+/** A secret hash key of three odd 32-bit words. */
 export type MarkKey = readonly [number, number, number];
 
-/** Lets through only what bears its sender's mark, with the exceptions below. Offsets and lengths are in bytes. */
+/**
+ * A filter that admits only datagrams with their sender's mark (see `markOf`), with the exceptions below. Offsets and
+ * lengths are in bytes.
+ */
 export interface Sieve {
   readonly key: MarkKey;
   readonly markAt: number;
   /**
-   * Datagrams of this length and first word (big-endian), whose senders may not know their marks yet. Of those without
-   * one, a `share` (0 to 1) is drawn.
+   * Identifies handshake requests by length and first word (big-endian). Their senders may not know their marks yet, so
+   * a random `share` (0 to 1) of the unmarked ones passes.
    */
   readonly greeting: { readonly head: number; readonly bytes: number; readonly markAt: number; readonly share: number };
-  /** Need no mark, nor does a datagram of `anyPortBytes` from another port of their addresses. */
+  /** These senders need no mark. Nor does a datagram of exactly `anyPortBytes` from any port at their addresses. */
   readonly spared: readonly Place[];
   readonly anyPortBytes: number;
 }
@@ -28,14 +31,14 @@ export interface Sieve {
 const attach = [1, 26] as const;
 const detach = [1, 27] as const;
 
-/** The codes of instructions. They work on one register; `hold` copies it to the other. */
+/** BPF opcodes. They work on the accumulator, and `hold` copies it to the index register. */
 const codes = {
   ...{ loadWord: 0x20, loadHalf: 0x28, loadByte: 0x30, loadStored: 0x60, loadLength: 0x80, store: 0x02, hold: 0x07 },
   ...{ times: 0x24, shiftRight: 0x74, plusHeld: 0x0c, xorHeld: 0xac },
   ...{ ifEqual: 0x15, ifHeld: 0x1d, ifAtLeast: 0x35, keep: 0x06 },
 } as const;
 
-/** Offsets count from the UDP header; from `SKF_NET_OFF` on lies that of IP, and past `SKF_AD_OFF` a random word. */
+/** Offsets are relative to the UDP header. `SKF_NET_OFF` addresses the IP header, and `SKF_AD_OFF` a random word. */
 const offsets = { port: 0, payload: 8, address: -0x10_0000 + 12, random: -0x1000 + 56 } as const;
 /** The four words of the source address in an IPv6 header. */
 const ipv6Words = [0, 1, 2, 3].map((word) => -0x10_0000 + 8 + 4 * word);
@@ -74,13 +77,13 @@ const loadAddress = (family: 4 | 6): number[][] => {
   return ipv6Words.flatMap((at, word) => [op('loadWord', at), ...(word === 0 ? [] : [op('xorHeld')]), ...mix]);
 };
 
-/** A byte. The hash is one that a filter can compute, and no match for who has seen the marks of many addresses. */
+/** A sender's mark: a one-byte keyed hash that BPF can compute. An attacker with many samples could break it. */
 export const markOf = ([a, b, c]: MarkKey, { address, port }: Place): number => {
   const sum = Math.imul(numberOf(address), a) + Math.imul(port, b);
   return Math.imul(sum ^ (sum >>> 16), c) >>> 24;
 };
 
-/** Holds `markOf` the sender. */
+/** Computes the sender's `markOf` into the index register. */
 const holdMark = ([a, b, c]: MarkKey): number[][] => [
   ...[op('loadStored', stored.address), op('times', a), op('hold')],
   ...[op('loadStored', stored.port), op('times', b), op('plusHeld'), op('hold')],
@@ -120,10 +123,10 @@ const programOf = (senders: readonly Place[], sieve: Sieve | undefined, family: 
   ...(sieve === undefined ? [keep] : sieving(sieve)),
 ];
 
-/** `sock_fprog`: how many instructions there are, and where. Here they follow it. */
+/** The size of `sock_fprog`: an instruction count and a pointer. Here, the instructions follow it directly. */
 const headBytes = 16;
 
-/** In place of those before. Where the kernel refuses the program, everybody is heard. */
+/** Replaces the socket's filter. If the kernel rejects the program, the socket is left unfiltered. */
 export const filterOut = (
   calls: SystemCalls,
   fd: number,

@@ -14,7 +14,7 @@ export interface Poll {
   close(): void;
 }
 
-/** Calls that never block. Each answers -1 where it failed; `errno` says why. */
+/** Non-blocking system calls. Each returns -1 on failure, and `errno` gives the reason. */
 export interface SystemCalls {
   socket(domain: number, type: number, protocol: number): number;
   setsockopt(fd: number, level: number, name: number, value: Int32Array, bytes: number): number;
@@ -26,16 +26,16 @@ export interface SystemCalls {
   sendmmsg(fd: number, headers: bigint, count: number, flags: number): number;
   recvmmsg(fd: number, headers: bigint, count: number, flags: number, timeout: null): number;
   close(fd: number): number;
-  /** Lets other threads run first that wait for this core. */
+  /** Yields the CPU to other threads that are waiting for this core. */
   yield(): number;
   errno(): number;
-  /** Where `bytes` lie in memory, as long as they are kept. A call takes that in half the time of a view. */
+  /** The native address of `bytes`, valid while they are alive. Passing it is twice as fast as passing a view. */
   addressOf(bytes: Uint8Array): bigint;
   /** Calls back while `fd` can be read. */
   poll(fd: number, callback: Ready): Poll;
 }
 
-/** What the package offers, as far as it is used here. */
+/** The part of koffi's API that this module uses. */
 interface Koffi {
   load(path: null): { func<F>(prototype: string): F };
   errno(): number;
@@ -63,7 +63,7 @@ const callsOf = (koffi: Koffi): SystemCalls => {
   };
 };
 
-/** `undefined` on other machines, where koffi does not load, and on a worker, whose end would leave sockets open. */
+/** Returns `undefined` on other platforms, if koffi fails to load, or in a worker, whose exit would leak sockets. */
 export const loadSystemCalls = (): SystemCalls | undefined => {
   if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch) || !isMainThread) return undefined;
   try {
@@ -75,7 +75,7 @@ export const loadSystemCalls = (): SystemCalls | undefined => {
 
 let loaded: { readonly calls: SystemCalls | undefined } | undefined;
 
-/** Those of this process, loaded once; `undefined` also where the variable `IRONKEEL_SOCKET` is `node`. */
+/** Caches `loadSystemCalls`. Also returns `undefined` if the environment variable `IRONKEEL_SOCKET` is `node`. */
 export const machineCalls = (): SystemCalls | undefined => {
   loaded ??= { calls: process.env.IRONKEEL_SOCKET === 'node' ? undefined : loadSystemCalls() };
   return loaded.calls;

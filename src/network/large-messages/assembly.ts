@@ -1,6 +1,6 @@
 /**
- * One message on its way in: the chunks from its start on, put together, and the few that arrived ahead of a missing
- * one. Its memory follows what arrived; what a header claims costs nothing.
+ * Reassembles one message: a contiguous prefix, plus the chunks that arrived after a gap. Memory use follows the bytes
+ * received, not the length that a header claims.
  */
 
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -8,22 +8,22 @@ import { checksumOf } from '../checksum.js';
 import { type Chunk, chunkSizeOf } from '../frame.js';
 import { aheadChunksOf } from './chunk.js';
 
-/** What a chunk that is held for itself costs beyond its bytes: an estimate of the engine's objects. */
+/** The estimated heap overhead of an out-of-order chunk. */
 const aheadOverheadBytes = 256;
 
-/** What an assembly costs before it holds a byte: an estimate of the engine's objects. */
+/** The estimated heap size of an empty assembly. */
 export const assemblyOverheadBytes = 1024;
 
 const capacityMin = 4096;
 
-/** What a whole message of this shape takes at most while it is put together, whatever the order of its chunks. */
+/** The peak memory needed to reassemble such a message, for any order of its chunks. */
 export const assemblyBytesMax = ({ length, count }: Pick<Chunk, 'length' | 'count'>): number => {
   const size = chunkSizeOf(length, count);
   const ahead = Math.min(count - 1, aheadChunksOf(size));
   return assemblyOverheadBytes + length + ahead * (size + aheadOverheadBytes);
 };
 
-/** A message of which some chunks have come. */
+/** A partly received message. */
 export class Assembly {
   readonly source: EndPoint;
   /** Names this attempt in acks. */
@@ -37,7 +37,7 @@ export class Assembly {
   #filled = 0;
   #missing = 0;
   #crc = 0;
-  /** Chunks behind `#missing`: views of their datagrams. */
+  /** Copies of the out-of-order chunks after `#missing`. */
   readonly #ahead = new Map<number, Uint8Array>();
   #aheadCost = 0;
 
@@ -63,7 +63,7 @@ export class Assembly {
     return assemblyOverheadBytes + this.#bytes.length + this.#aheadCost;
   }
 
-  /** The first chunk that has not come. */
+  /** The index of the first missing chunk. */
   get missing(): number {
     return this.#missing;
   }
@@ -73,7 +73,7 @@ export class Assembly {
     return this.#missing === this.#shape.count;
   }
 
-  /** Whether a chunk of the same id is cut from the same message. */
+  /** Whether a chunk with the same ID describes the same message. */
   agrees({ count, length, digest }: Chunk): boolean {
     return count === this.#shape.count && length === this.#shape.length && digest === this.#shape.digest;
   }
@@ -82,7 +82,7 @@ export class Assembly {
     return index < this.#missing || this.#ahead.has(index);
   }
 
-  /** Whether a chunk is too far behind the first one that is missing. */
+  /** Whether a chunk is too far ahead of the first missing one. */
   beyond(index: number): boolean {
     return index - this.#missing > aheadChunksOf(this.#size);
   }
@@ -93,10 +93,10 @@ export class Assembly {
     return this.#capacityFor(this.#endAfter(bytes)) - this.#bytes.length;
   }
 
-  /** Takes a chunk that agrees, is new and not beyond; keeps a view of its bytes. */
+  /** Copies a chunk in. The caller must have checked `agrees`, `has` and `beyond`. */
   take({ index, bytes }: Chunk): void {
     if (index !== this.#missing) {
-      // A copy: a small datagram would keep a whole block of others alive, for which nobody is charged.
+      // Copy, because a view would keep a whole pool block alive without counting against the limits.
       this.#ahead.set(index, new Uint8Array(bytes));
       this.#aheadCost += bytes.length + aheadOverheadBytes;
       return;
@@ -110,13 +110,13 @@ export class Assembly {
     }
   }
 
-  /** The message of all chunks; `undefined` where it is not what was cut, because chunks of two messages were mixed. */
+  /** The complete message, or `undefined` if its checksum fails, as when chunks of two messages were mixed. */
   whole(): Uint8Array | undefined {
     if (this.#crc !== this.#shape.digest) return undefined;
     return this.#bytes;
   }
 
-  /** Which chunks behind the first missing one are held, as an ack says it. */
+  /** The ack bitmap of the chunks received after the first missing one. */
   bitmap(): Uint8Array {
     const from = this.#missing + 1;
     let bits = 0;
@@ -129,7 +129,7 @@ export class Assembly {
     return bitmap;
   }
 
-  /** Where the bytes from the start on end, once `bytes` closes the gap. */
+  /** The length of the contiguous prefix once `bytes` fills the first gap. */
   #endAfter(bytes: Uint8Array): number {
     let end = this.#filled + bytes.length;
     let index = this.#missing + 1;
@@ -139,7 +139,7 @@ export class Assembly {
 
   #append(bytes: Uint8Array): void {
     this.#bytes.set(bytes, this.#filled);
-    // Chunk by chunk, so that no message makes the node wait for the checksum of all of it.
+    // Checksum incrementally, so that a large message does not stall the node when it completes.
     this.#crc = checksumOf(bytes, 0, bytes.length, this.#crc);
     this.#filled += bytes.length;
     this.#missing++;
@@ -154,8 +154,8 @@ export class Assembly {
   }
 
   /**
-   * Some KiB, or at most twice what has arrived: a false length is not paid for. The last copy has the message's own
-   * length.
+   * Grows to 4 KiB or at most twice the bytes received, so that a false length wastes no memory. The final capacity is
+   * exactly the message's length.
    */
   #capacityFor(end: number): number {
     if (end <= this.#bytes.length) return this.#bytes.length;

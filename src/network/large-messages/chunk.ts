@@ -1,14 +1,11 @@
-/**
- * How a message larger than a datagram is cut in chunks, as its sender and its receiver both know it
- * (docs/adr/0006-large-messages.md).
- */
+/** The chunking rules that the sender and the receiver of a large message share (docs/adr/0006-large-messages.md). */
 import { checksumOf } from '../checksum.js';
 import { ackBitmapBytesMax, type Chunk, chunkFrameBytes, chunkSizeOf } from '../frame.js';
 
 /** The largest message that a chunk's header can describe. */
 export const chunkableBytesMax = 2 ** 32 - 1;
 
-/** A message and where it is cut. */
+/** A message and its division into chunks. */
 export interface Cut {
   readonly message: Uint8Array;
   /** The message's crc32. */
@@ -18,9 +15,7 @@ export interface Cut {
   readonly count: number;
 }
 
-/**
- * Cuts `message`, which is longer than one chunk, for datagrams of at most `datagramBytesMax` bytes. Keeps `message`.
- */
+/** Divides `message`, which must exceed one chunk, for datagrams of at most `datagramBytesMax` bytes. Does not copy. */
 export const cut = (message: Uint8Array, datagramBytesMax: number): Cut => {
   const { length } = message;
   const size = chunkSizeOf(length, Math.ceil(length / (datagramBytesMax - chunkFrameBytes)));
@@ -28,7 +23,7 @@ export const cut = (message: Uint8Array, datagramBytesMax: number): Cut => {
   return { message, digest: checksumOf(message, 0, length, 0), size, count: Math.ceil(length / size) };
 };
 
-/** A chunk of the message `id`, a view of it. */
+/** The chunk at `index`. Its bytes are a view of the message. */
 export const chunkAt = (
   { message, digest, size, count }: Cut,
   id: number,
@@ -43,8 +38,8 @@ const aheadBytesMax = 1024 * 1024;
 const aheadChunksMin = 8;
 
 /**
- * How many chunks behind the first missing one a receiver keeps, for chunks of `size` bytes: as many as an ack can
- * name, and no more than a MiB. A sender sends none beyond.
+ * How many chunks of `size` bytes a receiver buffers after the first missing one: as many as an ack can list, up to 1
+ * MiB. A sender stays within this window.
  */
 export const aheadChunksOf = (size: number): number =>
   Math.max(aheadChunksMin, Math.min(ackBitmapBytesMax * 8, Math.floor(aheadBytesMax / size)));

@@ -1,68 +1,68 @@
 /**
- * One large message on its way out: which of its chunks are known to have arrived, are in flight, or were lost
- * (selective repeat, docs/adr/0006-large-messages.md).
+ * Tracks which chunks of an outgoing message are acknowledged, in flight or lost (selective repeat,
+ * docs/adr/0006-large-messages.md).
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { AckDrop } from '../counters.js';
 import type { Ack } from '../frame.js';
 import { aheadChunksOf, type Cut } from './chunk.js';
 
-/** What a message that is held costs beyond its bytes: an estimate of the engine's objects. */
+/** The estimated heap overhead of a queued message. */
 const flightOverheadBytes = 1024;
 
-/** How often a receiver may start over: it restarted, or had no room. A receiver that lies costs no more than this. */
+/** How often a receiver may start over, after a restart or an eviction. This bounds the cost of a lying receiver. */
 const restartsMax = 8;
 
-/** A chunk that was sent and of which nothing is known. */
+/** A chunk in flight. */
 export interface Sent {
   readonly flight: Flight;
   readonly index: number;
   readonly bytes: number;
-  /** When it was sent, and where among the chunks of its message. */
+  /** The send time. `serial` numbers the transmissions of the message's chunks. */
   readonly atMs: number;
   readonly serial: number;
   readonly ackWanted: boolean;
-  /** Whether it had been sent before, so that an ack does not tell which of them arrived. */
+  /** Whether this is a retransmission, in which case an ack could refer to either copy. */
   readonly again: boolean;
 }
 
 /**
- * When a chunk counts as lost: one that was sent `by` chunks of the message later has arrived, and it was sent by
- * `sentByMs`, which is a round trip ago, so that chunks which only changed places are not sent again.
+ * The loss threshold. A chunk is lost if it was sent by `sentByMs`, a round trip ago, and a chunk sent at least `by`
+ * transmissions later has arrived. This avoids retransmitting chunks that were merely reordered.
  */
 export interface Overtaken {
   readonly by: number;
   readonly sentByMs: number;
 }
 
-/** What an ack brought. */
+/** The effect of an ack. */
 export interface Progress {
   /** Chunks that are now known to have arrived and were in flight. */
   readonly arrived: readonly Sent[];
   /** Chunks that are now known to be lost; they will be sent again. */
   readonly lost: readonly Sent[];
-  /** Whether any chunk arrived of which that was not known. */
+  /** Whether any chunk was acknowledged for the first time. */
   readonly anew: boolean;
 }
 
-/** The end of what an ack says that arrived. */
+/** The index after the highest chunk that an ack covers. */
 const knownEnd = ({ missing, bitmap }: Ack): number => {
   const last = bitmap.at(-1);
   return last === undefined ? missing : missing + 1 + bitmap.length * 8 - (Math.clz32(last) - 24);
 };
 
-/** A message and what became of its chunks. */
+/** An outgoing message and the state of its chunks. */
 export class Flight {
   readonly id: number;
   readonly target: EndPoint;
   readonly cut: Cut;
   readonly startedMs: number;
-  /** When it last came forward, from its first chunk on; `undefined` while it waits for its turn. */
+  /** When it became active or last made progress; `undefined` while it is queued. */
   progressMs: number | undefined;
   #token: number | undefined;
   readonly #formerTokens: number[] = [];
   #missing = 0;
-  /** Chunks behind `#missing` that have arrived. */
+  /** The acknowledged chunks after `#missing`. */
   readonly #held = new Set<number>();
   readonly #lost = new Set<number>();
   /** In the order of sending. */
@@ -81,7 +81,7 @@ export class Flight {
     this.startedMs = nowMs;
   }
 
-  /** Bytes held while it is under way. */
+  /** The memory that the message holds until it ends. */
   get heldBytes(): number {
     return this.cut.message.length + flightOverheadBytes;
   }
@@ -107,7 +107,7 @@ export class Flight {
     const again = index < this.#sentEnd;
     this.#sentEnd = Math.max(this.#sentEnd, index + 1);
     if (index === this.#next) this.#next++;
-    // Whatever is in flight, an ack for some of it is asked for: else nobody would say when to go on.
+    // Some chunk in flight must always request an ack, or the sender would stall until its timeout.
     const ackWanted = ++this.#sinceAckWanted >= ackEvery || this.#acksWanted === 0 || this.nextIndex === undefined;
     if (ackWanted) {
       this.#sinceAckWanted = 0;
@@ -120,7 +120,7 @@ export class Flight {
     return sent;
   }
 
-  /** Takes what the receiver says that it holds. `givenUp`: it started over too often. */
+  /** Applies an ack. Returns `givenUp` if the receiver has started over too often. */
   acknowledge(ack: Ack, overtaken: Overtaken): Progress | AckDrop | 'givenUp' {
     if (ack.missing >= this.cut.count || knownEnd(ack) > this.#sentEnd) return 'droppedAckFalse';
     let forgotten: readonly Sent[] = [];
@@ -143,7 +143,7 @@ export class Flight {
     return this.#sent.values();
   }
 
-  /** Adds what an ack names to what has arrived; whether any of it is new. Acks may come in any order. */
+  /** Merges an ack into the acknowledged set, and returns whether it added anything. Acks may arrive in any order. */
   #merge({ missing, bitmap }: Ack, arrived: Sent[]): boolean {
     let anew = false;
     const arrive = (index: number): void => {
@@ -167,7 +167,7 @@ export class Flight {
     return anew;
   }
 
-  /** Chunks that were sent well before one that has arrived. */
+  /** Marks as lost, and returns, the chunks sent well before an acknowledged one. */
   #overtaken(arrived: readonly Sent[], { by, sentByMs }: Overtaken): readonly Sent[] {
     let newest = -1;
     for (const { serial } of arrived) newest = Math.max(newest, serial);
@@ -183,7 +183,7 @@ export class Flight {
     return lost;
   }
 
-  /** The receiver holds nothing any more: all is to be sent again. What was in flight is forgotten. */
+  /** The receiver has lost its chunks, so all must be sent again. Returns the chunks that were in flight. */
   #startOver(): readonly Sent[] {
     const forgotten = [...this.#sent.values()];
     for (const sent of forgotten) this.#drop(sent);

@@ -1,6 +1,6 @@
 /**
- * The large messages to one destination: they take turns, and share a window of bytes in flight that acknowledgements
- * open and losses halve (after TCP's congestion control, RFC 5681, and the probes of RFC 9002, section 6.2).
+ * Congestion control for the large messages to a destination. They take turns within a shared window, which acks grow
+ * and losses halve (after TCP, RFC 5681, with the probes of RFC 9002, section 6.2).
  */
 
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -11,21 +11,21 @@ import { Alarm, type TransportTime } from '../transport-time.js';
 import type { ClientShare } from './client-share.js';
 import type { Flight, Sent } from './flight.js';
 
-/** How large messages leave. */
+/** Congestion control and memory limits for outgoing large messages. */
 export interface PacingLimits {
   /**
-   * Bytes in flight to one destination, at most (or four datagrams): what the receiver's socket holds while its process
-   * is busy.
+   * The largest congestion window per destination, raised to four datagrams if smaller. It should fit the receiver's
+   * socket buffer while its process is busy.
    */
   readonly windowBytesMax: number;
   /**
-   * Bytes of the messages to one destination beyond which no other is taken up: one that cannot keep up, or is gone,
-   * loses messages early instead of taking memory.
+   * The queue limit per destination, in bytes. Further messages are dropped, so that a slow or dead peer cannot use up
+   * memory. An empty queue accepts a larger message.
    */
   readonly queuedBytesMax: number;
-  /** Bytes of all messages that are held until they have arrived. */
+  /** The limit on the total size of unacknowledged messages. */
   readonly unacknowledgedBytesMax: number;
-  /** A message is given up after this time without a chunk that arrived, in milliseconds. */
+  /** A message is abandoned after this many milliseconds without a newly acknowledged chunk. */
   readonly giveUpMs: number;
   /** How long a message may wait for the chunks of an earlier one. With 0, small messages always leave first. */
   readonly orderMsMax?: number;
@@ -40,7 +40,7 @@ export type FlightEnd =
   | 'chunkedPushedOut'
   | 'chunkedAbandoned';
 
-/** What lanes work on. */
+/** The dependencies of a `Lane`. */
 export interface LaneParts {
   readonly limits: PacingLimits;
   readonly sizes?: TransportSizes;
@@ -54,42 +54,36 @@ export interface LaneParts {
 }
 
 const windowBytesFirst = 64 * 1024;
-/**
- * The window never closes further: a random loss of one datagram in ten would else leave too few to notice the next
- * loss.
- */
+/** Without this floor, 10% random loss would leave too few chunks in flight to detect the next loss. */
 const windowBytesMin = 16 * 1024;
 const windowDatagramsMin = 4;
 
-/**
- * Chunks of a message by which another one of it was overtaken when it counts as lost and not as reordered; fewer in a
- * small window.
- */
+/** The reordering threshold for declaring a chunk lost (see `Overtaken`). A small window uses a lower one. */
 const overtakenByMax = 3;
 
-/** Bounds on the time after which a chunk without an answer is sent again, in milliseconds. */
+/** The initial, minimum and maximum retransmission timeouts, in milliseconds. */
 const patienceMsFirst = 50;
 const patienceMsMin = 10;
 const patienceMsMax = 400;
 const backoffMax = 6;
 
-/** An ack is asked for this often in a window, and with each `ackEveryMax`th chunk at least. */
+/** Request this many acks per window, and at least one every `ackEveryMax` chunks. */
 const acksPerWindow = 8;
 const ackEveryMax = 4;
 
-/** Chunks that are sent again when patience ends: two, so that a loss costs no second wait. */
+/** Two chunks are retransmitted on a timeout, so that losing one does not cost a second timeout. */
 const probes = 2;
 
 /** The messages to one destination, and their window. */
 export class Lane {
   readonly target: EndPoint;
-  /** Bytes held of the lane's messages, bookkeeping included. */
+  /** The memory that the lane's messages hold, including overhead. */
   heldBytes = 0;
   readonly #parts: LaneParts;
   readonly #alarm: Alarm;
   /** All messages, the oldest first. */
   readonly #flights = new Set<Flight>();
-  /** Those that have begun; the one whose turn is next first. */
+  /** The messages being sent, in round-robin order. */
   readonly #active = new Set<Flight>();
   readonly #waiting = new Set<Flight>();
   /** All chunks in flight, in the order of sending. */
@@ -98,14 +92,14 @@ export class Lane {
   readonly #windowBytesMin: number;
   readonly #windowBytesMax: number;
   #windowBytes: number;
-  /** Above this the window grows slowly. */
+  /** The slow-start threshold. */
   #slowBytes: number;
-  /** Losses of what was sent before this time have halved the window already. */
+  /** When the window was last halved. Losses of chunks sent before then do not halve it again. */
   #halvedMs = Number.NEGATIVE_INFINITY;
   /** Smoothed round trip and its variation (RFC 6298). */
   #roundTrip: { readonly meanMs: number; readonly variationMs: number } | undefined;
   #backoff = 0;
-  /** When chunks were last sent again for want of an answer. */
+  /** The time of the last retransmission timeout. */
   #probedMs = Number.NEGATIVE_INFINITY;
   #progressMs = Number.NEGATIVE_INFINITY;
 
@@ -123,23 +117,23 @@ export class Lane {
     this.#slowBytes = this.#windowBytesMax;
   }
 
-  /** Whether no message is under way. */
+  /** Whether the lane has no messages. */
   get idle(): boolean {
     return this.#flights.size === 0;
   }
 
-  /** Bytes in flight, and how many may be. */
+  /** The bytes in flight, and the size of the congestion window. */
   get window(): { readonly inFlightBytes: number; readonly bytes: number } {
     return { inFlightBytes: this.#inFlightBytes, bytes: this.#windowBytes };
   }
 
-  /** The message that was added first of those under way. */
+  /** The lane's oldest message. */
   get oldest(): Flight | undefined {
     const [oldest] = this.#flights;
     return oldest;
   }
 
-  /** Takes a message over, and sends as much of it as the window lets through. */
+  /** Queues a message, and sends as much as the window allows. */
   add(flight: Flight): void {
     this.#flights.add(flight);
     this.#waiting.add(flight);
@@ -147,7 +141,7 @@ export class Lane {
     this.#pump();
   }
 
-  /** Takes an ack for one of the lane's messages; `AckDrop` where it is not worth anything. */
+  /** Applies an ack for a message of this lane. Returns the reason if the ack is dropped. */
   acknowledge(flight: Flight, ack: Ack): AckDrop | undefined {
     if (ack.status !== 'partial') {
       this.#progressMs = this.#parts.time.nowMs();
@@ -168,7 +162,7 @@ export class Lane {
     return undefined;
   }
 
-  /** Forgets a message. */
+  /** Removes a message, and reports how it ended. */
   end(flight: Flight, how: FlightEnd): void {
     for (const sent of flight.inFlight) this.#land(sent);
     this.#flights.delete(flight);
@@ -185,7 +179,7 @@ export class Lane {
     for (const flight of this.#flights) if (flight.startedMs < timeMs) this.end(flight, 'chunkedPushedOut');
   }
 
-  /** Forgets all messages. */
+  /** Drops all messages. */
   abandon(): void {
     for (const flight of this.#flights) this.end(flight, 'chunkedAbandoned');
   }
@@ -204,7 +198,7 @@ export class Lane {
       arrivedBytes += sent.bytes;
       if (newest === undefined || sent.serial > newest.serial) newest = sent;
     }
-    // Of an older one the ack may have been lost, and of one that was sent twice it may answer either.
+    // Sample only the newest chunk, as an older one's ack may have been lost. A retransmission's ack is ambiguous.
     if (newest?.again === false && newest.ackWanted) this.#sample(nowMs - newest.atMs);
     for (const sent of lost) {
       this.#land(sent);
@@ -233,20 +227,20 @@ export class Lane {
     if (this.#inFlight.delete(sent)) this.#inFlightBytes -= sent.bytes;
   }
 
-  /** A round trip that is late by so many variations; without end while none is known. */
+  /** The mean round-trip time plus a multiple of its variation; infinite before the first sample. */
   #roundTripMs(variations: number): number {
     return this.#roundTrip === undefined
       ? Number.POSITIVE_INFINITY
       : this.#roundTrip.meanMs + variations * this.#roundTrip.variationMs;
   }
 
-  /** How long a chunk may go without an answer. */
+  /** The current retransmission timeout. */
   #patienceMs(): number {
     const onceMs = this.#roundTrip === undefined ? patienceMsFirst : this.#roundTripMs(4) + patienceMsMin;
     return Math.min(onceMs * 2 ** this.#backoff, patienceMsMax);
   }
 
-  /** Sends what the window lets through, the messages taking turns. */
+  /** Sends chunks of the active messages, round robin, until the window is full. */
   #pump(): void {
     const nowMs = this.#parts.time.nowMs();
     for (let progress = true; progress; ) {
@@ -256,7 +250,7 @@ export class Lane {
         if (!this.#mayEmit()) break;
         const index = flight.nextIndex;
         if (index === undefined) continue;
-        // Behind the others, until their turns were.
+        // Move it to the back of the rotation.
         this.#active.delete(flight);
         this.#active.add(flight);
         this.#emit(flight.send(index, nowMs, this.#ackEvery()));
@@ -266,7 +260,7 @@ export class Lane {
     this.#setAlarm();
   }
 
-  /** Acks are cheap in a wide window; in a narrow one the loss of one would be a wait for nothing. */
+  /** A small window requests acks more often, because losing one would stall it. */
   #ackEvery(): number {
     return Math.min(Math.floor(this.#windowBytes / this.#parts.datagramBytesMax / acksPerWindow), ackEveryMax);
   }
@@ -300,13 +294,13 @@ export class Lane {
     if (dueMs !== undefined) this.#alarm.set(dueMs);
   }
 
-  /** When patience ends; `undefined` while nothing is in flight. */
+  /** When the retransmission timeout expires; `undefined` while nothing is in flight. */
   #dueMs(): number | undefined {
     const [first] = this.#inFlight;
     return first === undefined ? undefined : Math.max(first.atMs, this.#probedMs) + this.#patienceMs();
   }
 
-  /** The oldest chunk in flight went without an answer for too long: gives up what is too old, and asks anew. */
+  /** Handles a retransmission timeout: abandons stalled messages, and resends the oldest chunks as probes. */
   #onPatience(): void {
     const nowMs = this.#parts.time.nowMs();
     this.#giveUpOld(nowMs);
@@ -314,7 +308,7 @@ export class Lane {
     if (dueMs !== undefined && dueMs <= nowMs) {
       this.#probedMs = nowMs;
       this.#backoff = Math.min(this.#backoff + 1, backoffMax);
-      // Once may be a stray loss; twice says that the way is jammed.
+      // One timeout may be a random loss. Two in a row indicate congestion.
       if (this.#backoff === 2) this.#halve(nowMs);
       for (const sent of [...this.#inFlight].slice(0, probes)) {
         this.#land(sent);

@@ -1,4 +1,4 @@
-/** All large messages on their way out: kept until they have arrived or are given up, within fixed memory. */
+/** Holds all outgoing large messages, within a memory limit, until they are acknowledged or abandoned. */
 
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { NetworkCounters } from '../counters.js';
@@ -10,12 +10,12 @@ import { fitsShare, stalledMsMin } from './client-share.js';
 import { Flight, type Sent } from './flight.js';
 import { type FlightEnd, Lane, type PacingLimits } from './lane.js';
 
-/** What `Outgoing` works on. */
+/** The dependencies of `Outgoing`. */
 export interface OutgoingParts {
   readonly limits: PacingLimits;
   readonly sizes?: TransportSizes;
   readonly datagramBytesMax: number;
-  /** Where the ids of messages start; those of different incarnations must not meet. */
+  /** The first message ID. The IDs of different incarnations must not overlap. */
   readonly messageIdBase: number;
   readonly time: TransportTime;
   readonly counters: NetworkCounters;
@@ -38,17 +38,17 @@ export class Outgoing {
     this.#nextId = parts.messageIdBase % messageIdSpan;
   }
 
-  /** Bytes of messages that are under way, bookkeeping included; at most `unacknowledgedBytesMax`. */
+  /** The memory held for unacknowledged messages, including overhead. `unacknowledgedBytesMax` limits it. */
   get heldBytes(): number {
     return this.#heldBytes;
   }
 
-  /** Messages under way. */
+  /** The number of unacknowledged messages. */
   get messagesHeld(): number {
     return this.#flights.size;
   }
 
-  /** Bytes in flight to a destination, and how many may be. */
+  /** The bytes in flight to `target`, and the size of its congestion window. */
   windowTo(target: EndPoint): Lane['window'] | undefined {
     return this.#lanes.get(target)?.window;
   }
@@ -59,11 +59,11 @@ export class Outgoing {
    */
   send(target: EndPoint, message: Uint8Array, datagramBytesMax = this.#parts.datagramBytesMax): Flight | undefined {
     const { counters, time, limits } = this.#parts;
-    // A broadcast is cut once.
+    // Chunk and checksum a broadcast only once.
     const last = this.#flights.get(this.#nextId - 1)?.cut;
     const cutUp = last?.message === message ? last : cut(message, datagramBytesMax);
     const flight = new Flight(this.#nextId, target, cutUp, time.nowMs());
-    // A protocol that repeats itself gets its answer sooner if the first copy may go on.
+    // Drop a protocol's retry of a message in flight, or the retries could starve the original.
     const equal = this.#byContent.get(contentOf(flight));
     if (equal !== undefined && Buffer.compare(equal.cut.message, message) === 0) {
       counters.chunkedAlready++;
@@ -85,7 +85,7 @@ export class Outgoing {
     return flight;
   }
 
-  /** Takes an ack from `source`; one for no message to it is counted and ignored. */
+  /** Applies an ack from `source`. If it matches no message to that source, it is counted and ignored. */
   acknowledge(source: EndPoint, ack: Ack): void {
     const flight = this.#flights.get(ack.id);
     const { counters } = this.#parts;
@@ -96,15 +96,12 @@ export class Outgoing {
     counters[this.#laneTo(source).acknowledge(flight, ack) ?? 'acksReceived']++;
   }
 
-  /** Forgets all messages, and cancels all timers. */
+  /** Drops all messages, and cancels all timers. */
   abandon(): void {
     for (const lane of this.#lanes.values()) lane.abandon();
   }
 
-  /**
-   * Gives up the oldest message to the destination to which most is held, so that one that is gone does not push out
-   * the others'.
-   */
+  /** Evicts the oldest message of the longest queue, so that a dead peer cannot displace the messages to others. */
   #pushOut(): void {
     let heaviest: Lane | undefined;
     for (const lane of this.#lanes.values()) if (lane.heldBytes > (heaviest?.heldBytes ?? 0)) heaviest = lane;

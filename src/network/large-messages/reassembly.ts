@@ -1,6 +1,6 @@
 /**
- * All messages that come in chunks, within fixed memory: what a slow or lying sender holds is bounded, and is its own
- * share (docs/adr/0006-large-messages.md).
+ * Reassembles chunked messages within a memory limit. A per-source limit bounds the memory that a slow or malicious
+ * sender can hold (docs/adr/0006-large-messages.md).
  */
 
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -11,25 +11,25 @@ import { Alarm, type TransportTime } from '../transport-time.js';
 import { Assembly, assemblyBytesMax } from './assembly.js';
 import { type ClientShare, fitsShare, smallBytesMax, stalledMsMin } from './client-share.js';
 
-/** What a reassembler may hold. */
+/** Limits on the reassembly of incoming large messages. */
 export interface ReassemblyLimits {
   /** The largest message, in bytes. */
   readonly messageBytesMax: number;
-  /** Bytes held in all, bookkeeping included. */
+  /** The total memory limit in bytes, including overhead. */
   readonly heldBytesMax: number;
-  /** Bytes held of one source. */
+  /** The memory limit per source, in bytes. */
   readonly heldBytesPerSourceMax: number;
-  /** Messages of one source at once. */
+  /** The maximum number of partial messages per source. */
   readonly messagesPerSourceMax: number;
   /** How long a message may go without a new chunk, in milliseconds. */
   readonly ageMsMax: number;
   readonly clients?: ClientShare;
 }
 
-/** What one sender has under way here. */
+/** The partial messages from a single sender. */
 interface Share {
   readonly source: EndPoint;
-  /** By message id; the one that has waited longest for a chunk first. */
+  /** By message ID, least recently advanced first. */
   readonly assemblies: Map<number, Assembly>;
   heldBytes: number;
 }
@@ -45,13 +45,13 @@ export class Reassembler {
   readonly #time: TransportTime;
   readonly #alarm: Alarm;
   readonly #shares = new Map<EndPoint, Share>();
-  /** All messages under way; the one that has waited longest for a chunk first. */
+  /** All partial messages, least recently advanced first. */
   readonly #byProgress = new Set<Assembly>();
   readonly #finished = new Map<EndPoint, Set<number>>();
   #heldBytes = 0;
   #nextToken: number;
 
-  /** `tokenBase`: where the names of attempts start; another incarnation of this node should start elsewhere. */
+  /** `tokenBase` is the first ID of a reassembly attempt. Each incarnation of a node should use a different one. */
   constructor(
     limits: ReassemblyLimits,
     counters: NetworkCounters,
@@ -72,12 +72,12 @@ export class Reassembler {
     return this.#heldBytes;
   }
 
-  /** Messages under way. */
+  /** The number of partial messages. */
   get messagesHeld(): number {
     return this.#byProgress.size;
   }
 
-  /** Takes a chunk that `readFrame` let pass; the message if this was its last chunk. Counts each chunk once. */
+  /** Adds a chunk that `readFrame` accepted, and returns the message if it is now complete. Counts each chunk once. */
   take(source: EndPoint, chunk: Chunk): Uint8Array | undefined {
     const outcome = this.#take(source, chunk);
     if (typeof outcome === 'string') this.#counters[outcome]++;
@@ -85,9 +85,7 @@ export class Reassembler {
     return outcome instanceof Uint8Array ? outcome : undefined;
   }
 
-  /**
-   * What to tell the sender of a chunk that was taken or dropped; `undefined` where nothing is known of its message.
-   */
+  /** The ack for a chunk, whether it was kept or dropped; `undefined` if its message is unknown. */
   ackOf(source: EndPoint, chunk: Chunk): Ack | undefined {
     const { id } = chunk;
     const last = { tag: 'ack', id, assembly: 0, missing: 0, bitmap: nothing } as const;
@@ -99,7 +97,7 @@ export class Reassembler {
     return { tag: 'ack', id, assembly: token, status: 'partial', missing, bitmap: assembly.bitmap() };
   }
 
-  /** Forgets all that is held, and cancels the timer. */
+  /** Drops all partial messages, and cancels the timer. */
   clear(): void {
     this.#alarm.clear();
     this.#shares.clear();
@@ -170,8 +168,8 @@ export class Reassembler {
   }
 
   /**
-   * Makes room for `cost` more bytes of `assembly`: within its source's share at the cost of that source alone, within
-   * the whole at the cost of the sources that hold more than this one.
+   * Frees `cost` bytes for `assembly`. For the per-source limit, it evicts that source's other messages. For the total
+   * limit, it evicts from whichever source holds the most.
    */
   #makeRoom(share: Share, assembly: Assembly, cost: number): boolean {
     const { heldBytesMax, heldBytesPerSourceMax } = this.#limits;
@@ -184,7 +182,7 @@ export class Reassembler {
     return true;
   }
 
-  /** Evicts the message of `share` that has waited longest; `false` where it holds none but `assembly`. */
+  /** Evicts the stalest message of `share` other than `assembly`. Returns `false` if there is none. */
   #evictOf(share: Share, assembly: Assembly): boolean {
     for (const other of share.assemblies.values()) {
       if (other === assembly) continue;
@@ -242,7 +240,7 @@ export class Reassembler {
 
   #remember(source: EndPoint, id: number): void {
     let ids = this.#finished.get(source);
-    // Moved to the end: the source that finished nothing for longest is forgotten first.
+    // Reinsert at the end, so that the least recently active source is evicted first.
     this.#finished.delete(source);
     ids ??= new Set();
     this.#finished.set(source, ids.add(id));

@@ -35,7 +35,7 @@ export const envelopeOf = (source: Tag, target: Tag): Buffer => {
   return envelope;
 };
 
-/** Whether a datagram of any bytes starts with an envelope. */
+/** Whether an untrusted datagram starts with an envelope. */
 export const hasEnvelope = (datagram: Uint8Array): boolean =>
   datagram[3] === kind &&
   datagram.length > envelopeBytes &&

@@ -4,16 +4,16 @@ import type { NameEvent } from './options.js';
 
 /** The least time between two lookups of one name. */
 export const lookupPauseMs = 1000;
-/** A host that has not answered for so long is resolved again. */
+/** A host that has not answered for this long is resolved again. */
 export const silenceMs = 1000;
-/** An address that has not proved to work gives way to the next after so long, as in Happy Eyeballs (RFC 8305). */
+/** After this long, the next address replaces an unconfirmed one, as in Happy Eyeballs (RFC 8305). */
 export const attemptMs = 150;
 /** A name in use is resolved again at this age, so that an address that it gave up does not stay trusted. */
 export const refreshMs = 30_000;
 /** Bytes of the datagrams that wait for the first address of a name. */
 const waitingBytesMax = 256 * 1024;
 
-/** What a `NamedHost` needs. */
+/** The dependencies of a `NamedHost`. */
 export interface NamedHostParts {
   readonly nowMs: () => number;
   /** As `addressesOf`. */
@@ -100,7 +100,7 @@ export class NamedHost {
     return this.#isLookingUp ? undefined : false;
   }
 
-  /** Drops what waits, and ignores a lookup in flight. */
+  /** Drops the queued datagrams, and ignores a lookup in flight. */
   close(): void {
     this.#isClosed = true;
     this.#waiting = [];

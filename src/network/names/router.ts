@@ -13,7 +13,7 @@ import { NamedHost, type NamedHostParts } from './named-host.js';
 import type { NameEvent, NameOptions } from './options.js';
 import { addressesOf } from './resolver.js';
 
-/** What a `Router` needs. */
+/** The dependencies of a `Router`. */
 export interface RouterParts extends Pick<NamedHostParts, 'nowMs' | 'reaches' | 'whyOutOfReach' | 'send' | 'onUnsent'> {
   readonly me: EndPoint;
   readonly isMember: boolean;
@@ -107,7 +107,7 @@ export class Router {
     }
   }
 
-  /** Takes a datagram of any bytes from a socket. */
+  /** Handles an untrusted datagram from a socket. */
   receive(datagram: Uint8Array, address: string, port: number): void {
     const { deliver, reject, isMember } = this.#parts;
     if (!hasEnvelope(datagram)) {

@@ -30,7 +30,7 @@ export type RelayMessage =
 /** What a message adds to its payload's bytes, at most, besides the peer's address. */
 export const relayOverheadBytes = 48;
 
-/** Keeps the messages apart from the others on the aside channel. */
+/** Distinguishes relay messages from others on the control channel. */
 const magic = 'relay';
 
 interface Marked {

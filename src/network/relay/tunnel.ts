@@ -63,7 +63,7 @@ export abstract class Tunnel {
     return true;
   }
 
-  /** Takes an aside message; `false` if it is not about relays. */
+  /** Handles a control-channel message. Returns `false` if it is not a relay message. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = relayMessageIn(bytes);
     // A ping that waited for a handshake may arrive through the relay, and then says nothing about the direct path.

@@ -1,33 +1,31 @@
-/**
- * The keys that one handshake gave, as they are used: a counter on the way out, a window against replay on the way in.
- */
+/** The session keys from a handshake, with a send counter and a replay window. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { BytePool } from '../codec/byte-pool.js';
 import { datagramOf, indexAt, sealedOverheadBytes, uint32 } from './datagrams.js';
 import { type DirectedKeys, open, seal, tagBytes } from './noise.js';
 import { ReplayWindow } from './replay-window.js';
 
-/** Of the datagram at hand: four zeros, and its counter as it travels (RFC 8439, section 2.3; Noise, section 12.3). */
+/** The current datagram's nonce: four zeros, then its counter (RFC 8439, section 2.3; Noise, section 12.3). */
 const nonce = new Uint8Array(new ArrayBuffer(12));
 const nonceWords = new DataView(nonce.buffer);
 
-/** Of frames that were opened. */
+/** Holds decrypted frames. */
 const pool = new BytePool();
 
 const counterAt = 8;
 const textAt = 16;
 
-/** What a `Channel` is made of. */
+/** The result of a handshake. */
 export interface ChannelParts {
-  /** Who has the other half. Nothing is opened that comes from elsewhere. */
+  /** The other end of the channel. Frames from any other endpoint are rejected. */
   readonly peer: EndPoint;
-  /** Its public key, in base64. */
+  /** The peer's public key, in base64. */
   readonly key: string;
-  /** Names the keys in what comes, and in what leaves: the other side's number for them. */
+  /** Identifies the channel in incoming datagrams. Outgoing ones carry `remoteIndex`, which the peer chose. */
   readonly index: number;
   readonly remoteIndex: number;
   readonly keys: DirectedKeys;
-  /** Whether this side began the handshake: then it begins the next one. */
+  /** Whether this side initiated the handshake, and so must renew the keys. */
   readonly isMine: boolean;
   readonly madeAtMs: number;
 }
@@ -35,10 +33,10 @@ export interface ChannelParts {
 /** One pair of keys between two transports. */
 export class Channel {
   readonly parts: ChannelParts;
-  /** Whether the other side has shown that it has the keys: before, nothing is sent under them. */
+  /** Whether the peer has proved that it has the keys. Until then, nothing is sent with them. */
   isProved: boolean;
   readonly #seen = new ReplayWindow();
-  // In six minutes, which is as long as keys are used, nobody sends 2^53 datagrams.
+  // The nonce counter. It cannot reach 2^53 in the six minutes for which keys are valid.
   #sent = 0;
 
   constructor(parts: ChannelParts) {
@@ -46,7 +44,7 @@ export class Channel {
     this.isProved = parts.isMine;
   }
 
-  /** `frame` as it is to leave. */
+  /** Encrypts and authenticates `frame` as a datagram. */
   seal(frame: Uint8Array): Buffer {
     const { remoteIndex, keys } = this.parts;
     const datagram = datagramOf('sealed', remoteIndex, frame.length + sealedOverheadBytes);
@@ -58,7 +56,7 @@ export class Channel {
     return datagram;
   }
 
-  /** The frame in a datagram of kind `sealed`, or why there is none: it came before, or was sealed otherwise. */
+  /** Decrypts a `sealed` datagram. Returns the frame, or the reason for dropping it. */
   open(datagram: Uint8Array): Uint8Array | 'droppedReplayed' | 'droppedForged' {
     for (let i = 0; i < 8; i++) nonce[4 + i] = datagram[counterAt + i] as number;
     const counter = nonceWords.getUint32(4, true) + nonceWords.getUint32(8, true) * 2 ** 32;
@@ -70,5 +68,5 @@ export class Channel {
   }
 }
 
-/** The index that a datagram names. */
+/** The channel index in a datagram. */
 export const indexIn = (datagram: Uint8Array): number => uint32(datagram, indexAt);

@@ -19,20 +19,20 @@ export const kinds = { hello: 16, answer: 17, cookie: 18, lost: 19, sealed: 20 }
 /** The name of a kind. */
 export type SealedKind = keyof typeof kinds;
 
-/** Where the index and the body of a datagram start. */
+/** The offsets of a datagram's index and body. */
 export const indexAt = 4;
 export const bodyAt = 8;
 
 export const cookieBytes = 16;
 
-/** What an answer says first: whether the key may speak from there. */
+/** The first payload byte of an answer: whether the initiator's key is authorized for its address. */
 export const statuses = { taken: 0, refused: 1 } as const;
 
-/** What a handshake is about, which both sides put into it: another cluster's is none. */
+/** The Noise prologue. It binds a handshake to the cluster name and the initiator's index. */
 export const prologueOf = (clusterName: string, index: number): Buffer =>
   Buffer.from(`ironkeel ${clusterName} ${index}`);
 
-/** What an answer tells: a status and an index. */
+/** The size of an answer's payload: a status and an index. */
 const toldBytes = 5;
 
 /** Bytes of each kind whose length is fixed. */
@@ -45,7 +45,7 @@ export const lengthOf = {
 
 const sealedAt = 16;
 
-/** What a sealed frame costs besides its own bytes. */
+/** The bytes that encryption adds to a frame. */
 export const sealedOverheadBytes = sealedAt + tagBytes;
 
 /** The first four bytes of a kind, as a number. */
@@ -65,7 +65,7 @@ export const uint32 = (b: Uint8Array, at: number): number =>
 
 const hasHead = (b: Uint8Array): boolean => b[0] === magic >> 8 && b[1] === (magic & 255) && b[2] === wireVersion;
 
-/** Which kind a datagram of any bytes is; `undefined` for none of a right length. */
+/** The kind of an untrusted datagram, or `undefined` if its header or length is invalid. */
 export const kindOf = (datagram: Uint8Array): SealedKind | undefined => {
   if (datagram.length < bodyAt || !hasHead(datagram)) return undefined;
   const kind = datagram[3];
@@ -76,6 +76,6 @@ export const kindOf = (datagram: Uint8Array): SealedKind | undefined => {
   return undefined;
 };
 
-/** Whether it is a frame as transports without keys send it. */
+/** Whether a datagram looks like an unencrypted frame. */
 export const isPlain = (datagram: Uint8Array): boolean =>
   datagram.length > bodyAt && hasHead(datagram) && (datagram[3] as number) < kinds.hello;

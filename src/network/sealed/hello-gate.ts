@@ -1,37 +1,37 @@
 /**
- * Which handshakes a node has time for. One costs some hundred microseconds, and anybody can ask for it: under load
- * only who shows by a cookie that it is where it says (WireGuard, Donenfeld, NDSS 2017, section 5.3), and of these only
- * so many. Who spoke here before does not wait behind strangers.
+ * Rate-limits handshakes, which any sender can request and which cost a few hundred microseconds each. Under load, a
+ * sender must first prove its address with a cookie (WireGuard, Donenfeld, NDSS 2017, section 5.3). Known peers have
+ * their own allowance, so unknown senders cannot crowd them out.
  */
 import { timingSafeEqual } from 'node:crypto';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Marks } from './marks.js';
 import { macOf } from './noise.js';
 
-/** What is done in one period, at most. */
+/** The limits below apply per period. */
 const periodMs = 100;
-/** Handshakes of whoever asks. */
+/** Handshakes accepted without a cookie. */
 const freeMax = 16;
-/** Under load: of strangers who came with a cookie, one for each end point. */
+/** Handshakes accepted under load from unknown senders with a cookie, at most one per endpoint. */
 const provedMax = 48;
-/** Short answers of each kind, cookies and word that keys are lost: first ones to an end point, and further ones. */
+/** Limits on `cookie` replies and, separately, on `lost` replies: first replies to an endpoint, and repeats. */
 const wordsMax = { first: 512, further: 32 } as const;
-/** Cookies besides for those who are known, in whose name others may ask. */
+/** Extra cookies for known peers. They are limited too, because their addresses can be forged. */
 const knownCookiesMax = 512;
 
-/** So many strangers get a cookie in a second, at most. */
+/** The maximum number of unknown senders that get a cookie per second. */
 export const cookiesASecond = (wordsMax.first * 1000) / periodMs;
 
-/** Once more have asked than are free, none is for so long: a flood would get them all. */
+/** Once `freeMax` is exceeded, cookies are required for this long, because a flood would take every free handshake. */
 const loadMs = 1_000;
 
-/** A cookie is good for one to two of these. */
+/** The rotation period of the cookie secret. A cookie stays valid through one rotation. */
 const secretMsMax = 60_000;
 
-/** What becomes of a hello. */
+/** How to handle a hello. */
 export type Verdict = 'take' | 'askForCookie' | 'drop';
 
-/** The short answers of one kind in one period. Who asks all the time does not take those of who asks once. */
+/** A period's budget for a kind of reply. Repeats count separately, so that a busy sender cannot starve others. */
 class Words {
   readonly #answered = new Set<EndPoint>();
   #further = 0;
@@ -44,11 +44,11 @@ class Words {
   }
 }
 
-/** Decides by counts, and by the time that it is told. */
+/** The handshake rate limiter. The caller supplies the time. */
 export class HelloGate {
   readonly #random: (bytes: number) => Buffer;
   readonly #marks: Marks;
-  /** The second is the one before. */
+  /** The current secret and the previous one. */
   #secrets: readonly [Buffer, Buffer];
   #secretAtMs: number;
   #periodAtMs = Number.NEGATIVE_INFINITY;
@@ -67,7 +67,7 @@ export class HelloGate {
     this.#secretAtMs = nowMs;
   }
 
-  /** `isKnown`: the source is a member's or an administrator's, or has keys already. */
+  /** `isKnown` means that the source is a member or an administrator, or already has a channel. */
   judge(source: EndPoint, cookie: Uint8Array, isKnown: boolean, nowMs: number): Verdict {
     this.#turn(nowMs);
     if (++this.#asked > freeMax) this.#loadedUntilMs = nowMs + loadMs;
@@ -82,12 +82,12 @@ export class HelloGate {
     return 'take';
   }
 
-  /** Proves to this node that its bearer receives what is sent to `source`. */
+  /** A cookie, which proves to this node that its bearer can receive datagrams at `source`. */
   cookieFor(source: EndPoint): Buffer {
     return this.#cookieOf(source, this.#secrets[0]);
   }
 
-  /** Whether there is time to tell `source` that its keys are lost, which is counted. */
+  /** Whether the budget allows a `lost` reply to `source`. The call counts against that budget. */
   maySayLost(source: EndPoint, nowMs: number): boolean {
     this.#turn(nowMs);
     return this.#losts.take(source);

@@ -1,6 +1,6 @@
 /**
- * The side of handshakes that begins them: one attempt at a time for each peer, repeated until it is answered or given
- * up. Time and random bytes come in.
+ * The initiator's side of handshakes. It runs one attempt per peer at a time, and retries until it gets an answer or
+ * times out. Time and randomness are injected.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
@@ -8,13 +8,13 @@ import { Channel, indexIn } from './channel.js';
 import { bodyAt, cookieBytes, datagramOf, lengthOf, prologueOf, statuses, uint32 } from './datagrams.js';
 import { type Initiation, initiate, type KeyPair } from './noise.js';
 
-/** The waits for an answer, doubled up to the greatest, and after which there will be none. */
+/** The retry interval doubles from `first` up to `most`. An attempt ends after `giveUp`. */
 const answerMs = { first: 100, most: 500, giveUp: 5_000 };
 
-/** Forged answers that are looked at between two hellos: each costs as much as a handshake. */
+/** The most forged answers to process between two hellos, because each costs as much as a handshake. */
 const forgedMax = 4;
 
-/** What an `Initiator` works on. */
+/** The dependencies of an `Initiator`. */
 export interface InitiatorParts {
   readonly clusterName: string;
   readonly own: KeyPair;
@@ -31,9 +31,9 @@ interface Attempt {
   readonly target: EndPoint;
   readonly key: string;
   readonly initiation: Initiation;
-  /** `undefined` until one has come for the last hello. */
+  /** `undefined` until the peer replies to the last hello with a cookie. */
   cookie: Uint8Array | undefined;
-  /** This side's mark there, as far as it is known, which stands in for a cookie before a sieve (./marks.ts). */
+  /** Our mark at the peer, or 0 if unknown. It gets a hello without a cookie past the peer's filter (./marks.ts). */
   mark: number;
   forged: number;
   readonly beganAtMs: number;
@@ -41,10 +41,10 @@ interface Attempt {
   nextAtMs: number;
 }
 
-/** What came of an answer. */
+/** The outcome of processing an answer. */
 export type Answered = Channel | 'refused' | 'forged';
 
-/** The attempts of one transport. */
+/** A transport's outgoing handshakes. */
 export class Initiator {
   readonly #parts: InitiatorParts;
   readonly #attempts = new Map<number, Attempt>();
@@ -61,7 +61,9 @@ export class Initiator {
     return this.#attempts.has(index);
   }
 
-  /** Asks who has the key `remote` at `target`, unless it is being asked. `mark`: 0 where none is known. */
+  /**
+   * Starts a handshake with `target`, whose public key is `remote`, unless one is in flight. `mark` is 0 if unknown.
+   */
   begin(target: EndPoint, remote: Uint8Array, mark: number, nowMs: number): void {
     if (this.#indices.has(target)) return;
     const { clusterName, own, random, newIndex } = this.#parts;
@@ -80,7 +82,7 @@ export class Initiator {
     this.#setAlarm();
   }
 
-  /** There are keys, or will be none. */
+  /** Ends the attempt with `target`, after success or failure. */
   end(target: EndPoint): void {
     this.#attempts.delete(this.#indices.get(target) ?? -1);
     this.#indices.delete(target);
@@ -91,7 +93,7 @@ export class Initiator {
     for (const { target, key } of this.#attempts.values()) if (!isValid(target, key)) this.end(target);
   }
 
-  /** Takes an answer; the keys, which the other side has shown to have. */
+  /** Handles an answer. A valid one proves that the peer has the keys of the returned channel. */
   onAnswer(source: EndPoint, datagram: Uint8Array, nowMs: number): Answered {
     const attempt = this.#attempts.get(indexIn(datagram));
     if (attempt === undefined || attempt.target !== source || attempt.forged >= forgedMax) return 'forged';
@@ -115,10 +117,10 @@ export class Initiator {
     });
   }
 
-  /** Takes a cookie, and comes again with it; whether it was asked for. */
+  /** Resends the hello with the received cookie. Returns `false` if no cookie was expected. */
   onCookie(source: EndPoint, datagram: Uint8Array, nowMs: number): boolean {
     const attempt = this.#attempts.get(indexIn(datagram));
-    // One for each hello, so that forged ones do not make this side send more than it would.
+    // Accept one cookie per retry, so that forged cookies cannot trigger unlimited hellos.
     if (attempt === undefined || attempt.target !== source || attempt.cookie !== undefined) return false;
     attempt.cookie = Uint8Array.from(datagram.subarray(bodyAt));
     attempt.mark = datagram[bodyAt] as number;
@@ -153,7 +155,7 @@ export class Initiator {
     for (const attempt of [...this.#attempts.values()]) {
       if (nowMs < attempt.nextAtMs) continue;
       if (nowMs - attempt.beganAtMs < answerMs.giveUp) {
-        // An old cookie is no longer taken: the next answer brings another.
+        // The cookie may have expired. The peer sends a new one if it still needs it.
         attempt.cookie = undefined;
         this.#ask(attempt, nowMs);
       } else {

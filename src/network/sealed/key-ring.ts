@@ -1,19 +1,19 @@
-/** Whose key may speak from where: the roles of a cluster with keys. */
+/** Authorization: which public keys are valid for which addresses and roles. */
 import { randomBytes } from 'node:crypto';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { type KeyPair, keyPairOf } from './noise.js';
 import type { KeyNews, TransportKeys } from './sealing.js';
 
-/** A public key as it stands in a cluster's file: base64 of 32 bytes. */
+/** A public key as written in the cluster configuration: 32 bytes in base64. */
 export type PublicKey = string;
 
-/** What a program needs to speak to a cluster that has keys. */
+/** The keys that a client needs to connect to an encrypted cluster. */
 export interface ClientKeys {
   /** The public key of each member. */
   readonly members: ReadonlyMap<EndPoint, PublicKey>;
-  /** The program's own; drawn for each socket where it is left out, for clusters that hear everybody. */
+  /** The client's key pair. If omitted, each transport generates one, which works if the cluster allows any client. */
   readonly own?: KeyPair | undefined;
-  /** What people should know: that the cluster does not take the key, or that somebody is not heard. */
+  /** Receives warnings for the operator, for example that a node rejected this client's key. */
   readonly onNews?: ((news: KeyNews) => void) | undefined;
   /** If `members` changes while the client runs: a number that changes with it. Sessions under replaced keys end. */
   readonly revision?: (() => number) | undefined;
@@ -21,16 +21,16 @@ export interface ClientKeys {
 
 /** The public keys of a cluster. */
 export interface KeyRing extends Pick<ClientKeys, 'members'> {
-  /** The end points from which orders may come, and whose orders are heard. */
+  /** The endpoints that may send admin commands, and the keys that they must use. */
   readonly administrators: { readonly from: ReadonlySet<EndPoint>; readonly keys: ReadonlySet<PublicKey> };
-  /** Who may ask; `undefined`: everybody. */
+  /** The authorized client keys; `undefined` allows any client. */
   readonly clients: ReadonlySet<PublicKey> | undefined;
 }
 
 /**
- * Why who has the secret half of `key` is not heard from `source`, as the end of a sentence; `undefined` where it is.
- * What a node believes rests on end points, so each that has a right of its own goes with a key. A member's key speaks
- * for no other member; elsewhere it is a client, as a gateway in its process is.
+ * Why `key` is not authorized at `source`, as the end of a sentence, or `undefined` if it is. Protocols identify peers
+ * by endpoint, so every privileged endpoint is bound to a key. A member's key is not valid for another member. From an
+ * unprivileged address it counts as a client's, such as that of a gateway in the member's process.
  */
 export const objectionTo = (
   { members, administrators, clients }: KeyRing,

@@ -1,38 +1,40 @@
 /**
- * Who floods a node is muted: the system drops what it sends to the common port (docs/adr/0016-keys.md). The node
- * listens to everybody for a moment, mutes the loud for about a second, and listens again. Muted is who was loud
- * twice in a row, so not for one burst under keys that a restart lost. All others count as one, the crowd; where that
- * is loud, the system lets only through what is marked (./marks.ts), and as many hellos as can be answered.
+ * Mutes flooding senders, by having the kernel drop their datagrams to the main port (docs/adr/0016-keys.md). The node
+ * samples unfiltered traffic briefly, mutes the loud senders for about a second, and repeats. Muting takes two loud
+ * samples in a row, so a single burst under keys lost in a restart does not trigger it.
+ *
+ * All other senders count together as the "crowd". If the crowd is loud, the kernel admits only marked datagrams
+ * (./marks.ts), and as many hellos as the node can answer.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 import { cookiesASecond } from './hello-gate.js';
 
 const listenMs = 20;
-/** Drawn, or a few bursts at the right moments would keep somebody else muted. */
+/** The duration is random, or a few well-timed forged bursts could keep a victim muted. */
 const muteMs = { least: 500, most: 1_500 } as const;
-/** What came while everybody was heard has been read by then. */
+/** The time needed to drain the datagrams that arrived during a sample. */
 const backlogMs = 100;
-/** Dropped datagrams of one sender in one such moment. */
+/** A sender is loud if this many of its datagrams are dropped in a sample. */
 const loudMin = 8;
-/** The same of the crowd: a thousand a second. */
+/** The threshold for the crowd, equal to 1,000 per second. */
 const crowdLoudMin = 20;
 /**
- * A sender gains a point in each moment in which it is loud, and loses one in each other. So a long flood stays muted
- * through two moments that fall between its bursts.
+ * A sender gains a point for each loud sample, and loses one for each quiet sample. A long flood therefore stays muted
+ * even if two samples fall between its bursts.
  */
 const points = { muted: 2, most: 4 } as const;
-/** The system compares each datagram with all who are muted. */
+/** Limited because the kernel compares each datagram with every muted sender. */
 export const mutedMax = 128;
 const countedMax = 4_096;
 
 /**
- * Is told all who may be muted from then on, and says who of them is. With `helloShare` the crowd is to be sieved, and
- * that share of its hellos heard.
+ * Replaces the filter, given the candidates for muting, and returns those that it muted. With `helloShare`, the filter
+ * also requires marks, and admits that share of unmarked hellos.
  */
 type Mute = (senders: readonly EndPoint[], helloShare?: number) => readonly EndPoint[];
 
-/** Datagrams, in all and of the first senders. */
+/** Counts datagrams in total, and per sender for the first `countedMax` senders. */
 class Tally {
   readonly bySender = new Map<EndPoint, number>();
   #all = 0;
@@ -43,7 +45,7 @@ class Tally {
     if (count > 0 || this.bySender.size < countedMax) this.bySender.set(source, count + 1);
   }
 
-  /** How many came from others than these. */
+  /** The number of datagrams that did not come from `senders`. */
   without(senders: readonly EndPoint[]): number {
     return senders.reduce((rest, source) => rest - (this.bySender.get(source) ?? 0), this.#all);
   }
@@ -55,14 +57,14 @@ export class LoudSenders {
   readonly #random: (bytes: number) => Buffer;
   readonly #mute: Mute;
   readonly #alarm: Alarm;
-  /** In the last moment. */
+  /** The drops in the latest sample. */
   #dropped = new Tally();
-  /** Since the moment before it, as one may fall between bursts; and the share of them that was heard meanwhile. */
+  /** Unmarked hellos since the previous sample, as a sample may miss a burst. The filter admitted `#helloShare`. */
   #hellos = new Tally();
   #helloShare = 1;
   #listenedAtMs = 0;
   #crowdPoints = 0;
-  /** Points by sender; the latest first, and of one moment the loudest. */
+  /** Points by sender, most recently loud first, and loudest first within a sample. */
   #loud: ReadonlyMap<EndPoint, number> = new Map();
   #phase: 'idle' | 'listening' | 'muting' = 'idle';
   #muted: ReadonlySet<EndPoint> = new Set();
@@ -75,26 +77,26 @@ export class LoudSenders {
     this.#alarm = new Alarm(time, () => (this.#phase === 'listening' ? this.#muteLoud() : this.#listen()));
   }
 
-  /** There is a flood: senders are counted, until nobody is loud. */
+  /** Starts sampling when a flood is detected. It continues until no sender has points left. */
   begin(): void {
     if (this.#phase !== 'idle') return;
     this.#mutedAtMs = this.#time.nowMs();
     this.#listen();
   }
 
-  /** Whether `source` is one of the muted, or of a crowd that is sieved, who are heard for a moment just now. */
+  /** Whether `source` is normally filtered, and gets through only because of the current sample. */
   isHeardBriefly(source: EndPoint, nowMs: number): boolean {
     const isHeldBack = this.#crowdPoints >= points.muted || this.#muted.has(source);
     return isHeldBack && (this.#phase === 'listening' || nowMs - this.#mutedAtMs < backlogMs);
   }
 
-  /** A datagram was dropped that had no business here. `isDrawn`: it is a hello that needs luck to pass a sieve. */
+  /** Counts a dropped datagram. `isDrawn` means that it is an unmarked hello, which the filter admits at random. */
   onDropped(source: EndPoint, isDrawn: boolean): void {
     if (this.#phase === 'listening') this.#dropped.add(source);
     if (this.#phase !== 'idle' && isDrawn) this.#hellos.add(source);
   }
 
-  /** Cancels its timer; everybody is heard. */
+  /** Cancels the timer and removes the filter. */
   clear(): void {
     this.#alarm.clear();
     if (this.#phase === 'muting') this.#mute([]);
@@ -121,7 +123,7 @@ export class LoudSenders {
     this.#crowdPoints = isCrowdLoud ? Math.min(points.most, this.#crowdPoints + 1) : Math.max(0, this.#crowdPoints - 1);
   }
 
-  /** The share that lets as many hellos through as get a cookie, if they go on as they came. */
+  /** The share of hellos to admit so that, at the observed rate, each can get a cookie. */
   #nextHelloShare(muted: readonly EndPoint[], nowMs: number): number {
     const heardMs = (this.#listenedAtMs - this.#mutedAtMs) * this.#helloShare + nowMs - this.#listenedAtMs;
     const [came, wanted] = [this.#hellos.without(muted), (cookiesASecond * heardMs) / 1000];

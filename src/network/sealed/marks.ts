@@ -1,14 +1,14 @@
 /**
- * Marks, against a flood from more senders than can be muted. Each index and each cookie that a node hands out begins
- * with a byte that depends on who gets it, so what comes back shows that its sender receives at its address. The system
- * can check that without knowing the sender (docs/adr/0016-keys.md). A mark proves nothing; it only saves work.
+ * Marks defend against floods from more senders than can be muted. Each index and cookie that a node issues starts with
+ * a byte derived from the recipient's address, which a sender with a forged address must guess. The kernel can check it
+ * without per-sender state (docs/adr/0016-keys.md). A mark is not authentication; it only saves work.
  */
 import { addressOf, type EndPoint, portOf } from '../../spec/endpoint.js';
 import { type MarkKey, markOf, type Sieve } from '../direct/sender-filter.js';
 import type { Place } from '../direct/socket-address.js';
 import { bodyAt, headOf, indexAt, lengthOf, sealedOverheadBytes } from './datagrams.js';
 
-/** The system compares each datagram with all who are spared. More get through by their marks, as clients do. */
+/** Limited because the kernel compares each datagram with every exempt sender. The rest need marks, as clients do. */
 export const sparedMax = 64;
 
 export const placeOf = (endPoint: EndPoint): Place => ({ address: addressOf(endPoint), port: portOf(endPoint) });
@@ -16,7 +16,7 @@ export const placeOf = (endPoint: EndPoint): Place => ({ address: addressOf(endP
 /** The mark with which an index begins. */
 export const markIn = (index: number): number => index >>> 24;
 
-/** The marks of one transport. */
+/** Computes marks with a transport's secret key. */
 export class Marks {
   readonly #key: MarkKey;
 
@@ -25,7 +25,7 @@ export class Marks {
     this.#key = [drawn.readInt32BE(0) | 1, drawn.readInt32BE(4) | 1, drawn.readInt32BE(8) | 1];
   }
 
-  /** `bytes`, with the mark of `owner` written over the first. */
+  /** Overwrites the first byte of `bytes` with the mark of `owner`, and returns `bytes`. */
   put(bytes: Buffer, owner: EndPoint): Buffer {
     bytes[0] = markOf(this.#key, placeOf(owner));
     return bytes;
@@ -37,8 +37,8 @@ export class Marks {
   }
 
   /**
-   * Lets through what is marked, `helloShare` of the hellos that are not, and all of those `spared`, whose word of lost
-   * keys has no mark of this side, and who show quiet ports from other ports than their own.
+   * A filter that admits marked datagrams, `helloShare` of the unmarked hellos, and the `spared` senders. These need
+   * the exemption because their `lost` replies carry no valid mark, and they advertise quiet ports from other ports.
    */
   sieve(spared: readonly EndPoint[], helloShare: number): Sieve {
     return {

@@ -1,18 +1,18 @@
 /**
- * The Noise handshake IK (Perrin, "The Noise Protocol Framework", revision 34, section 7.5) and the cipher under its
- * keys, by noise-handshake and sodium-native. These are loaded once keys are used, so that a cluster without keys runs
- * where sodium's binary does not.
+ * The Noise IK handshake (Perrin, "The Noise Protocol Framework", revision 34, section 7.5) and its cipher, from
+ * noise-handshake and sodium-native. Both load lazily, so an unencrypted cluster also runs on platforms without
+ * sodium's binary.
  */
 import { createRequire } from 'node:module';
 import { E } from '../../spec/prelude.js';
 
-/** An X25519 key and its secret half, 32 bytes each. */
+/** An X25519 key pair. Each key has 32 bytes. */
 export interface KeyPair {
   readonly publicKey: Buffer;
   readonly secretKey: Buffer;
 }
 
-/** What the packages offer, as far as it is used here. */
+/** The parts of the packages' APIs that this module uses. */
 interface NoiseState {
   e: KeyPair | null;
   readonly rs: Buffer;
@@ -28,7 +28,7 @@ interface Sodium {
   crypto_aead_chacha20poly1305_ietf_encrypt(
     ...parts: [cipher: Uint8Array, plain: Uint8Array, ad: null, nsec: null, nonce: Uint8Array, key: Uint8Array]
   ): number;
-  /** Throws where `cipher` is not what was sealed. */
+  /** Throws if `cipher` fails authentication. */
   crypto_aead_chacha20poly1305_ietf_decrypt(
     ...parts: [plain: Uint8Array, nsec: null, cipher: Uint8Array, ad: null, nonce: Uint8Array, key: Uint8Array]
   ): number;
@@ -39,11 +39,11 @@ const require = createRequire(import.meta.url);
 
 let loaded: { readonly noise: Noise; readonly sodium: Sodium; readonly curve: Curve } | undefined;
 interface Curve {
-  /** Takes over `secretKey`. */
+  /** Takes ownership of `secretKey`. */
   generateKeyPair(secretKey: Buffer): KeyPair;
 }
 
-/** Loads the packages, once; `Left`: why they cannot be had, in one sentence. */
+/** Loads the packages once. `Left` says in one sentence why that failed. */
 export const loadNoise = (): E.Either<string, unknown> => {
   try {
     loaded ??= {
@@ -65,16 +65,16 @@ const packages = (): NonNullable<typeof loaded> => {
   return loaded;
 };
 
-/** The pair that belongs to 32 secret bytes, which it copies. */
+/** Derives a key pair from a copy of a 32-byte secret key. */
 export const keyPairOf = (secretKey: Uint8Array): KeyPair => packages().curve.generateKeyPair(Buffer.from(secretKey));
 
-/** Bytes of the messages of a handshake, besides their payload. */
+/** The sizes of the handshake messages, excluding their payload. */
 export const noiseBytes = { hello: 96, answer: 48 } as const;
 
-/** What sealing adds to a text. */
+/** The size of the authentication tag. */
 export const tagBytes = 16;
 
-/** Keys that a handshake gave: for what leaves, and for what comes. */
+/** The session keys from a handshake, one for each direction. */
 export interface DirectedKeys {
   readonly out: Buffer;
   readonly in: Buffer;
@@ -84,13 +84,13 @@ export interface DirectedKeys {
 export interface Initiation {
   /** The first message. */
   readonly hello: Buffer;
-  /** Takes an answer, of any bytes, any number of times; `undefined` where it is none of who has the remote key. */
+  /** Processes an untrusted answer. Returns `undefined` if it is not authentic, and may then be called again. */
   finish(answer: Uint8Array): { readonly keys: DirectedKeys; readonly payload: Buffer } | undefined;
 }
 
 /**
- * Begins a handshake with who has `remote`. `secret`: 32 random bytes, never used again. `undefined` where nobody can
- * have that key: it is of low order (RFC 7748, section 6.1), or of another length.
+ * Starts a handshake with the owner of the public key `remote`. `secret` must be 32 random bytes that are never reused.
+ * Returns `undefined` if `remote` has the wrong length or is of low order (RFC 7748, section 6.1).
  */
 export const initiate = (
   own: KeyPair,
@@ -111,11 +111,11 @@ export const initiate = (
   return {
     hello,
     finish: (answer) => {
-      // What was read of a forged answer has spoilt the state: the same bytes make the same state again.
+      // A forged answer corrupts the handshake state, so rebuild it. The same inputs give the same state.
       const trying = ready ?? begin().state;
       ready = undefined;
       try {
-        // The package overwrites what it read.
+        // Pass a copy, because the package overwrites its input.
         const payload = trying.recv(Buffer.from(answer));
         return { keys: { out: trying.tx, in: trying.rx }, payload };
       } catch {
@@ -125,15 +125,15 @@ export const initiate = (
   };
 };
 
-/** A handshake that somebody else began. */
+/** A handshake that the peer initiated. */
 export interface Response {
-  /** Who began it has the secret half of this. */
+  /** The initiator's public key. */
   readonly remote: Buffer;
-  /** Ends it: what to send back, and the keys. `secret` as for `initiate`. */
+  /** Completes the handshake, and returns the reply and the session keys. `secret` is as for `initiate`. */
   answer(payload: Uint8Array, secret: Uint8Array): { readonly message: Buffer; readonly keys: DirectedKeys };
 }
 
-/** Reads a first message of any bytes; `undefined` where it was not made for this key and this prologue. */
+/** Parses an untrusted hello. Returns `undefined` unless it was made for this key pair and prologue. */
 export const respond = (own: KeyPair, prologue: Uint8Array, hello: Uint8Array): Response | undefined => {
   const state = new (packages().noise)('IK', false, own);
   state.initialise(prologue);
@@ -152,17 +152,17 @@ export const respond = (own: KeyPair, prologue: Uint8Array, hello: Uint8Array): 
   };
 };
 
-/** Seals `plain` into `cipher`, which is longer by `tagBytes`. No nonce may be used twice with one key. */
+/** Encrypts and authenticates `plain` into `cipher`, which is `tagBytes` longer. Never reuse a nonce with a key. */
 export const seal = (cipher: Uint8Array, plain: Uint8Array, nonce: Uint8Array, key: Uint8Array): void => {
   packages().sodium.crypto_aead_chacha20poly1305_ietf_encrypt(cipher, plain, null, null, nonce, key);
 };
 
-/** Not where intrinsics are frozen. */
+/** False under `--frozen-intrinsics`. */
 const mayOmitStacks = Object.getOwnPropertyDescriptor(Error, 'stackTraceLimit')?.writable === true;
 
-/** Opens `cipher` into `plain`; `false` where it was not sealed so. */
+/** Decrypts `cipher` into `plain`. Returns `false` if authentication fails. */
 export const open = (plain: Uint8Array, cipher: Uint8Array, nonce: Uint8Array, key: Uint8Array): boolean => {
-  // It fails by an error, whose stack would cost several times what the forger paid.
+  // Sodium throws on a forgery, and capturing the stack would cost us several times the attacker's effort.
   const { stackTraceLimit } = Error;
   if (mayOmitStacks) Error.stackTraceLimit = 0;
   try {

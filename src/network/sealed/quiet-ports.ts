@@ -1,34 +1,34 @@
 /**
- * Quiet ports for those who have keys, while strangers flood the common one: sockets that the system keeps to one
- * sender each, so that nobody waits in the queue of the flood. A peer learns of its port from a datagram that comes out
- * of it, sealed and empty.
+ * Quiet ports keep authenticated peers connected while the main port is flooded. Each is a socket connected to a single
+ * peer, so its datagrams do not queue behind the flood. The node advertises a quiet port by sending an empty encrypted
+ * datagram from it.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 
-/** A socket that hears one peer alone. */
+/** A socket that receives from a single peer. */
 export interface QuietPort {
-  /** Sends to the peer, without a promise; `false` while it is not open yet. */
+  /** Sends to the peer. Returns `false` if the socket is not open. */
   send(datagram: Buffer): boolean;
   close(): void;
 }
 
-/** Opens a quiet port for who sends from `address` and `port`. */
+/** Opens a quiet port for the peer at `address` and `port`. */
 export type OpenQuietPort = (address: string, port: number) => QuietPort;
 
-/** So many dropped datagrams in one period are a flood, which lasts until none was seen for a while. */
+/** This many drops within one period count as a flood. It is considered over `lastsMs` after the last such period. */
 const flood = { datagrams: 100, periodMs: 100, lastsMs: 10_000, unmutedLastsMs: 2_000 } as const;
 
-/** How often a quiet port is shown, and how long a peer believes in it: some are lost in a flood of its own. */
+/** How often a quiet port is advertised. A peer uses it for six intervals, as a flood may drop advertisements. */
 const showMs = 1_000;
 export const quietMsMax = 6 * showMs;
 
-/** After which a port that was not shown is closed; its last sign may have been slow. */
+/** A port that was not offered for this long is closed. The margin allows for a delayed last advertisement. */
 const unusedMs = quietMsMax + 2 * showMs;
 
 const quietPortsMax = 1_024;
 
-/** The quiet ports of one transport. */
+/** A transport's quiet ports. */
 export class QuietPorts {
   readonly #open: OpenQuietPort;
   readonly #quietPorts = new Map<EndPoint, { readonly port: QuietPort; shownAtMs: number; offeredAtMs: number }>();
@@ -36,7 +36,7 @@ export class QuietPorts {
   #periodAtMs = Number.NEGATIVE_INFINITY;
   #dropped = 0;
   #floodedUntilMs = Number.NEGATIVE_INFINITY;
-  /** The same of what muting does not stop. */
+  /** Like `#dropped`, for the traffic that muting does not stop. */
   #unmuted = 0;
   #unmutedUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -46,8 +46,8 @@ export class QuietPorts {
   }
 
   /**
-   * A datagram was dropped that had no business here; whether they come in a flood just now. `isBrief`: such a flood is
-   * over in a moment, since its senders are muted otherwise.
+   * Counts a dropped datagram, and returns whether this period has reached the flood threshold. `isBrief` means that
+   * the sender is normally muted, and got through only during a sample.
    */
   onDropped(nowMs: number, isBrief = false): boolean {
     if (nowMs - this.#periodAtMs >= flood.periodMs) {
@@ -66,12 +66,17 @@ export class QuietPorts {
     return nowMs <= this.#floodedUntilMs;
   }
 
-  /** Whether clients need them. Each costs a call of its own; the common port hands over all that waits in one. */
+  /**
+   * Whether clients need quiet ports too. Each costs a separate system call, whereas the main port reads in batches.
+   */
   areForAll(nowMs: number): boolean {
     return nowMs <= this.#unmutedUntilMs;
   }
 
-  /** `peer` gets a quiet port if there is a flood, which `sign`, an empty datagram, shows it; whether it was shown. */
+  /**
+   * During a flood, opens a quiet port for a peer and advertises it with the empty datagram from `sign`. Returns
+   * whether the port was advertised within the last `showMs`.
+   */
   offer(
     { endPoint, address, port }: { readonly endPoint: EndPoint; readonly address: string; readonly port: number },
     nowMs: number,
@@ -90,14 +95,14 @@ export class QuietPorts {
     return nowMs - own.shownAtMs < showMs;
   }
 
-  /** Closes all. */
+  /** Closes all quiet ports. */
   clear(): void {
     this.#alarm.clear();
     for (const { port } of this.#quietPorts.values()) port.close();
     this.#quietPorts.clear();
   }
 
-  /** During a flood too, or clients that have left would keep all there are. */
+  /** Runs during a flood too, or departed clients would use up all the ports. */
   #closeUnused(nowMs: number): void {
     for (const [endPoint, { port, offeredAtMs }] of this.#quietPorts) {
       if (nowMs - offeredAtMs < unusedMs) continue;

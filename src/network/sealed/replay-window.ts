@@ -1,28 +1,28 @@
-/** Which counters of one sender were seen, in a ring of bits that slides (RFC 6479). */
+/** Replay protection: a sliding bitmap of the counters received from a sender (RFC 6479). */
 
 const words = 64;
 
-/** A counter so far below the greatest that was seen is taken for seen. */
+/** A counter at least this far below the highest one is treated as a replay. */
 export const windowSize = 32 * (words - 1);
 
-/** The counters of one sender: naturals, in any order. */
+/** Tracks a sender's counters, which are natural numbers and may arrive in any order. */
 export class ReplayWindow {
   readonly #bits = new Uint32Array(words);
-  /** The greatest counter that was seen; -1 before. */
+  /** The highest counter seen, or -1. */
   #last = -1;
 
-  /** Whether `counter` was not seen, as far as that is known. */
+  /** Whether `counter` is neither a replay nor too old to check. */
   isNew(counter: number): boolean {
     if (counter > this.#last) return true;
     if (this.#last - counter >= windowSize) return false;
     return ((this.#bits[Math.floor(counter / 32) % words] as number) & (1 << (counter % 32))) === 0;
   }
 
-  /** `counter` was seen: only for what `isNew` let pass, and what came from its sender. */
+  /** Records `counter`. Call it only after `isNew` and authentication, or a forged counter could move the window. */
   see(counter: number): void {
     const word = Math.floor(counter / 32);
     if (counter > this.#last) {
-      // Words that come into the window: all at most.
+      // Clear the words that enter the window, each at most once.
       for (let next = Math.max(Math.floor(this.#last / 32) + 1, word - words + 1); next <= word; next++) {
         this.#bits[next % words] = 0;
       }

@@ -1,4 +1,4 @@
-/** The side of handshakes that answers them: as many as there is time for, and never more bytes than it was sent. */
+/** The responder's side of handshakes. It is rate-limited, and no reply is longer than its request. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Channel, indexIn } from './channel.js';
 import { bodyAt, cookieBytes, datagramOf, lengthOf, prologueOf, statuses } from './datagrams.js';
@@ -6,22 +6,22 @@ import { HelloGate } from './hello-gate.js';
 import type { Marks } from './marks.js';
 import { type KeyPair, respond } from './noise.js';
 
-/** What a `Responder` works on. */
+/** The dependencies of a `Responder`. */
 export interface ResponderParts {
   readonly clusterName: string;
   readonly own: KeyPair;
   readonly random: (bytes: number) => Buffer;
-  /** Why who has `key` is not heard from `source`; `undefined` where it is. */
+  /** Why `key` is not authorized at `source`, or `undefined` if it is. */
   readonly objectionTo: (source: EndPoint, key: Buffer) => string | undefined;
   readonly newIndex: (peer: EndPoint) => number;
   readonly marks: Marks;
   readonly emit: (target: EndPoint, datagram: Buffer) => void;
 }
 
-/** What came of a hello: keys of which it is not known that the other side has them, or why there are none. */
+/** The outcome of a hello: a channel that the peer has not confirmed yet, or the reason for rejecting it. */
 export type Heard = Channel | { readonly objection: string } | 'droppedForged' | 'droppedBusy';
 
-/** Answers the handshakes of one transport. */
+/** Answers a transport's incoming handshakes. */
 export class Responder {
   readonly #parts: ResponderParts;
   readonly #gate: HelloGate;
@@ -31,7 +31,7 @@ export class Responder {
     this.#gate = new HelloGate(parts.random, parts.marks, nowMs);
   }
 
-  /** Takes a hello. `isKnown`: its source has keys already, or is a member's. */
+  /** Handles a hello. `isKnown` means that the source is a member or an administrator, or already has a channel. */
   onHello(source: EndPoint, datagram: Uint8Array, isKnown: boolean, nowMs: number): Heard {
     const { clusterName, own, random, objectionTo, newIndex, emit } = this.#parts;
     const remoteIndex = indexIn(datagram);
@@ -60,8 +60,8 @@ export class Responder {
   }
 
   /**
-   * Lets `source` know that this side has no keys of the index that it named. No proof, but reason enough to begin
-   * another handshake: whoever restarts is back at once.
+   * Notifies `source` that this side has no channel with `index`. The hint is unauthenticated and only triggers a new
+   * handshake, so that peers reconnect immediately after a restart.
    */
   sayLost(source: EndPoint, index: number, nowMs: number): void {
     if (this.#gate.maySayLost(source, nowMs)) this.#parts.emit(source, datagramOf('lost', index, lengthOf.lost));

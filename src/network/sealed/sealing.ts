@@ -1,7 +1,7 @@
 /**
- * A transport's keys at work: what leaves is sealed for who it is for, and nothing is taken in that was not opened.
- * Keys come from a handshake of one round trip, begun by whoever has something to send (docs/adr/0016-keys.md). It lies
- * below the frames, which do not know of it; time and random bytes come in.
+ * The encryption layer, which sits transparently below the framing. It encrypts and authenticates every frame. Session
+ * keys come from a one-round-trip handshake, which the side with data to send initiates (docs/adr/0016-keys.md). Time
+ * and randomness are injected.
  */
 import { addressOf, type EndPoint, portOf } from '../../spec/endpoint.js';
 import type { NetworkCounters, SealDrop } from '../counters.js';
@@ -16,68 +16,70 @@ import type { KeyPair } from './noise.js';
 import { type OpenQuietPort, QuietPorts, quietMsMax } from './quiet-ports.js';
 import { Responder } from './responder.js';
 
-/** Something that people should hear of, as a sentence. Each kind is told once a minute at most. */
+/** A one-sentence warning about keys, for the operator. Each kind is reported at most once a minute. */
 export interface KeyNews {
   readonly what: 'unsealed' | 'wrongKey' | 'refused';
   readonly source: EndPoint;
   readonly message: string;
 }
 
-/** Who a transport is, and whom it hears. */
+/** A transport's key pair and its authorization rules. */
 export interface TransportKeys {
   readonly own: KeyPair;
-  /** The public key of who listens at `target`; `undefined` where that is learnt from it. */
+  /** The public key of `target`, or `undefined` if it is learned only from that peer's handshake. */
   readonly keyOf: (target: EndPoint) => Uint8Array | undefined;
   /**
-   * Why who has `key` is not heard from `source`, as the end of a sentence. Absent for who takes no handshakes, such as
-   * a client.
+   * Why `key` is not authorized at `source`, as the end of a sentence, or `undefined` if it is. A transport without
+   * this function, such as a client's, accepts no incoming handshakes.
    */
   readonly objectionTo?: ((source: EndPoint, key: Buffer) => string | undefined) | undefined;
-  /** End points that anybody may know besides those of members, and which are never muted. */
+  /**
+   * The administrators' endpoints. Like those of members, they are easy to learn and forge, so they are never muted.
+   */
   readonly administrators?: ReadonlySet<EndPoint>;
-  /** `target` has this public key from now on. */
+  /** Records the public key of `target`. */
   readonly know: (target: EndPoint, key: string) => void;
-  /** So many random bytes. */
+  /** Generates the given number of random bytes. */
   readonly random: (bytes: number) => Buffer;
   readonly onNews?: ((news: KeyNews) => void) | undefined;
   /** Changes whenever `keyOf` or `objectionTo` may answer differently. */
   readonly revision?: (() => number) | undefined;
 }
 
-/** What a `Sealing` works on. */
+/** The dependencies of a `Sealing`. */
 export interface SealingParts extends TransportKeys {
   readonly clusterName: string;
   readonly time: TransportTime;
   readonly counters: NetworkCounters;
   readonly emit: (datagram: Buffer, port: number, address: string) => void;
-  /** Absent where there are no other sockets to be had. */
+  /** Absent if the transport cannot open more sockets, as in simulation. */
   readonly openQuietPort?: OpenQuietPort | undefined;
-  /** Of the common port; used only together with quiet ports. */
+  /** The main port's flood defenses. Used only together with quiet ports. */
   readonly shield?: Shield | undefined;
 }
 
-/** Who began a handshake begins another one once its keys are so old. */
+/** The initiator renews session keys at this age. */
 const renewMs = 120_000;
-/** Older keys are neither used nor heard. */
+/** Older session keys are neither used nor accepted. */
 const channelMsMax = 3 * renewMs;
-/** Who was not heard for so long since it was spoken to may have lost its keys. */
+/** A peer that has not replied for this long may have lost its session keys. */
 const silenceMs = 2_000;
-/** Who has heard something and has nothing to say for so long shows that it is there. */
+/** A receiver that has sent nothing for this long replies with a keepalive. */
 const signMs = 1_000;
-/** Between two handshakes with one peer, and after it refused one. */
+/** The minimum pause between handshakes with a peer, and the pause after it has refused one. */
 const pauseMs = { again: 100, refused: 1_000 };
 /** Frames that wait for keys, for each peer; the oldest are dropped first. */
 const waitingBytesMax = 256 * 1024;
 const newsPauseMs = 60_000;
-/** Keys whose other side has shown that it has them, and keys of which that is not known. */
+/** The limit on confirmed channels. `halfOpenMax` limits those that the peer has not confirmed yet. */
 const channelsMax = 65_536;
-/** Two at a time come where both begin at once; what was sent under the two before may still be on its way. */
+/** Simultaneous handshakes create two channels, and datagrams under the previous two may still be in flight. */
 const channelsOfPeerMax = 4;
 const halfOpenMax = 4_096;
 
 const nothing = Buffer.alloc(0);
 
-/** What became of a datagram that brought no frame: a counter. */
+/** The counter for a datagram that yields no frame. */
 type Fate = 'handshakesReceived' | SealDrop;
 
 const dropOldest = (channels: Map<number, Channel>): void => {
@@ -91,21 +93,21 @@ interface Peer {
   readonly endPoint: EndPoint;
   readonly address: string;
   readonly port: number;
-  /** The port at which it wants to be spoken to for now, because it is flooded at the other. */
+  /** The port that the peer advertised because its main port is flooded. Valid until `quietUntilMs`. */
   quietPort: number;
   quietUntilMs: number;
-  /** All are heard. What is sent goes under the first, the newest of which is known that the peer has it. */
+  /** The confirmed channels, newest first. All are accepted for receiving, and the first is used for sending. */
   channels: readonly Channel[];
   waiting: Uint8Array[];
   waitingBytes: number;
-  /** When it was spoken to first since it was heard last; `undefined` where it was not. */
+  /** The time of the first send since the peer's last datagram; `undefined` if there was none. */
   unheardSinceMs: number | undefined;
   heardAtMs: number;
   spokenAtMs: number;
   mayTryAtMs: number;
 }
 
-/** Seals and opens the datagrams of one transport. */
+/** Encrypts and decrypts a transport's datagrams. */
 export class Sealing {
   readonly #parts: SealingParts;
   readonly #peers = new Map<EndPoint, Peer>();
@@ -137,7 +139,7 @@ export class Sealing {
       parts.shield && new LoudSenders(time, parts.random, (loud, share) => this.#mute(loud, share, time.nowMs()));
   }
 
-  /** Sends `frame`, to which nobody writes any more: at once, or when there are keys for it. */
+  /** Sends `frame`, or queues it until there are session keys. It must not be modified afterwards. */
   send(target: EndPoint, frame: Uint8Array): void {
     this.#closeRevoked();
     const { counters, keyOf, time } = this.#parts;
@@ -159,7 +161,7 @@ export class Sealing {
     if (isOld || nowMs - peer.unheardSinceMs > silenceMs) this.#begin(peer, nowMs);
   }
 
-  /** The frame in a datagram of any bytes; `undefined` where there is none for the transport. Never throws. */
+  /** Decrypts an untrusted datagram. Returns `undefined` if it is invalid or carries no frame. Never throws. */
   open(source: EndPoint, datagram: Uint8Array): Uint8Array | undefined {
     this.#closeRevoked();
     const kind = kindOf(datagram);
@@ -172,7 +174,7 @@ export class Sealing {
     return undefined;
   }
 
-  /** A datagram had no business here. Whoever drops one without `open` says so, or such a flood would go unseen. */
+  /** Feeds flood detection. Callers must also report datagrams that they drop before `open`, or a flood could hide. */
   onDropped(source: EndPoint | undefined, nowMs: number, isDrawn = false): void {
     if (source !== undefined) this.#loudSenders?.onDropped(source, isDrawn);
     const isBrief = source !== undefined && this.#loudSenders?.isHeardBriefly(source, nowMs);
@@ -181,7 +183,7 @@ export class Sealing {
     this.#loudSenders?.begin();
   }
 
-  /** The public key of who was heard from there, in base64; `undefined` where nobody was. */
+  /** The authenticated public key of `source`, in base64, or `undefined` if it has no channel. */
   keyHeardFrom(source: EndPoint): string | undefined {
     this.#closeRevoked();
     return this.#peers.get(source)?.channels[0]?.parts.key;
@@ -230,7 +232,7 @@ export class Sealing {
     const peer = this.#peerOf(source);
     peer.unheardSinceMs = undefined;
     peer.heardAtMs = nowMs;
-    // An empty one only shows that its sender is there, and has the keys.
+    // An empty frame is a keepalive or a key confirmation.
     if (frame.length === 0) return 'handshakesReceived';
     if (nowMs - peer.spokenAtMs > signMs) {
       peer.spokenAtMs = nowMs;
@@ -246,13 +248,13 @@ export class Sealing {
     return this.#parts.keyOf(source) !== undefined || this.#parts.administrators?.has(source) === true;
   }
 
-  /** Administrators, and the members that were spoken to or heard. */
+  /** The administrators, and the members that this transport has had contact with. */
   #knownByName(): readonly EndPoint[] {
     const { administrators = [], keyOf } = this.#parts;
     return [...[...this.#peers.keys()].filter((peer) => keyOf(peer) !== undefined), ...administrators];
   }
 
-  /** Senders can be forged: a client is muted only while it is silent, and once it was shown a way round. */
+  /** Source addresses can be forged, so mute a known client only if it is silent and was offered a quiet port. */
   #mute(loud: readonly EndPoint[], helloShare: number | undefined, nowMs: number): readonly EndPoint[] {
     const muted = loud.filter((source) => {
       if (this.#isNamed(source)) return false;
@@ -267,7 +269,7 @@ export class Sealing {
     return muted;
   }
 
-  /** A peer shows another port of its machine, at which it hears this side alone. */
+  /** Handles a quiet-port advertisement: an empty frame from another port at the peer's address. */
   #onQuietPort(source: EndPoint, datagram: Uint8Array, channel: Channel, nowMs: number): Fate {
     const peer = this.#peers.get(channel.parts.peer);
     if (peer === undefined || peer.address !== addressOf(source) || datagram.length !== sealedOverheadBytes)
@@ -307,7 +309,7 @@ export class Sealing {
       this.#tell('wrongKey', source, `${source} is rejected: ${heard.objection}`, nowMs);
       return 'droppedKey';
     }
-    // Whoever repeats an old hello gets no further than here: it cannot use the keys.
+    // A replayed hello stays half-open, because the attacker cannot use the keys to confirm the channel.
     this.#halfOpen.set(heard.parts.index, heard);
     if (this.#halfOpen.size > halfOpenMax) dropOldest(this.#halfOpen);
     return 'handshakesReceived';
@@ -324,7 +326,7 @@ export class Sealing {
     return 'handshakesReceived';
   }
 
-  /** A peer says that it has no keys of this index: another handshake shows whether it is so. */
+  /** Handles a peer's hint that it lost our channel. The hint is unauthenticated, so it only starts a handshake. */
   #onLost(source: EndPoint, datagram: Uint8Array, nowMs: number): Fate {
     const peer = this.#peers.get(source);
     if (peer === undefined || peer.channels[0]?.parts.remoteIndex !== indexIn(datagram)) return 'droppedForged';
@@ -332,14 +334,14 @@ export class Sealing {
     return 'handshakesReceived';
   }
 
-  /** The other side has these keys: they are used from now on, and the ones before are heard a while. */
+  /** Starts sending on a channel that the peer has confirmed. The previous few remain valid for receiving. */
   #adopt(channel: Channel, nowMs: number): void {
     const { index, peer: endPoint, isMine } = channel.parts;
     channel.isProved = true;
     this.#halfOpen.delete(index);
     this.#channels.set(index, channel);
     const peer = this.#peerOf(endPoint);
-    // Who has new keys may have restarted, and shows its quiet port anew.
+    // The peer may have restarted, so wait for it to advertise its quiet port again.
     peer.quietUntilMs = 0;
     peer.channels = [channel, ...peer.channels];
     for (const { parts } of peer.channels.slice(channelsOfPeerMax)) this.#channels.delete(parts.index);
@@ -349,13 +351,13 @@ export class Sealing {
     this.#initiator.end(endPoint);
     const waiting = peer.waiting.splice(0);
     peer.waitingBytes = 0;
-    // The other side sends nothing under these keys before it has heard something.
+    // Confirm the keys, because the responder does not use them until it has received a frame.
     if (isMine && waiting.length === 0) waiting.push(nothing);
     for (const frame of waiting) this.#emit(peer, channel, frame, nowMs);
     this.#makeRoom();
   }
 
-  /** Of clients only: members are few. */
+  /** Evicts the oldest clients while there are too many channels. Members are few, and are never evicted. */
   #makeRoom(): void {
     for (const { parts } of this.#channels.values()) {
       if (this.#channels.size <= channelsMax) return;
@@ -373,7 +375,7 @@ export class Sealing {
   #peerOf(endPoint: EndPoint): Peer {
     const known = this.#peers.get(endPoint);
     if (known !== undefined) return known;
-    // Field by field: each object that begins with a spread may get a shape of its own, which slows every access.
+    // Avoid a leading spread, which may give each object its own V8 shape and slow every access.
     const peer: Peer = {
       endPoint,
       address: addressOf(endPoint),
@@ -402,7 +404,7 @@ export class Sealing {
     this.#begin(peer, nowMs);
   }
 
-  /** Begins a handshake, unless one is under way or was a moment ago. Who is no member begins its own. */
+  /** Starts a handshake, unless one is in flight or was tried just now. Clients must initiate their own. */
   #begin(peer: Peer, nowMs: number): void {
     const remote = this.#parts.keyOf(peer.endPoint);
     if (remote === undefined || nowMs < peer.mayTryAtMs) return;
@@ -410,7 +412,7 @@ export class Sealing {
     this.#initiator.begin(peer.endPoint, remote, markIn(peer.channels[0]?.parts.remoteIndex ?? 0), nowMs);
   }
 
-  /** There will be no keys for now: what waits for them is dropped. */
+  /** Drops the frames that were waiting for a failed handshake. */
   #giveUp(endPoint: EndPoint, mayTryAtMs = 0): void {
     const peer = this.#peerOf(endPoint);
     this.#parts.counters.sendsWithoutKeys += peer.waiting.length;
