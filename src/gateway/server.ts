@@ -51,6 +51,9 @@ export interface GatewayCounts {
   readonly heldBytes: number;
 }
 
+/** A busy node accepts slowly. With Node's default of 511, a burst of new clients would get some of them reset. */
+const backlog = 4096;
+
 const listenAdvice: Readonly<Record<string, string>> = {
   EADDRINUSE: 'stop the program that uses this port, or choose another port',
   EADDRNOTAVAIL: 'choose an address of this machine',
@@ -134,7 +137,7 @@ export class RespPort {
     const error = await new Promise<NodeJS.ErrnoException | undefined>((resolve) => {
       // The listener stays: a failed accept is also an `error` event, and must not end the process.
       server.on('error', resolve);
-      server.listen({ host, port, exclusive: true }, () => resolve(undefined));
+      server.listen({ host, port, exclusive: true, backlog }, () => resolve(undefined));
     });
     if (error !== undefined) return E.left(listenFailure(joinAddress(host, port), error));
     return E.right(taken);

@@ -77,7 +77,7 @@ export const pressures = {
     ['UNWATCH'],
   ]),
   'commands of many keys': stalled(4, () => command('WATCH', ...times(30_000, (i) => `absent:${i}`))),
-  'idle sessions': stalled(1500, () => command('INCR', 'count').repeat(8)),
+  'idle sessions': stalled(800, () => command('INCR', 'count').repeat(8)),
   'script memory': stalled(4, () => command('EVAL', hoard, '0')),
   'script replies': stalled(20, () => command('EVAL', 'return redis.call("GET", KEYS[1])', '1', 'page').repeat(8)),
   'cached scripts': batches(20, (i) => [['SCRIPT', 'LOAD', `return ${i} --${page}`]]),

@@ -35,6 +35,7 @@ const state = (health: ReportedState['health'], more: Partial<ReportedState> = {
   cpuMs: 0,
   memoryBytes: 0,
   storageBytes: undefined,
+  quota: undefined,
   understudy: undefined,
   peers: [],
   times: { command: none, step: none, judge: none, sync: none },
