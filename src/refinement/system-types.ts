@@ -13,7 +13,7 @@ export interface HostTypes {
   readonly message: Tagged;
   /** A step of the protocol. */
   readonly step: Tagged;
-  /** The host's ghost record of what it did. */
+  /** The host's action record. */
   readonly action: unknown;
 }
 

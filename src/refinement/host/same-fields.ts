@@ -24,7 +24,7 @@ const componentOf = (name: string, sample: unknown): Component<Fields, Fields> =
   return { kind: sample instanceof MapValue ? 'persistent' : 'whole', name, host: field, protocol: field };
 };
 
-/** Pairs the fields `names`. Where the new host `sample` has a `Map` or a `Set`, the protocol has a map or an array. */
+/** Pairs the fields `names`. A `Map` or a `Set` in the new host `sample` matches a map or an array in the protocol. */
 export const sameFields = (sample: Fields, names: readonly string[]): SameFields => ({
   components: names.map((name) => componentOf(name, sample[name])),
   restore: (host, state) => {
