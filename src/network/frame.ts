@@ -1,17 +1,18 @@
 /**
- * Frames: what a datagram looks like. All numbers are big-endian.
+ * The frame format of a datagram, by byte offset. All numbers are big-endian.
  *
- *     0  magic 'IK'    2  version    3  kind    4  cluster    8  checksum of all that follows
- *     12  who speaks: configuration (u32), birth (u64) and life (u64), all 0 for who is no member    32  body
+ *     0  magic 'IK'    2  wire version    3  kind    4  checksum of the cluster name    8  checksum of all that follows
+ *     12  sender: protocol version (u32), cluster ID (u64), incarnation ID (u64)    32  body
  *
- *     a bundle's body: messages, each its length (u32) and its bytes
- *     a chunk's body:  message id (u48), whether an answer is wanted (u8: 0 or 1), index (u32), count (u32),
- *                      length (u32) and checksum (u32) of the whole, bytes
- *     an ack's body:   message id (u48), assembly (u48), status (u8), index of the first chunk that is missing (u32),
- *                      a bit for each chunk after that one, set where it is held, without trailing zero bytes
- *     an aside's body: one message about who takes part (src/birth), which stands outside of every birth
+ *     bundle: messages, each as its length (u32) and its bytes
+ *     chunk:  message ID (u48), ack wanted (u8: 0 or 1), index (u32), count (u32),
+ *             length (u32) and checksum (u32) of the whole message, payload
+ *     ack:    message ID (u48), reassembly attempt (u48), status (u8), index of the first missing chunk (u32),
+ *             a bitmap of the chunks received after it, without trailing zero bytes
+ *     aside:  one control-channel message, such as for bootstrap, which is accepted with any cluster ID
  *
- * The sender of a frame is the address that its datagram came from.
+ * A client's incarnation ID is always 0. Its other two sender fields are 0 until it adopts those of a server.
+ * A frame's source is the address that its datagram came from.
  */
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';

@@ -54,7 +54,7 @@ const localAddressFor = (target: string): string => {
   return target === '::1' ? '::1' : '::';
 };
 
-/** What `Sockets` needs. */
+/** The dependencies of `Sockets`. */
 export interface SocketsParts {
   /** Whether to open further sockets, at any free port, for targets that the present ones cannot reach. */
   readonly opensMore: boolean;

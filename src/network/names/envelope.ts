@@ -13,7 +13,7 @@ import { magic, wireVersion } from '../frame.js';
 const kind = 0x4e;
 const [sourceAt, targetAt] = [4, 12];
 
-/** What an envelope adds to a datagram. */
+/** The overhead of an envelope. */
 export const envelopeBytes = 20;
 
 /** The tag of a host name. */

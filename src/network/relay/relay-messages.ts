@@ -27,7 +27,7 @@ export type RelayMessage =
   | { readonly tag: 'to'; readonly peer: EndPoint; readonly payload: Payload }
   | { readonly tag: 'from'; readonly peer: EndPoint; readonly payload: Payload };
 
-/** What a message adds to its payload's bytes, at most, besides the peer's address. */
+/** The maximum overhead of a relay message, excluding the peer's address. */
 export const relayOverheadBytes = 48;
 
 /** Distinguishes relay messages from others on the control channel. */

@@ -12,7 +12,7 @@ import {
   relayOverheadBytes,
 } from './relay-messages.js';
 
-/** What a tunnel needs of its transport. */
+/** The transport functions that a tunnel uses. */
 export interface TunnelParts {
   readonly me: EndPoint;
   readonly nowMs: () => number;

@@ -1,15 +1,15 @@
 /**
- * What travels between transports that have keys. Numbers are big-endian but for the counter.
+ * The datagrams of the encryption layer, by byte offset. Numbers are big-endian, except for the counter.
  *
- *     0  magic 'IK'    2  version    3  kind    4  an index: that of the keys at who receives this datagram
+ *     0  magic 'IK'    2  version    3  kind    4  the receiver's channel index, unless noted below
  *
- *     a hello:    at 4 the sender's index for the keys to come    8  cookie, or a mark and zeros    24  Noise, first
- *     an answer:  8  Noise, second, which carries a status and the answerer's index
- *     a cookie:   8  cookie
- *     a lost:     nothing more: who sends this has no keys of that index
- *     a sealed:   8  counter (u64, little-endian)    16  a frame (../frame.ts), sealed; empty: proves the keys
+ *     hello:   4  the sender's index for the new channel    8  cookie, or a mark and zeros    24  first Noise message
+ *     answer:  8  second Noise message, which carries a status and the responder's index
+ *     cookie:  8  cookie
+ *     lost:    4  the index for which the sender has no session keys; no body
+ *     sealed:  8  counter (u64, little-endian)    16  an encrypted frame (../frame.ts); if empty, it confirms the keys
  *
- * No answer is longer than what it answers.
+ * No handshake reply is longer than its request, which prevents amplification attacks.
  */
 import { magic, wireVersion } from '../frame.js';
 import { noiseBytes, tagBytes } from './noise.js';
