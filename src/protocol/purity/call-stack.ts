@@ -6,7 +6,7 @@
 export const isStackOverflow = (error: unknown): error is RangeError =>
   error instanceof RangeError && error.message.includes('call stack');
 
-/** Calls `run` with `slots` fewer words of stack. Arguments take the same space whether or not a function is compiled. */
+/** Calls `run` with `slots` fewer words of stack. Arguments take the same space in compiled and interpreted code. */
 export const withLessStack = <A>(slots: number, run: () => A): A => {
   const padding = paddings.get(slots) ?? new Array(slots).fill(0);
   paddings.set(slots, padding);

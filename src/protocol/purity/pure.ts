@@ -189,7 +189,7 @@ export const assertStorable = (name: string, before: unknown, state: unknown): v
   if (mistake !== undefined) throw new ImpureStep(`after ${name}, ${mistake}`);
 };
 
-/** `warn` runs a step that modifies its arguments on copies. `refuse` is for contracts that have always forbidden it. */
+/** `warn` reruns a step that modifies its arguments, on copies. `refuse` is for contracts that always forbade it. */
 export type OnWrite = 'warn' | 'refuse';
 
 /** Makes a step run on copies. Adds the originals of those that it changes to `changed`. */

@@ -1,4 +1,4 @@
-/** The part of a state that replicas compare in one turn. Its size is bounded, and successive turns cover everything. */
+/** The part of a state that replicas compare in one turn. It is bounded, and successive turns cover everything. */
 import { MapValue } from '../maps/map-value.js';
 import { OrderedMap } from '../maps/ordered-map.js';
 import { PersistentMap } from '../maps/persistent-map.js';
@@ -66,7 +66,9 @@ const collect = (into: unknown[], value: unknown, budget: number, turn: number):
   } else into.push(value);
 };
 
-/** Equal values have equal samples in each turn. Replicas compare their digests, so a change needs a protocol version. */
+/**
+ * Equal values have equal samples in each turn. Replicas compare their digests, so a change needs a protocol version.
+ */
 export const sampleOf = (value: unknown, turn: number): readonly unknown[] => {
   const sample: unknown[] = [];
   collect(sample, value, valuesPerTurn, turn);
