@@ -188,7 +188,7 @@ export interface NodeDefinition<T extends HostTypes> {
   readonly constantsFor?: ConstantsFor<T['constants']>;
   /** Named values, other than parameters, that must be identical on all members. */
   readonly agreed?: (constants: T['constants']) => Readonly<Record<string, string>>;
-  /** Set by the engines, `raft`, `primaryBackup` and `handlers`, whose nodes refuse undeclared edits of a user's code. */
+  /** Set by the engines, `raft`, `primaryBackup` and `handlers`, whose nodes refuse undeclared edits of user code. */
   readonly userCode?: UserCode<T['constants'], T['state'], T['host']>;
   /** The fields of a node's state that come from the constants and never change. Traces and checkpoints omit them. */
   readonly fixed: readonly (keyof T['state'])[];
