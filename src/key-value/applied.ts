@@ -1,6 +1,6 @@
 /**
- * What a command does to the value at its key and to the key's TTL, as a function: what IronRSM's key-value
- * application executes, and what IronKV's protocol and spec go by (its hosts have code of their own).
+ * The effect of a command on one key's value and TTL, as a pure function. IronRSM's key-value application and IronKV's
+ * protocol and spec use it. IronKV's host code has its own implementation.
  */
 import { equalBytes } from '../spec/bytes.js';
 import { natMax } from '../spec/nat.js';
@@ -8,21 +8,18 @@ import { unreachable } from '../spec/prelude.js';
 import { type Command, type CommandError, numberBytesMax, type Outcome, textOfKey, type When } from './commands.js';
 import { decimalSum, integerSum } from './numbers.js';
 
-/**
- * What is at a key: `undefined` for an absent one, and the time at which it ends, `Infinity` for never. The bytes must
- * not be changed.
- */
+/** A key's value (`undefined` if absent) and expiry time (`Infinity` without a TTL). Do not modify the bytes. */
 export interface Held {
   readonly value: Uint8Array | undefined;
   readonly endsAtMs: number;
 }
 
-/** What a command leaves, and what it tells. */
+/** The key's entry after a command, with the command's outcome. */
 export interface Applied extends Held {
   readonly outcome: Outcome;
 }
 
-/** The time, by which lives end; and how long a value may become. */
+/** The current time, which decides expiry, and the maximum length of a value. */
 export interface Bounds {
   readonly timeMs: number;
   readonly valueBytesMax: number;
@@ -42,7 +39,7 @@ const numbered = (value: Uint8Array, endsAtMs: number, number: number): Applied 
   outcome: { tag: 'number', number },
 });
 
-/** `after` where it took place, else what was there. */
+/** The result of a conditional write: `after` if it took effect, otherwise `before`. */
 const where = (took: boolean, before: Held, after: Held): Applied => ({
   value: took ? after.value : before.value,
   endsAtMs: took ? after.endsAtMs : before.endsAtMs,
@@ -61,7 +58,7 @@ const zero = Buffer.from('0');
 
 const added = (held: Held, { by, kind }: Extract<Command, { tag: 'add' }>, valueBytesMax: number): Applied => {
   const { value = zero } = held;
-  // What is longer than any number is none.
+  // A value this long is not a valid number, so skip decoding it.
   const text = value.length > numberBytesMax ? '' : textOfKey(value);
   const sum = (kind === 'integer' ? integerSum : decimalSum)(text, textOfKey(by));
   if (typeof sum !== 'string') return failed(held, sum.error);
@@ -144,10 +141,10 @@ const executed = (held: Held, command: Command, { timeMs, valueBytesMax }: Bound
   }
 };
 
-/** Whether the TTL of what is held is over at this time. */
+/** Whether the entry has expired at `timeMs`. */
 export const isOver = ({ endsAtMs }: Pick<Held, 'endsAtMs'>, timeMs: number): boolean => endsAtMs <= timeMs;
 
-/** Executes `command` on what is at its key. What ended before counts as absent, and what it leaves has not ended. */
+/** Executes `command` on its key's entry. An entry that is expired, before or after the command, becomes absent. */
 export const applied = (held: Held, command: Command, bounds: Bounds): Applied => {
   const made = executed(isOver(held, bounds.timeMs) ? nothing : held, command, bounds);
   return isOver(made, bounds.timeMs) ? { ...nothing, outcome: made.outcome } : made;

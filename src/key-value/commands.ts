@@ -1,7 +1,6 @@
 /**
- * The language of byte strings by key, that IronRSM's key-value application, IronKV and the gateway of the Redis
- * protocol share: what can be asked of one key and what is told, as shapes and on the wire. What a command does is said
- * by `applied.ts`.
+ * Single-key commands and their outcomes, as types and wire schemas. IronRSM's key-value application, IronKV and the
+ * Redis gateway share them. `applied.ts` defines their semantics.
  */
 import { type IronSchemable, type Schema, schema } from '../network/codec/schema.js';
 import { natMax } from '../spec/nat.js';
@@ -10,24 +9,24 @@ import { natMax } from '../spec/nat.js';
 export type When = 'always' | 'absent' | 'present';
 
 /**
- * When a key gets another TTL: always, only if it has none that ends, only if it has one, only if the new one is
- * longer, or shorter. An missing TTL is longer than any other.
+ * When to change a key's TTL: always, only if it has none (`endless`), only if it has one (`ending`), or only if the
+ * new TTL is longer or shorter. A missing TTL counts as infinite.
  */
 export type TtlWhen = 'always' | 'endless' | 'ending' | 'longer' | 'shorter';
 
-/** What reads. */
+/** A command that reads one key. */
 export type Read =
   /** The value. */
   | { readonly tag: 'get'; readonly key: Uint8Array }
   /** The length of the value, in bytes. */
   | { readonly tag: 'length'; readonly key: Uint8Array }
-  /** What is left of the key's TTL. */
+  /** The key's remaining TTL. */
   | { readonly tag: 'ttl'; readonly key: Uint8Array };
 
-/** What may change what is at a key. What stores a value anew gives it no TTL, unless it says otherwise. */
+/** A command that may change one key. A successful `set` or `compareAndSet` clears the key's TTL. */
 export type Write =
   | { readonly tag: 'set'; readonly key: Uint8Array; readonly value: Uint8Array; readonly when: When }
-  /** A `set` for so many milliseconds; null: the key keeps the TTL that it has. */
+  /** A `set` with a TTL in milliseconds. If `ttlMs` is null, the key keeps its current TTL. */
   | {
       readonly tag: 'setWithTtl';
       readonly key: Uint8Array;
@@ -36,21 +35,21 @@ export type Write =
       readonly ttlMs: number | null;
     }
   | { readonly tag: 'delete'; readonly key: Uint8Array }
-  /** `old` null: the key must be absent. */
+  /** If `old` is null, the key must be absent. */
   | {
       readonly tag: 'compareAndSet';
       readonly key: Uint8Array;
       readonly old: Uint8Array | null;
       readonly value: Uint8Array;
     }
-  /** `by` may be negative. The key keeps its TTL, as with all that follows. */
+  /** `by` may be negative. The key keeps its TTL, as it does with `append`, `add` and `overwrite`. */
   | { readonly tag: 'increment'; readonly key: Uint8Array; readonly by: number }
   | { readonly tag: 'append'; readonly key: Uint8Array; readonly value: Uint8Array }
-  /** Adds the number in `by`, written in decimal: an integer of 64 bits, or one with up to 17 places. */
+  /** Adds `by`, given as decimal text: a 64-bit integer, or a number with up to 17 decimal places. */
   | { readonly tag: 'add'; readonly key: Uint8Array; readonly by: Uint8Array; readonly kind: 'integer' | 'decimal' }
-  /** Writes over what is there from byte `at` on; zeros fill a gap. An empty `value` changes nothing. */
+  /** Overwrites the value from offset `at`, padding any gap with zeros. An empty `value` changes nothing. */
   | { readonly tag: 'overwrite'; readonly key: Uint8Array; readonly at: number; readonly value: Uint8Array }
-  /** From now on the key lives for so many milliseconds; null: for ever. */
+  /** Sets the key's TTL in milliseconds, or removes the TTL if `ttlMs` is null. */
   | {
       readonly tag: 'expire';
       readonly key: Uint8Array;
@@ -61,52 +60,52 @@ export type Write =
 /** One operation on one key. */
 export type Command = Read | Write;
 
-/** What a key must hold, so that something takes place; null: nothing. */
+/** A precondition: the key must have this value, or be absent if `value` is null. */
 export interface Expected {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
 }
 
 /**
- * Why an executed command changed nothing: the value is no decimal integer, or no number; the sum leaves its range; the
- * result would be too long; the keys of several commands live apart.
+ * Why an executed command changed nothing: the value is not an integer or not a number, the sum is out of range, the
+ * result would be too long, or the keys of a transaction are not on one host.
  */
 export type CommandError = 'NOT_AN_INTEGER' | 'OUT_OF_RANGE' | 'VALUE_TOO_LARGE' | 'NOT_A_NUMBER' | 'KEYS_APART';
 
-/** The outcome of a write. Small whatever the values: hosts keep it to answer retries. */
+/** The outcome of a write. It is always small, because hosts store it to answer retries. */
 export type WriteOutcome =
-  /** Of set, setWithTtl, delete, compareAndSet and expire: whether it took place. */
+  /** For set, setWithTtl, delete, compareAndSet and expire: whether the write took effect. */
   | { readonly tag: 'done'; readonly done: boolean }
-  /** Of increment: the sum. Of append and overwrite: the length of the result, in bytes. */
+  /** For increment, the sum. For append and overwrite, the new length in bytes. */
   | { readonly tag: 'number'; readonly number: number }
-  /** Of add: the sum, in decimal. */
+  /** For add: the sum as decimal text. */
   | { readonly tag: 'sum'; readonly sum: string }
   | { readonly tag: 'failed'; readonly error: CommandError };
 
-/** The outcome of a read; null where the key is absent. */
+/** The outcome of a read. `value` and `length` are null if the key is absent. */
 export type ReadOutcome =
   | { readonly tag: 'value'; readonly value: Uint8Array | null }
   | { readonly tag: 'length'; readonly length: number | null }
-  /** `endsInMs` null: the key is absent, or lives for ever. */
+  /** `endsInMs` is null if the key is absent or has no TTL. */
   | { readonly tag: 'ttl'; readonly present: boolean; readonly endsInMs: number | null };
 
-/** What a command did or found. */
+/** The outcome of any command. */
 export type Outcome = WriteOutcome | ReadOutcome;
 
-/** Whether a command changes nothing, whatever the key holds. */
+/** Whether a command is read-only. */
 export const isRead = (command: Command): command is Read =>
   command.tag === 'get' || command.tag === 'length' || command.tag === 'ttl';
 
-/** Bounds of the wire form. */
+/** The maximum sizes of a key and a value in the wire format. */
 export interface WireBounds {
   readonly keyBytes: number;
   readonly valueBytes: number;
 }
 
-/** The longest time to live, in milliseconds: a sum with a time is safe. */
+/** The longest TTL in milliseconds. Adding it to a clock reading still gives a safe integer. */
 export const ttlMsMax = 2 ** 52;
 
-/** Digits and signs of a number that is added, or of a sum. */
+/** The maximum length of the text of an `add` operand or sum. */
 export const numberBytesMax = 128;
 
 /** The schemas of all commands, by tag. */
@@ -137,7 +136,7 @@ export const commandSchemas = <S>(S: IronSchemable<S>, bounds: WireBounds) => {
   };
 };
 
-/** The schema of what is expected of a key. */
+/** The schema of an expected value. */
 export const expectedSchemaOf = ({ keyBytes, valueBytes }: WireBounds): Schema<Expected> =>
   schema((S) => S.struct<Expected>({ key: S.bytes(keyBytes), value: S.nullable(S.bytes(valueBytes)) }));
 
@@ -166,13 +165,13 @@ export const outcomeSchemas = <S>(S: IronSchemable<S>, { valueBytes }: Pick<Wire
   ttl: S.struct({ tag: S.literal('ttl'), present: S.boolean, endsInMs: S.nullable(S.int(0, ttlMsMax)) }),
 });
 
-/** The schema of outcomes with values of at most so many bytes. */
+/** The schema of outcomes with values of at most `valueBytes`. */
 export const outcomeSchemaOf = (bounds: Pick<WireBounds, 'valueBytes'>): Schema<Outcome> =>
   schema((S) => S.sum('tag')(outcomeSchemas(S, bounds)));
 
 /**
- * What `toString('latin1')` of a Buffer calls. It takes any byte string: with a Buffer made for each key its text costs
- * more than twice as much.
+ * The method behind a Buffer's `toString('latin1')`. It accepts any Uint8Array, and wrapping each key in a Buffer would
+ * more than double the cost.
  */
 const { latin1Slice } = Buffer.prototype as unknown as {
   latin1Slice(this: Uint8Array, start: number, end: number): string;
@@ -180,17 +179,17 @@ const { latin1Slice } = Buffer.prototype as unknown as {
 
 type ShortText = (bytes: Uint8Array, from: number) => string;
 
-/** By its length, the text of a short key: with its arguments spelt out `fromCharCode` is no call into the engine. */
+/** Decoders for short keys, by length. With explicit arguments, `fromCharCode` avoids a call into V8's runtime. */
 const shortTexts = Array.from({ length: 33 }, (_, length) => {
   const units = Array.from({ length }, (_, i) => `bytes[from + ${i}]`);
   return new Function('bytes', 'from', `return String.fromCharCode(${units.join()});`) as ShortText;
 });
 
-/** `textOfKey` of the `length` bytes that stand at `from`, without a view of them. */
+/** `textOfKey` of `length` bytes at offset `from`, without allocating a view. */
 const textOfKeyAt = (bytes: Uint8Array, from: number, length: number): string =>
   shortTexts[length]?.(bytes, from) ?? latin1Slice.call(bytes, from, from + length);
 
-/** A key as text, by which states know it: its bytes are the code units (latin1), so that text order is byte order. */
+/** A key as a latin1 string, the form in which states index it. String order then equals byte order. */
 export const textOfKey = (key: Uint8Array): string => textOfKeyAt(key, 0, key.length);
 
 /** The inverse of `textOfKey`; the caller owns the bytes. */

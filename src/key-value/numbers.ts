@@ -10,14 +10,14 @@ const longMax = 2n ** 63n - 1n;
 
 const isLong = (n: bigint): boolean => n <= longMax && n >= -longMax - 1n;
 
-/** Of integers within 64 bits, as Redis adds them; only the one way to write an integer is read. */
+/** Adds 64-bit integers as Redis does. Only the canonical decimal form is accepted. */
 export const integerSum = (value: string, by: string): Sum => {
   if (!integer.test(value) || !integer.test(by) || !isLong(BigInt(value))) return { error: 'NOT_AN_INTEGER' };
   const sum = BigInt(value) + BigInt(by);
   return isLong(sum) ? String(sum) : { error: 'OUT_OF_RANGE' };
 };
 
-/** Places behind the point that are kept. */
+/** Decimal places to keep. */
 const places = 17;
 
 const decimal = /^([+-]?)(?=\.?[0-9])([0-9]*)(?:\.([0-9]*))?(?:[eE]([+-]?[0-9]{1,2}))?$/;
@@ -25,7 +25,7 @@ const decimal = /^([+-]?)(?=\.?[0-9])([0-9]*)(?:\.([0-9]*))?(?:[eE]([+-]?[0-9]{1
 /** Digits of the largest number, before the point. */
 const digitsMax = 40;
 
-/** A number in units of its last place, the 17th behind the point; what is smaller is cut off. */
+/** Parses a number into units of 10^-17, truncating further digits. */
 const unitsOf = (text: string): bigint | undefined => {
   const [, sign, whole = '', part = '', exponent = '0'] = decimal.exec(text) ?? [];
   if (sign === undefined) return undefined;
@@ -35,7 +35,7 @@ const unitsOf = (text: string): bigint | undefined => {
   return sign === '-' ? -units : units;
 };
 
-/** Of decimals, exact to 17 places, written without an exponent and without zeros at its end. */
+/** Adds decimals, exact to 17 places. The result has no exponent and no trailing zeros in its fraction. */
 export const decimalSum = (value: string, by: string): Sum => {
   const [a, b] = [unitsOf(value), unitsOf(by)];
   if (a === undefined || b === undefined) return { error: 'NOT_A_NUMBER' };

@@ -1,9 +1,9 @@
-/** Commands and outcomes in the words of the table's model of linearizability (docs/linearizability.md, `table`). */
+/** Translates commands and outcomes for the `table` linearizability model (docs/linearizability.md). */
 import type { Call, Result } from '../checks/linearizability/index.js';
 import { unreachable } from '../spec/prelude.js';
 import type { Command, Outcome } from './commands.js';
 
-/** Bytes as text, a unit each: made here, and not as stores make the names of their keys. */
+/** Bytes as a latin1 string. The checker deliberately does not share the stores' `textOfKey`. */
 export const textIn = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 
@@ -36,14 +36,14 @@ const argsOf = (command: Command): Call['args'] => {
   }
 };
 
-/** A command as that model has it; bytes as text, a unit each. */
+/** Converts a command to a call of the model, with bytes as latin1 strings. */
 export const callOf = (command: Command): Call => ({
   op: command.tag === 'set' ? setNames[command.when] : command.tag,
   key: textIn(command.key),
   args: argsOf(command),
 });
 
-/** An outcome as that model has it. */
+/** Converts an outcome to a result of the model. */
 export const resultOf = (outcome: Outcome): Result => {
   switch (outcome.tag) {
     case 'value':

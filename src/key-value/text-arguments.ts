@@ -10,7 +10,7 @@ export type WithText<C> = C extends Uint8Array
     ? { readonly [Field in keyof C]: WithText<C[Field]> }
     : C;
 
-/** Why an argument is neither of the two. */
+/** The error message for an argument that is neither bytes nor a well-formed string. */
 export const notBytesOrText = 'keys and values must be Uint8Arrays or well-formed strings';
 
 /** Half of a surrogate pair has no UTF-8 form. Encoding would replace it, and so map different keys to one. */
