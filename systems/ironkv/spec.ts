@@ -1,7 +1,7 @@
 /**
- * What clients of IronKV may rely on: one hash table, each write executed at most once, each reply that of an
- * execution. Trusted: read it, with what `src/key-value/applied.ts` says of a command on one key. (IronFleet, SOSP
- * 2015, section 5.2.1; unlike there, exactly-once is part of the spec, and keys may end.)
+ * IronKV's guarantees to clients: there is one hash table, each write executes at most once, and each reply comes from
+ * an execution. This file is trusted, so review it together with `src/key-value/applied.ts`. It follows IronFleet (SOSP
+ * 2015, section 5.2.1), and adds exactly-once semantics and key expiry to the spec.
  */
 import { applied, type Held } from '../../src/key-value/applied.js';
 import { entryBytes, outOfMemory } from '../../src/key-value/quota.js';
@@ -30,8 +30,8 @@ import type { Configuration, Parameters } from './shared/configuration.js';
 import { hostsMax, type KvMessage, type Message, type Session, textOfSession } from './shared/messages.js';
 
 /**
- * Who may answer; the table; which of its keys do not live for ever; which writes were executed; and the outcomes of
- * every execution, by session and seqno. The spec knows no clock.
+ * The spec's state: the hosts that may reply, the table, the keys with a TTL (`mortal`), the executed writes, and the
+ * outcomes of all executions by session and seqno. The spec has no clock.
  */
 export interface KvSpec {
   readonly hosts: PersistentMap<EndPoint, true>;
@@ -54,29 +54,29 @@ export interface SpecVersions {
 /** One atomic step: execute the request in this packet. */
 export interface ExecuteRequest {
   readonly packet: Packet<Message<'request'>>;
-  /** What is left of the TTLs of the keys that do not live for ever, in milliseconds, for those that it concerns. */
+  /** The remaining TTL, in milliseconds, of each key of the command that has one. */
   readonly left?: ReadonlyMap<string, number>;
-  /** Of `together`: the keys have no common owner, so that nothing is changed. */
+  /** For `together`: the keys have no common owner, so nothing changes. */
   readonly apart?: boolean;
   /** The owner lacks memory, so that nothing is changed. Only a write that would grow the table may fail this way. */
   readonly full?: boolean;
-  /** Of `keys`: up to where it looked; null: to the end. */
+  /** For `keys`: the exclusive end of the scan, or null for the end of the key space. */
   readonly next?: string | null;
-  /** Of `version`: the one that the key gets if it has none. */
+  /** For `version`: the version to issue if the key has none. */
   readonly version?: number;
 }
 
-/** The other step: a key that does not live for ever is gone. */
+/** A step in which a key with a TTL expires. */
 export interface EndKey {
   readonly ended: string;
 }
 
-/** Another: a key loses its version without a change. A client that holds the version sees a conflict, and retries. */
+/** A step in which an unchanged key loses its version. A client that holds it sees a conflict, and retries. */
 export interface DropVersion {
   readonly unwatched: string;
 }
 
-/** Another: from now on one more host may answer, as this order says. Clients see nothing of it. */
+/** A step in which an admin command adds a host that may reply. It is invisible to clients. */
 export interface AdmitHost {
   readonly packet: Packet<Message<'member'>>;
 }
@@ -84,12 +84,12 @@ export interface AdmitHost {
 /** Every step of the service. */
 export type KvSpecStep = ExecuteRequest | AdmitHost | EndKey | DropVersion;
 
-/** Which request this is: a client uses a seqno of a session for one request only. */
+/** Identifies a request. A client uses each seqno of a session for only one request. */
 export const requestKey = (session: Session, seqno: number): string => `${textOfSession(session)}#${seqno}`;
 
 /**
- * Which write this is. A client that breaks the rule, and uses a seqno for two keys, has asked for two writes: the
- * owners of the keys need not know of each other.
+ * Identifies a write. If a faulty client uses one seqno for two keys, that counts as two writes, because the keys may
+ * have different owners, and neither need see the other's write.
  */
 export const writeKey = (session: Session, seqno: number, key: string): string =>
   `${requestKey(session, seqno)} ${key}`;
@@ -97,7 +97,7 @@ export const writeKey = (session: Session, seqno: number, key: string): string =
 /** Whether a command may change the table. */
 export const isWrite = (command: Command): boolean => !isRead(command);
 
-/** Whether key and values keep the cluster's limits; what does not is never executed. */
+/** Whether the keys and values are within the cluster's size limits. Otherwise the command never executes. */
 export const withinLimits = (command: Command, { keyBytesMax, valueBytesMax }: Parameters): boolean => {
   const { keyBytes, valueBytes } = longestIn(command);
   return keyBytes <= keyBytesMax && valueBytes <= valueBytesMax;
@@ -105,17 +105,15 @@ export const withinLimits = (command: Command, { keyBytesMax, valueBytesMax }: P
 
 const sameOutcome = eqOf(outcomeSchema);
 
-/** What a command leaves at the keys that it concerns, and tells. */
+/** The entries of a command's keys after it executed, and its outcome. */
 export interface Executed {
   readonly held: ReadonlyMap<string, Held>;
-  /** The keys that it wrote, even with what they held before. */
+  /** The keys that it wrote, even if their values stayed the same. */
   readonly changed?: ReadonlySet<string>;
   readonly outcome: Outcome;
 }
 
-/**
- * Executes a command, but for `keys` and `version`, on what its keys hold at a time. What ended is gone in any case.
- */
+/** Executes any command except `keys` and `version`. Its expired keys are removed, whatever the outcome. */
 export const executedOn = (
   heldAt: (key: string) => Held,
   command: Exclude<Command, { tag: 'keys' | 'version' }>,
@@ -155,7 +153,7 @@ const keysUpTo = (state: KvSpec, from: string, next: string | null): Outcome => 
   return { tag: 'keys', keys: keys.map(bytesOfKey), next: next === null ? null : bytesOfKey(next) };
 };
 
-/** What the request does to the table, if this is how long its keys live. */
+/** The request's effect on the table, given the remaining TTLs in `step`. */
 const resultOf = (state: KvSpec, step: ExecuteRequest, valueBytesMax: number): O.Option<Executed> => {
   const { left = new Map<string, number>(), next = null, apart = false } = step;
   const { command } = step.packet.message;
@@ -208,7 +206,7 @@ const executed = (before: KvSpec, step: ExecuteRequest, p: Parameters): O.Option
   const { held, changed = [], outcome } = result.value;
   let { table, mortal } = state;
   for (const [key, { value, endsAtMs }] of held) {
-    // A copy: a view would keep all of the packet that it came with.
+    // Copy the value, because a view would keep its whole packet alive.
     if (value === undefined) table = table.delete(key);
     else if (value !== table.get(key)) table = table.set(key, new Uint8Array(value));
     mortal = endsAtMs === Infinity ? mortal.delete(key) : mortal.set(key, true);
