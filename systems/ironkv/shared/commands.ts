@@ -1,6 +1,6 @@
 /**
- * What clients of IronKV ask and are told (README.md, "Commands"): the commands of `src/key-value`, several at one
- * moment, and which keys there are. What a command does is said by `spec.ts`.
+ * IronKV's commands and outcomes (README.md, "Commands"): those of `src/key-value`, plus transactions, key scans and
+ * key versions. `spec.ts` defines their semantics.
  */
 import * as kv from '../../../src/key-value/commands.js';
 import { type ExpectedVersion, expectedVersionSchemaOf } from '../../../src/key-value/versions.js';
@@ -19,30 +19,30 @@ export {
 } from '../../../src/key-value/commands.js';
 
 /**
- * Upper bounds of the wire form; a cluster's parameters set lower ones. Keys and values have room above the largest
- * parameters, so that what is a little too long is refused by name and not dropped as malformed.
+ * Limits of the wire format; a cluster's parameters set lower ones. The key and value limits exceed the largest allowed
+ * parameters, so a slightly oversized request gets a specific error instead of being dropped as malformed.
  */
 export const wireMax = {
   keyBytes: 65_536,
   valueBytes: (1 << 24) + 65_536,
-  /** Commands in one `together`, and what it expects. */
+  /** The maximum number of commands in one `together`, and also of its expected values. */
   together: 1024,
   /** Keys in the answer to one `keys`. */
   keys: 1024,
 } as const;
 
-/** What reads. */
+/** A read-only command. */
 export type Read =
   | kv.Read
-  /** Which keys there are from `key` on, at most `count` of them. */
+  /** Lists up to `count` keys, starting at `key`. */
   | { readonly tag: 'keys'; readonly key: Uint8Array; readonly count: number }
   /** The key's version, as a `number`; the key gets one unless it has one. From protocol version 2 on. */
   | { readonly tag: 'version'; readonly key: Uint8Array };
 
-/** What may change the table. */
+/** A command that may change the table. */
 export type Write =
   | kv.Write
-  /** All commands at one moment, if what is expected is so; else none. `key` is that of one of them. */
+  /** Executes all commands atomically if every expectation holds, otherwise none. `key` is one of its keys. */
   | {
       readonly tag: 'together';
       readonly key: Uint8Array;
@@ -58,10 +58,10 @@ export type Write =
       readonly commands: readonly kv.Write[];
     };
 
-/** Several writes at one moment. */
+/** An atomic multi-key write. */
 export type Together = Extract<Write, { tag: 'together' | 'togetherIf' }>;
 
-/** Whether the command has several writes, or none, and conditions. */
+/** Whether the command is a `together` or a `togetherIf`. */
 export const isTogether = (command: Command): command is Together =>
   command.tag === 'together' || command.tag === 'togetherIf';
 
@@ -78,23 +78,23 @@ export type Command = Read | Write;
 /** An operation on one key. */
 export type KeyCommand = kv.Command;
 
-/** One that may change what is there. */
+/** A write to one key. */
 export type KeyWrite = kv.Write;
 
 /** The outcome of a read. */
 export type ReadOutcome =
   | kv.ReadOutcome
-  /** Those up to `next`, from which on there may be more; null: there are none. */
+  /** The keys below `next`. The scan continues at `next`, or is complete if that is null. */
   | { readonly tag: 'keys'; readonly keys: readonly Uint8Array[]; readonly next: Uint8Array | null };
 
-/** What a reply tells. */
+/** The outcome that a reply carries. */
 export type Outcome = kv.WriteOutcome | ReadOutcome;
 
-/** Whether the command changes nothing that is there, whatever that is. */
+/** Whether the command is read-only. */
 export const isRead = (command: Command): command is Read =>
   command.tag === 'keys' || command.tag === 'version' || (!isTogether(command) && kv.isRead(command));
 
-/** The operations on one key each of which a command is made; a key with a condition is read. */
+/** Splits a command into single-key operations. Each condition becomes a `get` of its key. */
 export const partsOf = (command: Command): readonly KeyCommand[] => {
   if (command.tag === 'keys') return [];
   if (command.tag === 'version') return [{ tag: 'get', key: command.key }];

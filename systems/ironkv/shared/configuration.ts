@@ -11,7 +11,10 @@ import { E } from '../../../src/spec/prelude.js';
 import { hostsMax, wireMax } from './messages.js';
 import type { Sizes } from './sizes.js';
 
-/** Tunable numbers: default, least, most, meaning; what is not a node's own business is the same on every node. */
+/**
+ * Each parameter's default, minimum, maximum and description. Those marked `own` are node-local; the others must be
+ * identical on every node.
+ */
 export const parameterTable = {
   keyBytesMax: [4096, 1, 4096, 'bytes of the longest key'],
   valueBytesMax: [1 << 24, 32, 1 << 24, 'bytes of the longest value'],
@@ -56,21 +59,21 @@ export const parameterTable = {
 /** A value for each of `parameterTable`. */
 export type Parameters = ParametersIn<typeof parameterTable>;
 
-/** The defaults. A delegate is small and others follow after a rest, so that a move delays other requests little. */
+/** The defaults. Delegates are small and have pauses between them, so that a move barely delays requests. */
 export const defaultParameters: Parameters = defaultsIn(parameterTable);
 
 /** The cluster as its hosts know it. */
 export interface Configuration {
-  /** A host's index is its place here. The first owns every key at the start. */
+  /** The initial hosts, by index. The first owns every key at the start. */
   readonly hosts: readonly EndPoint[];
-  /** Others in the cluster's file. A host that waits to join believes them too: all of `hosts` may have left. */
+  /** The other configured hosts. They too may introduce a joining host, because all of `hosts` may have left. */
   readonly joined?: readonly EndPoint[];
-  /** Whether hosts are replicated groups. A host that waits to join then believes every group. */
+  /** Whether hosts are replicated groups. Any group may then introduce a joining host. */
   readonly grouped?: true;
-  /** Who may move ranges, apart from hosts. */
+  /** The addresses that may send admin commands. Hosts may move ranges too. */
   readonly administrators: readonly EndPoint[];
   readonly parameters: Parameters;
-  /** Of the host code; its own unless given. */
+  /** Overrides the host code's internal size thresholds. */
   readonly sizes?: Partial<Sizes>;
 }
 
@@ -78,7 +81,7 @@ const mistakesInParameters = (chosen: Readonly<Record<string, number>>): readonl
   const mistakes = [...parameterMistakes(parameterTable, chosen)];
   const { keyBytesMax, rangesPerStatusMax, movesMax, resendMs, resendMsMax } = { ...defaultParameters, ...chosen };
   if (resendMs > resendMsMax) mistakes.push(`resendMs (${resendMs}) must not exceed resendMsMax (${resendMsMax})`);
-  // Two keys of a range, two of a move, and the cuts: a status must fit a message whatever the keys.
+  // A status has two keys per range, two per move and one per cut. It must fit in a message with the longest keys.
   const statusBytes = (2 * rangesPerStatusMax + 2 * movesMax + wireMax.cuts) * keyBytesMax;
   if (statusBytes > statusKeyBytesMax) {
     mistakes.push(
@@ -86,7 +89,7 @@ const mistakesInParameters = (chosen: Readonly<Record<string, number>>): readonl
     );
   }
   const { sessionsPerMessageMax, sessionWindowMax } = { ...defaultParameters, ...chosen };
-  // What a host tells another must fit a message even when every session has every seqno of its window outstanding.
+  // Session data must fit in a message even if every session has a full window of records.
   if (sessionsPerMessageMax * sessionWindowMax > recordsPerMessageMax) {
     mistakes.push(
       `sessionsPerMessageMax times sessionWindowMax is ${sessionsPerMessageMax * sessionWindowMax}, but must be at most ${recordsPerMessageMax}: lower one of them`,
@@ -98,7 +101,7 @@ const mistakesInParameters = (chosen: Readonly<Record<string, number>>): readonl
 /** Records in one message between hosts, at up to 14 bytes each. */
 const recordsPerMessageMax = 1 << 19;
 
-/** Bytes of keys in one status; the longest value has as many. */
+/** The maximum bytes of keys in one status. It equals the largest value size. */
 const statusKeyBytesMax = 1 << 24;
 
 /** Makes a configuration; `Left` has one sentence for each mistake. */

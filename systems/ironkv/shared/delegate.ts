@@ -1,14 +1,11 @@
-/** The message that carries a piece of a move, and what tells its recipient that it has what the sender had. */
+/** The message that carries a piece of a move, and the digest with which the recipient verifies it. */
 import { everyTurn, valueDigest } from '../../../src/protocol/maps/value-digest.js';
 import type { Body } from './messages.js';
 
 /** A piece of a move. */
 export type Delegate = Extract<Body, { tag: 'delegate' }>;
 
-/**
- * The digest of a range with all its pairs and ttls, by which both hosts of a move compare them (README.md,
- * "Messages").
- */
+/** The digest of a range with its pairs and TTLs. Sender and recipient both compute it (README.md, "Messages"). */
 export const digestOf = ({ lo, hi, pairs, ttls }: Pick<Delegate, 'lo' | 'hi' | 'pairs' | 'ttls'>): number =>
   valueDigest([lo, hi, pairs, ttls], everyTurn);
 

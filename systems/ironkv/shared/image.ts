@@ -16,7 +16,7 @@ interface WireKey {
 
 const pieceKeysMax = 65_536;
 
-/** Bytes that count for a key beside its text and its value. */
+/** The size charged per key in addition to its text and value. */
 const keyOverheadBytes = 16;
 
 const pieceCodec = codecOf(

@@ -6,15 +6,15 @@ import { natMax } from '../../../src/spec/nat.js';
 import * as commands from './commands.js';
 
 /**
- * A client's session: identity for ever. The opener is the host with index `number mod 256`; `nonce` keeps others from
- * guessing it.
+ * A client's session ID, which is never reused. The host with index `number mod 256` opened it. `nonce` prevents other
+ * clients from guessing the ID.
  */
 export interface Session {
   readonly number: number;
   readonly nonce: number;
 }
 
-/** A session as text, by which states know it: equal for equal sessions. */
+/** A session ID as a string, for use as a map key. */
 export const textOfSession = ({ number, nonce }: Session): string => `${number}.${nonce}`;
 
 /** The inverse of `textOfSession`. */
@@ -23,10 +23,10 @@ export const sessionOfText = (text: string): Session => {
   return { number, nonce };
 };
 
-/** The openers that a session's number can name; hosts of a cluster, at most. */
+/** The maximum number of hosts, which is how many openers a session number can encode. */
 export const hostsMax = 256;
 
-/** Sessions that a host can open: their counts, `number div 256`, lie below. */
+/** How many sessions a host can open. A session's count, `number div 256`, is below this. */
 export const opensMax = 2 ** 44;
 
 const refusals = [
@@ -38,16 +38,13 @@ const refusals = [
   'SESSION_EXPIRED',
 ] as const;
 
-/**
- * Why a request is not executed by the host that says so. Only after `SESSION_EXPIRED` may it have been executed
- * before.
- */
+/** Why a host did not execute this copy of a request. With `SESSION_EXPIRED`, an earlier copy may have executed. */
 export type Refusal = (typeof refusals)[number];
 
-/** The answers to a `shard`: it runs, it is complete, or why it was refused. */
+/** The reply to a `shard`: in progress, complete, or the reason for a refusal. */
 export type ShardVerdict = 'moving' | 'done' | ShardRefusal;
 
-/** Why nothing is moved. */
+/** Why a move was refused or cancelled. */
 export type ShardRefusal =
   | 'NOT_ADMINISTRATOR'
   | 'BAD_RANGE'
@@ -59,27 +56,27 @@ export type ShardRefusal =
   | 'ALREADY_MOVING'
   | 'TOO_MANY_MOVES';
 
-/** In the order in which a host goes through them. */
+/** The membership statuses, in the order in which a host passes through them. */
 export const standings = ['member', 'leaving', 'left'] as const;
 
-/** What a host is to the cluster. It only goes on, from the first to the last. */
+/** A host's membership status. It never goes back to an earlier one. */
 export type Standing = (typeof standings)[number];
 
-/** A host of the cluster. Its place among them is its index, for good, and no address stands there twice. */
+/** A host in the roster. Its position there is its permanent index, and its address is unique. */
 export interface HostEntry {
   readonly address: EndPoint;
-  /** Its public key, where the cluster has keys and it has joined; else empty. */
+  /** The public key with which it joined. Empty for an initial host, and in a cluster without keys. */
   readonly key: string;
   readonly standing: Standing;
 }
 
-/** All hosts that there ever were, by index, and how often that has changed. */
+/** All current and former hosts, by index. `version` counts the changes. */
 export interface Roster {
   readonly version: number;
   readonly hosts: readonly HostEntry[];
 }
 
-/** What an administrator wants of a host's place in the cluster. */
+/** A membership change that an administrator can request. */
 export type MemberChange = 'join' | 'leave';
 
 const memberRefusals = [
@@ -93,10 +90,10 @@ const memberRefusals = [
   'LAST_HOST',
 ] as const;
 
-/** Why nothing is changed. */
+/** Why a membership change was refused. */
 export type MemberRefusal = (typeof memberRefusals)[number];
 
-/** The answers to a `member`: not all hosts know it yet, they do, or why it was refused. */
+/** The reply to a `member`: still in progress, known to all hosts, or the reason for a refusal. */
 export type MemberVerdict = 'changing' | 'done' | MemberRefusal;
 
 /** An executed write of a session, and its outcome. */
@@ -105,7 +102,7 @@ export interface WriteRecord {
   readonly outcome: commands.WriteOutcome;
 }
 
-/** What a host tells another about a session. */
+/** A session's data, as sent from one host to another. */
 export interface Knowledge {
   readonly session: Session;
   readonly floor: number;
@@ -119,18 +116,17 @@ export interface Pair {
   readonly value: Uint8Array;
 }
 
-/** What is left of the TTL of a pair's key: `pair` is its place among the pairs. */
+/** The remaining TTL of the pair at index `pair` of a delegate. */
 export interface Ttl {
   readonly pair: number;
   readonly leftMs: number;
 }
 
-/** What travels between hosts by single delivery. */
+/** The payload of a message on the reliable, ordered stream between two hosts. */
 export type Body =
   /**
-   * The keys from `lo` up to `hi` (null: to the end) are to be yours; `pairs` are all that are present, ascending, and
-   * `ttls` those of them that do not live for ever, ascending by pair. The digest is of all these, as the sender had
-   * them.
+   * A piece of a move: the range `[lo, hi)`, unbounded if `hi` is null. `pairs` has all its pairs and `ttls` their
+   * TTLs, both ascending. The sender computes `digest` from these four fields.
    */
   | {
       readonly tag: 'delegate';
@@ -142,64 +138,62 @@ export type Body =
       readonly horizons: readonly number[];
       readonly sessions: readonly Knowledge[];
     }
-  /** Of the delegates that you acknowledged, up to this seqno, all are yours now but those that I took back. */
+  /** The recipient now owns the pieces with seqnos up to `upTo`, except those in `takenBack`. */
   | { readonly tag: 'settle'; readonly upTo: number; readonly takenBack: readonly number[] }
-  /** What would not fit the next delegate. */
+  /** Session data that does not fit in the next delegate. */
   | { readonly tag: 'inform'; readonly horizons: readonly number[]; readonly sessions: readonly Knowledge[] }
-  /** My sessions with a count below `bound` may be used; of yours, those with a number below `horizon` are expired. */
+  /**
+   * The sender's sessions with a count below `bound` may be used. The receiver's sessions with a number below `horizon`
+   * are expired.
+   */
   | { readonly tag: 'announce'; readonly bound: number; readonly horizon: number }
-  /** These are the hosts, and of each the count below which its sessions may be used. */
+  /** The roster, and for each host the count below which its sessions may be used. */
   | { readonly tag: 'introduce'; readonly roster: Roster; readonly bounds: readonly number[] }
-  /** I have left. Keys that I was believed to have are where my map says. */
+  /** The sender has left. Its map says where its keys went. */
   | { readonly tag: 'farewell'; readonly map: readonly Claim[] };
 
-/** From `lo` up to the next one's `lo`, every key belongs to the host with this index, as far as the sender knows. */
+/** An entry of the sender's delegation map: `host` owns the keys from `lo` up to the next entry's `lo`. */
 export interface Claim {
   readonly lo: Uint8Array;
   readonly host: number;
 }
 
-/** A key above the lowest one of a range, and how many of the range's requests were for keys below it. */
+/** A split point above a range's lower bound, with the number of the range's requests for keys below it. */
 export interface Cut {
   readonly key: Uint8Array;
   readonly below: number;
 }
 
-/** What the host that answers knows about the load of a range of its own. */
+/** The load that a host reports for a range that it owns. */
 export interface Load {
   readonly requests: number;
   readonly keys: number;
   readonly bytes: number;
   /**
-   * Ascending; between two of them lies a small part of the host's load, or a single busy key. Empty where the host has
-   * seen too little.
+   * Ascending split points. Each interval has a small share of the host's load, or a single hot key. Empty if the host
+   * has sampled too few requests.
    */
   readonly cuts: readonly Cut[];
 }
 
-/** What a host refused or sent elsewhere since it started, for its operators: no part of the protocol's state. */
+/** Metrics on the messages that a host has refused or redirected since it started. They are not protocol state. */
 export interface KvCounters {
-  /** Packets of hosts' kinds whose source is no host. */
+  /** Host-to-host messages from unauthorized senders. */
   readonly strangers: number;
-  /**
-   * Bodies of peers that no host sends which follows README.md, or that are not what was sent, and all that seem to
-   * come from the host itself: they change nothing.
-   */
+  /** Invalid or corrupted bodies from peers, and any `deliver` from the host's own address. All are ignored. */
   readonly delegatesRefused: number;
-  /**
-   * Orders of others than administrators, and orders refused for what they ask. Repetitions of the latter do not count.
-   */
+  /** Unauthorized and refused `shard` commands. Retries of a refused command do not count. */
   readonly shardsRefused: number;
-  /** Without those that come too late, from which clients learn the host's time. */
+  /** Excludes `TOO_LATE`, which clients use to learn the host's time. */
   readonly requestsRefused: number;
   readonly requestsRedirected: number;
-  /** Requests ignored, as their session is not announced: early ones, which their clients repeat, or invented ones. */
+  /** Requests ignored because their session is not announced. They are early (the client retries) or forged. */
   readonly requestsUnannounced: number;
 }
 
-/** What a host says of itself in a `status` that does not follow from its state. Nothing rests on it. */
+/** The parts of a `status` that the protocol state does not determine. No step depends on them. */
 export interface Observed {
-  /** Of the host's own ranges in the answer, in order. */
+  /** One load for each owned range in the reply, in order. */
   readonly loads: readonly Load[];
   readonly counters: KvCounters;
 }
@@ -212,7 +206,7 @@ export interface RangeStatus {
   readonly load: Load | null;
 }
 
-/** A move under way; `next` is the lowest key not handed over, null once all are. */
+/** A move in progress. `next` is the lowest key not yet sent, or null once all are sent. */
 export interface MoveStatus {
   readonly administrator: EndPoint;
   readonly seqno: number;
@@ -221,7 +215,7 @@ export interface MoveStatus {
   readonly recipient: number;
 }
 
-/** Every message of the system, in the order of README.md. `time` and `until`: of the host's clock, in milliseconds. */
+/** Every IronKV message. `time` and `until` are milliseconds on the host's clock. */
 export type KvMessage =
   | {
       readonly tag: 'request';
@@ -295,7 +289,7 @@ export type KvMessage =
 /** One message of a kind. */
 export type Message<T extends KvMessage['tag']> = Extract<KvMessage, { tag: T }>;
 
-/** The kinds that clients and administrators send; a packet of another kind whose source is no host was forged. */
+/** The kinds that clients and administrators send. Any other kind from a sender that is not a host is forged. */
 export const clientKinds: readonly KvMessage['tag'][] = [
   'request',
   'open',
@@ -308,7 +302,7 @@ export const clientKinds: readonly KvMessage['tag'][] = [
 /** Upper bounds of the wire form; a cluster's parameters set lower ones. */
 export const wireMax = {
   ...commands.wireMax,
-  /** The largest nonce: one of fewer bits could be guessed in a day of datagrams. */
+  /** The largest nonce. A shorter nonce could be guessed by sending datagrams for a day. */
   nonce: natMax,
   pairs: 65_536,
   sessions: 65_536,
@@ -322,9 +316,7 @@ export const wireMax = {
   publicKey: 64,
 } as const;
 
-/**
- * The largest seqno and session number: its successor is a natural too, so that nobody can make a host count beyond.
- */
+/** The largest seqno and session number. Its successor is still valid, so no sender can cause an overflow. */
 const countedMax = natMax - 1;
 
 const sessionWords: Schema<Session> = schema((S) =>
@@ -503,8 +495,8 @@ export const kvSchemaOf = (version: number): Schema<KvMessage> =>
     }),
   );
 
-/** The one description of every message. */
+/** The schema of all messages at this build's protocol version. */
 export const kvSchema: Schema<KvMessage> = kvSchemaOf(protocolVersion);
 
-/** Messages to bytes and back. */
+/** Encodes and decodes messages. */
 export const kvCodec = codecOf(kvSchema);

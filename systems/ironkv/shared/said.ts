@@ -1,6 +1,6 @@
 /**
- * What clients and administrators say in stories: `open`, `SESSION.NONCE SEQNO set KEY VALUE`, the same with `get KEY`,
- * and `shard SEQNO FROM TO @HOST`, where `TO` is `end` for the last key.
+ * Parses the requests in scenarios: `open`, `SESSION.NONCE SEQNO set KEY VALUE`, the same with `get KEY`, and
+ * `shard SEQNO FROM TO @HOST`. A `TO` of `end` means the end of the key space.
  */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { KvMessage } from './messages.js';
@@ -10,7 +10,7 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const request = /^(\d+)\.(\d+) (\d+) (set|get) (\w+)(?: (\w+))?$/;
 const shard = /^shard (\d+) (\w+) (\w+) (\S+)$/;
 
-/** The message of these words; `undefined` where they are none. */
+/** Parses `words` into a message. Returns `undefined` if they match none of the forms above. */
 export const said = (words: string): KvMessage | undefined => {
   if (words === 'open') return { tag: 'open', nonce: 7 };
   const [, count, from = '', to = '', host] = shard.exec(words) ?? [];

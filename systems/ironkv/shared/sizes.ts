@@ -1,27 +1,27 @@
 /**
- * From which sizes on the host code does the same in another way. Nobody else can tell, so that no operator has a say
- * in them; a simulation draws them small, so that a short run takes every way.
+ * Internal thresholds at which the host code changes strategy. They do not affect correctness, so operators cannot set
+ * them. Simulations pick small values, so that a short run covers every path.
  */
 
 import { versionsKept } from '../../../src/key-value/versions.js';
 
-/** What a host has unless told otherwise. */
+/** The production values. */
 export const defaultSizes = {
-  /** Keys of a chunk of the table, at most: an even number. A full one is cut in two. */
+  /** The maximum number of keys in a table chunk. It must be even, because a full chunk is split in half. */
   chunkKeysMax: 256,
-  /** Neighbouring chunks with no more keys than this in sum are joined, so that deletions leave no crumbs. */
+  /** Adjacent chunks with at most this many keys in total are merged, so that deletions leave no tiny chunks. */
   chunkKeysMin: 64,
-  /** Stores that the log of sessions may hold beyond two for each session before it is made short again. */
+  /** The session log is compacted once it has this many entries more than two per session. */
   logSlack: 1024,
-  /** Keys kept of one period, of which its load is told. */
+  /** The number of keys sampled per period for load reports. */
   sampleMax: 2048,
-  /** Keys that one step looks at for those that ended. */
+  /** The number of keys that one step checks for expiry. */
   lookedAtMax: 8,
-  /** Bytes of the memory that small values share. */
+  /** The size of a slab, a buffer that small values share. */
   slabBytes: 4096,
-  /** Bytes of the longest value that lies there: little of a slab is lost at its end. */
+  /** The longest value stored in a slab. This bounds the space wasted at a slab's end. */
   slabValueBytesMax: 512,
-  /** Key versions from which on the oldest are dropped. */
+  /** The number of key versions to keep before the oldest are dropped. */
   versionsKept,
 } as const;
 
