@@ -9,7 +9,6 @@ import { mayOpen } from './roster.js';
 import { openerOf, withHorizons } from './sessions.js';
 import { type Effect, type HostState, type Peer, packetTo } from './state.js';
 
-/** The element at `index` replaced. */
 const withAt = (numbers: readonly number[], index: number, value: number): readonly number[] =>
   numbers.map((number, i) => (i === index ? value : number));
 
@@ -19,13 +18,13 @@ export const isAnnounced = ({ bounds }: HostState, session: Session): boolean =>
   return bound !== undefined && Math.floor(session.number / hostsMax) < bound;
 };
 
-/** The lowest count that is neither given out nor expired. */
+/** The lowest session count that is neither issued nor expired. */
 const nextCount = ({ counts, horizons, index }: HostState): number => {
   const horizon = horizons[index] ?? 0;
   return horizon <= index ? counts.opened : Math.max(counts.opened, Math.ceil((horizon - index) / hostsMax));
 };
 
-/** A session for whoever asks, with more announced where few are left. */
+/** Opens a session for any client, and raises this host's bound if few announced numbers remain. */
 export const processOpen = (s: HostState, { source, message }: Packet<Message<'open'>>, now: number): Effect => {
   const { index } = s;
   if (!mayOpen(s)) return { state: s, sends: [] };
@@ -44,7 +43,7 @@ export const processOpen = (s: HostState, { source, message }: Packet<Message<'o
   };
 };
 
-/** What is to be announced to a peer; `undefined` where it was. */
+/** The pending announcement for a peer, or `undefined` if the latest was already sent. */
 export const announcementTo = (
   { bounds, horizons, index }: HostState,
   to: number,
@@ -54,7 +53,7 @@ export const announcementTo = (
   return announced < bound || warned < horizon ? { tag: 'announce', bound, horizon } : undefined;
 };
 
-/** The state that has accepted an announcement of the host with index `from`. */
+/** Applies an announcement from the host with index `from`. */
 export const heard = (s: HostState, from: number, bound: number, horizon: number): HostState => {
   const { index } = s;
   const bounds = bound > (s.bounds[from] ?? 0) ? withAt(s.bounds, from, bound) : s.bounds;

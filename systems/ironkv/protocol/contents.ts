@@ -1,4 +1,4 @@
-/** What a host holds of its keys, and what commands do to it (README.md, "Commands"). */
+/** Executes commands on a host's stored keys (README.md, "Commands"). */
 import { applied, type Bounds, isOver } from '../../../src/key-value/applied.js';
 import type { Outcome as KeyOutcome } from '../../../src/key-value/commands.js';
 import { charged, exceeds, outOfMemory, type Quota } from '../../../src/key-value/quota.js';
@@ -26,7 +26,7 @@ export type Contents = Pick<HostState, 'table' | 'ends' | 'quota'>;
 const contentsOf = (table: Contents['table'], ends: Contents['ends'], quota: Quota | undefined): Contents =>
   quota === undefined ? { table, ends } : { table, ends, quota };
 
-/** What a command leaves and tells. */
+/** The state and contents after a command, and its outcome. */
 export interface Result {
   /** The state with its key versions updated, and its contents as they were. */
   readonly state: HostState;
@@ -34,14 +34,14 @@ export interface Result {
   readonly outcome: Outcome;
 }
 
-/** When a key ends; never, as a rule. */
+/** A key's expiry time, or `Infinity` if it has no TTL. */
 export const endOf = ({ ends }: Pick<Contents, 'ends'>, key: string): number =>
   ends.size === 0 ? Infinity : (ends.get(key) ?? Infinity);
 
 const withEnd = ({ ends }: Pick<Contents, 'ends'>, key: string, endsAtMs: number): Contents['ends'] =>
   endsAtMs === Infinity ? ends.delete(key) : ends.set(key, endsAtMs);
 
-/** Without these keys, which must be distinct. */
+/** Removes these keys, which must be distinct. */
 export const withoutKeys = ({ table, ends, quota }: Contents, keys: readonly string[]): Contents => ({
   ...(quota && { quota: keys.reduce((left, key) => charged(left, key, table.get(key), undefined) ?? left, quota) }),
   table: table.withMutations((draft) => {
@@ -52,15 +52,15 @@ export const withoutKeys = ({ table, ends, quota }: Contents, keys: readonly str
   }),
 });
 
-// `Object.is` does not look into the value of before, which lies cold in memory.
+// Uses `Object.is` to avoid touching the old value, which is unlikely to be in the CPU cache.
 const kept = (made: Uint8Array | undefined, before: Uint8Array | undefined): Uint8Array | undefined =>
-  // A copy: what came with a message is a view of it, of which one value would keep all.
+  // A value from a message is a view, which would keep the whole message alive.
   made === undefined || Object.is(made, before) ? made : ownCopy(made);
 
-/** A table under change: a draft, or what stands for one. */
+/** A mutable table: a draft, or an adapter with the same `update`. */
 type Table = Pick<OrderedDraft<Uint8Array>, 'update'>;
 
-/** Commands on single keys, one after the other at one moment. */
+/** Executes a sequence of single-key commands at one clock reading. */
 class Moment {
   ends: Contents['ends'];
   quota: Quota | undefined;
@@ -77,7 +77,7 @@ class Moment {
     this.#bounds = { timeMs, valueBytesMax: constants.configuration.parameters.valueBytesMax };
   }
 
-  /** Finds and replaces in one walk. `key` is the text of the command's. */
+  /** Looks up and replaces the value in one traversal. `key` is the command's key as text. */
   execute(command: KeyCommand, key: string): Outcome {
     const endsBefore = endOf(this, key);
     let outcome: KeyOutcome | undefined;
@@ -100,7 +100,7 @@ const afterChanges = (s: HostState, changed: readonly string[] | undefined): Hos
 
 const onKey = (s: HostState, command: KeyCommand, timeMs: number): Result => {
   let { table } = s;
-  // A draft of one change costs more than the change.
+  // For a single change, creating a draft would cost more than the change itself.
   const update: Table['update'] = (key, change) => {
     table = table.update(key, change);
   };
@@ -116,7 +116,7 @@ const versionAt = (s: HostState, key: Uint8Array, timeMs: number): Result => {
   return { state, contents: read.contents, outcome: { tag: 'number', number: version } };
 };
 
-/** Commands whose keys are all mine, on one draft; or none of them. Their keys that ended are removed either way. */
+/** Executes all commands or none. If this host owns all the keys, the expired ones are removed either way. */
 const together = (s: HostState, command: Together, timeMs: number): Result => {
   const { expected, commands } = command;
   const keys = commands.map(({ key }) => textOfKey(key));
@@ -149,7 +149,7 @@ const together = (s: HostState, command: Together, timeMs: number): Result => {
   return { state: afterChanges(s, changed), contents: contentsOf(table, ends, quota), outcome: { tag: 'done', done } };
 };
 
-/** The first keys of a range, from one on; those that ended are removed on the way. */
+/** Lists the first `count` keys of a range, and removes the expired keys that it passes. */
 const keysIn = (s: HostState, { lo, hi }: KeyRange, count: number, timeMs: number): Result => {
   const keys: string[] = [];
   const over: string[] = [];
@@ -178,7 +178,7 @@ const withinQuota = (s: HostState, command: Command, timeMs: number, result: Res
   return { state: withoutVersions(s, expired), contents, outcome: outOfMemory(command) };
 };
 
-/** Executes a command whose key lies in `range`, which is mine, when the host's clock reads `nowMs`. */
+/** Executes a command whose key is in the owned `range`, when the host's clock reads `nowMs`. */
 export const resultOf = (s: HostState, command: Command, range: KeyRange, nowMs: number): Result => {
   const timeMs = ttlTime(s, nowMs);
   switch (command.tag) {
@@ -194,7 +194,7 @@ export const resultOf = (s: HostState, command: Command, range: KeyRange, nowMs:
   }
 };
 
-/** `undefined` unless this key has ended. */
+/** Removes an expired key. Returns `undefined` if the key has not expired. */
 export const buried = (s: HostState, now: number, key: string) =>
   isOver({ endsAtMs: endOf(s, key) }, ttlTime(s, now))
     ? { state: { ...withoutVersions(s, [key]), ...withoutKeys(s, [key]) }, sends: [] }

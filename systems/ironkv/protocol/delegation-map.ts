@@ -42,13 +42,10 @@ export const rangeAt = (map: DelegationMap, position: number): KeyRange => ({
   hi: map[position + 1]?.lo ?? null,
 });
 
-/** Whether `bound`, an upper one, is above `key`. */
+/** Whether the upper bound `bound` is above `key`. */
 export const isAbove = (bound: string | null, key: string): boolean => bound === null || key < bound;
 
-/**
- * Whether all keys of the range, which is not empty, belong to `host`. No two neighbours name one host, so it lies in
- * one entry.
- */
+/** Whether `host` owns all of a non-empty range. Adjacent entries name different hosts, so one must cover it. */
 export const ownsAll = (map: DelegationMap, { lo, hi }: KeyRange, host: number): boolean => {
   const position = positionOf(map, lo);
   if ((map[position] as MapEntry).host !== host) return false;
@@ -56,7 +53,7 @@ export const ownsAll = (map: DelegationMap, { lo, hi }: KeyRange, host: number):
   return end === null || (hi !== null && hi <= end);
 };
 
-/** Whether some key of the range, which is not empty, belongs to `host`. Costs the entries that the range meets. */
+/** Whether `host` owns any key of a non-empty range. Linear in the number of overlapping entries. */
 export const ownsSome = (map: DelegationMap, { lo, hi }: KeyRange, host: number): boolean => {
   for (let position = positionOf(map, lo); position < map.length; position++) {
     const entry = map[position] as MapEntry;
@@ -66,10 +63,10 @@ export const ownsSome = (map: DelegationMap, { lo, hi }: KeyRange, host: number)
   return false;
 };
 
-/** Whether two ranges, neither of them empty, have a key in common. */
+/** Whether two non-empty ranges overlap. */
 export const meet = (a: KeyRange, b: KeyRange): boolean => isAbove(b.hi, a.lo) && isAbove(a.hi, b.lo);
 
-/** The map that gives the range, which is not empty, to `host`, and is otherwise the same. */
+/** Returns the map with a non-empty range assigned to `host`. */
 export const given = (map: DelegationMap, { lo, hi }: KeyRange, host: number): DelegationMap => {
   const first = positionOf(map, lo);
   const last = hi === null ? map.length : positionOf(map, hi);
@@ -81,7 +78,7 @@ export const given = (map: DelegationMap, { lo, hi }: KeyRange, host: number): D
   };
   append({ lo, host });
   const [head, ...rest] = after;
-  // Of the entry that reaches across `hi`, what is above stays with its owner.
+  // The keys from `hi` on keep their owner, even if their entry starts inside the range.
   if (hi !== null && head !== undefined) append({ lo: hi, host: head.host });
   for (const entry of rest) append(entry);
   return next;

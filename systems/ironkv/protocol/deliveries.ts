@@ -1,4 +1,6 @@
-/** Single delivery between hosts (README.md, "deliver", "ack", "introduce", "announce", "farewell", "resend"). */
+/**
+ * Reliable, ordered streams between hosts (README.md, "deliver", "ack", "introduce", "announce", "farewell", "resend").
+ */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add, successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
@@ -20,7 +22,7 @@ import {
 import { learned } from './sessions.js';
 import { type Effect, type HostState, type Move, type Peer, packetTo, unackedKey } from './state.js';
 
-/** What a told session takes of a body, and each of its records. */
+/** The size that each session, and each of its records, adds to a body. */
 const knowledgeBytes = 16;
 
 const sizeOf = (body: Body): number => {
@@ -31,12 +33,12 @@ const sizeOf = (body: Body): number => {
   return bytes;
 };
 
-/** Who has a list of hosts that is older than mine may tell of fewer openers. */
+/** A sender with an older roster may report fewer horizons than this host has. */
 const hasWrongHorizons = (s: HostState, from: number, horizons: readonly number[]): boolean =>
   horizons.length > s.horizons.length ||
   (horizons.length < s.horizons.length && (s.peers.get(from)?.knows ?? 0) >= s.roster.version);
 
-/** Whether no host that follows the rules sends it as the next body, or it is not what was sent. */
+/** Whether the body is invalid: it is corrupted, or no correct host would send it next. */
 const isWrong = (s: HostState, from: number, body: Body): boolean => {
   switch (body.tag) {
     case 'announce':
@@ -56,7 +58,7 @@ const isWrong = (s: HostState, from: number, body: Body): boolean => {
   }
 };
 
-/** The state that has accepted body `seqno` of a peer's stream. */
+/** Applies body `seqno` of a peer's stream. */
 const accepted = (
   s: HostState,
   from: number,
@@ -79,14 +81,14 @@ const accepted = (
   }
 };
 
-/** The peer at an end point, with its index; `undefined` for anybody else. */
+/** The peer at an address, with its index; `undefined` for any other sender. */
 const peerAt = (s: HostState, source: EndPoint): { readonly index: number; readonly peer: Peer } | undefined => {
   const index = indexOfHost(s, source);
   const peer = index < 0 ? undefined : s.peers.get(index);
   return peer && { index, peer };
 };
 
-/** A message of a peer's stream; from anybody else it is consumed without effect. */
+/** Handles a message of a peer's stream. Messages from unknown senders are ignored. */
 export const processDeliver = (
   before: HostState,
   { source, message }: Packet<Message<'deliver'>>,
@@ -103,12 +105,12 @@ export const processDeliver = (
       : { tag: 'ack', seqno: upTo };
     return { state, sends: [packetTo(s, source, answer)] };
   };
-  // Who has left had said all, and goes on asking until it knows that it was heard.
+  // A host that has left has nothing new to send, but it retransmits until it gets an ack.
   if (sender === undefined)
     return standingOf(s, indexOfHost(s, source)) === 'left' ? ack(s, seqno) : { state: s, sends: [] };
   const { index: from, peer } = sender;
   if (seqno <= peer.received) return ack(s, peer.received);
-  // One that came too early will be sent again: only the next may be accepted, or one would be lost.
+  // Acks are cumulative, so accepting a body past a gap would lose the missing one. The sender will retransmit.
   if (seqno !== successor(peer.received)) return { state: s, sends: [] };
   if (isWrong(s, from, body)) return { state: s, sends: [] };
   if (body.tag === 'farewell') return ack(leftBy(s, from, body.map), seqno);
@@ -117,7 +119,7 @@ export const processDeliver = (
   return ack({ ...state, peers: state.peers.set(from, heardFrom) }, seqno);
 };
 
-/** An ack of the stream to a peer; from anybody else it is consumed without effect. */
+/** Handles a peer's ack. Acks from other senders are ignored. */
 export const processAck = (s: HostState, { source, message: { seqno } }: Packet<Message<'ack'>>): Effect => {
   const sender = peerAt(s, source);
   if (sender === undefined || seqno <= sender.peer.acked || seqno > sender.peer.sent) return { state: s, sends: [] };
@@ -148,7 +150,7 @@ export const processFullAck = (s: HostState, packet: Packet<Message<'takeBack'>>
 
 const addressOf = ({ roster }: HostState, index: number): EndPoint => (roster.hosts[index] as HostEntry).address;
 
-/** Sends a body, and keeps it until it is acked; `peer` is that at `to`, with what else changes. */
+/** Sends a body and keeps it until it is acked. `peer` is the entry for `to`, including the caller's changes. */
 export const send = (s: HostState, to: number, peer: Peer, body: Body, now: number): Effect => {
   const { resendMs } = s.constants.configuration.parameters;
   const seqno = successor(peer.sent);
@@ -168,17 +170,17 @@ export const send = (s: HostState, to: number, peer: Peer, body: Body, now: numb
 export const hasRoom = (s: HostState, { sent, acked }: Peer): boolean =>
   sent - acked < s.constants.configuration.parameters.deliveriesMax;
 
-/** `undefined` where the peer was told, or may not be sent more. */
+/** The `announce` action. Disabled if there is nothing new to announce, or the peer has no room. */
 export const announced = (s: HostState, now: number, to: number): Effect | undefined => {
   const peer = s.peers.get(to);
   if (peer === undefined || !hasRoom(s, peer)) return undefined;
-  // A new host may not know me before it has my list.
+  // A new host may not recognize this sender until it has received the sender's roster.
   if (peer.introduced === 0 && s.roster.version > 0) return undefined;
   const body = announcementTo(s, to, peer);
   return body && send(s, to, { ...peer, announced: body.bound, warned: body.horizon }, body, now);
 };
 
-/** `undefined` where the peer was told which hosts there are, or may not be sent more. */
+/** The `introduce` action. Disabled if the peer was already sent this roster, or has no room. */
 export const introduced = (s: HostState, now: number, to: number): Effect | undefined => {
   const peer = s.peers.get(to);
   if (peer === undefined || !hasRoom(s, peer)) return undefined;
@@ -186,7 +188,7 @@ export const introduced = (s: HostState, now: number, to: number): Effect | unde
   return body && send(s, to, { ...peer, introduced: s.roster.version }, body, now);
 };
 
-/** `undefined` where this host does not leave, or not yet, or told the peer so, or may not send it more. */
+/** The `farewell` action. Disabled unless this host is ready to leave, has not sent it yet, and the peer has room. */
 export const tookLeave = (s: HostState, now: number, to: number): Effect | undefined => {
   const peer = s.peers.get(to);
   if (peer === undefined || !hasRoom(s, peer)) return undefined;
@@ -194,21 +196,21 @@ export const tookLeave = (s: HostState, now: number, to: number): Effect | undef
   return body && send(s, to, { ...peer, introduced: successor(s.roster.version) }, body, now);
 };
 
-/** When what is unacked to a peer is due to be sent again; `Infinity` where nothing is. */
+/** When a peer's unacked bodies are due for retransmission, or `Infinity` if there are none. */
 const resendDueMs = (s: HostState, { sent, acked, resendAtMs, unackedBytes }: Peer): number => {
   if (sent === acked) return Infinity;
-  // Large bodies may be under way for long: what is repeated meanwhile is repeated in vain.
+  // Large bodies take longer to arrive, and retransmitting them meanwhile would be wasted.
   return add(resendAtMs, Math.floor(unackedBytes / s.constants.configuration.parameters.deliveryBytesPerMs));
 };
 
-/** The first time at which anything is due to be sent again. */
+/** The earliest retransmission time over all peers. */
 export const firstResendMs = (s: HostState): number => {
   let firstMs = Infinity;
   for (const peer of s.peers.values()) firstMs = Math.min(firstMs, resendDueMs(s, peer));
   return firstMs;
 };
 
-/** `undefined` where nothing is due to be sent again. */
+/** The `resend` action. Disabled until the peer's retransmission is due. */
 export const resent = (s: HostState, now: number, to: number): Effect | undefined => {
   const peer = s.peers.get(to);
   if (peer === undefined || now < resendDueMs(s, peer)) return undefined;

@@ -1,4 +1,4 @@
-/** The handing over of ranges, piece by piece (README.md, "delegate", "inform", "settle"). */
+/** Transfers ranges piece by piece (README.md, "delegate", "inform", "settle"). */
 import { successor } from '../../../src/spec/nat.js';
 import { bytesOfKey } from '../shared/commands.js';
 import { delegateOf } from '../shared/delegate.js';
@@ -10,11 +10,11 @@ import { knowledgeOf, newsFor } from './sessions.js';
 import type { Effect, HostState, Move, Peer } from './state.js';
 import { withoutVersionsIn } from './versions.js';
 
-/** Large bodies are dropped below where too many are under way. */
+/** The transport drops large bodies if too many bytes are in flight. */
 const hasRoomForBytes = (s: HostState, { unackedBytes }: Peer): boolean =>
   unackedBytes < s.constants.configuration.parameters.deliveryBytesMax;
 
-/** A move of which something is left, with a recipient that may be sent more. */
+/** A move that has keys left to send, and whose recipient has room. */
 interface Sendable {
   readonly move: Move;
   readonly next: string;
@@ -26,14 +26,14 @@ const sendable = (s: HostState, position: number): Sendable | undefined => {
   if (move === undefined || move.last !== null || move.next === null) return undefined;
   const peer = s.peers.get(move.recipient);
   if (peer === undefined || !hasRoom(s, peer) || !hasRoomForBytes(s, peer)) return undefined;
-  // One that has come is settled first: so few are held anywhere.
+  // Settle acked pieces first, which limits how many pieces a recipient holds.
   if (peer.pieces.some(({ seqno }) => seqno <= peer.acked)) return undefined;
-  // It must know whose sessions it is told of, and, with the lowest key, which hosts there are.
+  // The recipient needs the roster first: it must know the sessions' openers, and the empty key makes it the keeper.
   if (peer.introduced < s.roster.version) return undefined;
   return { move, next: move.next, peer };
 };
 
-/** `undefined` where no piece of the move at `position` may be sent. */
+/** The `delegate` action: sends the next piece of the move at `position`, or returns `undefined` if it may not. */
 export const delegated = (s: HostState, now: number, position: number): Effect | undefined => {
   const ready = sendable(s, position);
   if (ready === undefined) return undefined;
@@ -61,7 +61,7 @@ export const delegated = (s: HostState, now: number, position: number): Effect |
   return send(unwatched, move.recipient, { ...peer, told: s.counts.stamp, pieces }, body, now);
 };
 
-/** `undefined` unless the recipient of the move at `position` lacks more than a delegate tells. */
+/** The `inform` action. Enabled only if the recipient lacks more session updates than fit in a delegate. */
 export const informed = (s: HostState, now: number, position: number): Effect | undefined => {
   const ready = sendable(s, position);
   if (ready === undefined) return undefined;
@@ -74,9 +74,7 @@ export const informed = (s: HostState, now: number, position: number): Effect | 
   return send(s, move.recipient, { ...peer, told: told.at(-1)?.stamp ?? peer.told }, body, now);
 };
 
-/**
- * `undefined` where the peer has acknowledged no piece of which it was not told whose it is, or may not be sent more.
- */
+/** The `settle` action. Disabled if the peer has no acked, unsettled piece, or has no room. */
 export const toldWhose = (s: HostState, now: number, to: number): Effect | undefined => {
   const peer = s.peers.get(to);
   if (peer === undefined || !hasRoom(s, peer)) return undefined;
@@ -85,7 +83,7 @@ export const toldWhose = (s: HostState, now: number, to: number): Effect | undef
   if (come.length === 0) return undefined;
   const takenBack = come.flatMap((piece) => (piece.takenBack ? [piece.seqno] : []));
   const isOver = ({ recipient, last }: Move): boolean => recipient === to && last !== null && last <= acked;
-  // They are done once the recipient knows what is its own.
+  // These moves complete when the recipient acks this `settle`.
   const moves = s.moves.map((move) => (isOver(move) ? { ...move, last: successor(sent) } : move));
   const pieces = peer.pieces.filter(({ seqno }) => seqno > acked);
   return send({ ...s, moves }, to, { ...peer, pieces }, { tag: 'settle', upTo: acked, takenBack }, now);

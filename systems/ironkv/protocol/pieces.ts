@@ -1,7 +1,6 @@
 /**
- * Pieces of moves: the range that a delegate hands over, with its pairs, which its recipient holds until it is told
- * that they are its own, and which its sender may take back until it knows that they arrived (README.md, "delegate",
- * "settle", "takeBack").
+ * Pieces of moves. A piece is the range and pairs in one delegate. The recipient holds it until it is settled, and the
+ * sender can take it back until the ack arrives (README.md, "delegate", "settle", "takeBack").
  */
 
 import { entryBytes } from '../../../src/key-value/quota.js';
@@ -15,7 +14,7 @@ import { given, isAbove, type KeyRange, meet, ownsSome } from './delegation-map.
 import { type HostState, type Peer, placeOf, ttlTime, unackedKey } from './state.js';
 import { ownCopy } from './values.js';
 
-/** What a pair takes of a delegate besides its key and value. */
+/** The size that a pair adds to a delegate in addition to its key and value. */
 export const pairBytes = 16;
 
 const quotaBytesOf = (pairs: readonly Pair[]): number =>
@@ -29,7 +28,6 @@ export const lacksMemory = ({ quota, held }: HostState, arriving?: Body): boolea
   return bytes > 0 && quota.usedBytes + bytes > quota.limitBytes;
 };
 
-/** The state that has these pairs besides. */
 const withPairs = (s: HostState, pairs: readonly Pair[]): HostState => {
   const table = s.table.withMutations((draft) => {
     for (const { key, value } of pairs) draft.set(textOfKey(key), ownCopy(value));
@@ -38,10 +36,10 @@ const withPairs = (s: HostState, pairs: readonly Pair[]): HostState => {
   return { ...s, table, ...(quota && { quota }) };
 };
 
-/** The state without what it holds of these keys. */
+/** Removes these keys and their TTLs. */
 export const withoutPairs = (s: HostState, texts: readonly string[]): HostState => ({ ...s, ...withoutKeys(s, texts) });
 
-/** TTLs go on from now on: on the way they stood still. */
+/** Resumes the piece's TTLs, which were paused in transit. */
 const withTtls = (s: HostState, { pairs, ttls }: Delegate, clockMs: number): HostState => {
   if (ttls.length === 0) return s;
   const now = ttlTime(s, clockMs);
@@ -51,7 +49,7 @@ const withTtls = (s: HostState, { pairs, ttls }: Delegate, clockMs: number): Hos
   return { ...s, ends };
 };
 
-/** What is left of the TTLs of the keys with these texts that do not live for ever. */
+/** The remaining TTL of each of these keys that has one. */
 export const ttlsOf = (s: HostState, texts: readonly string[], clockMs: number): readonly Ttl[] => {
   if (s.ends.size === 0) return [];
   const now = ttlTime(s, clockMs);
@@ -61,7 +59,7 @@ export const ttlsOf = (s: HostState, texts: readonly string[], clockMs: number):
   });
 };
 
-/** Whether the TTLs ascend, each of a pair. */
+/** Whether the TTLs refer to existing pairs, in ascending order. */
 const areTtlsInForm = ({ pairs, ttls }: Delegate): boolean =>
   ttls.every(({ pair }, i) => pair < pairs.length && pair > (ttls[i - 1]?.pair ?? -1));
 
@@ -84,7 +82,7 @@ const isInForm = (
   return last === undefined || isAbove(hi, last);
 };
 
-/** The first pairs of what is left of a move, as many as one delegate carries, and the key that comes after them. */
+/** The next pairs of a move, as many as fit in one delegate, and the key that follows them. */
 export const firstPairs = (
   s: HostState,
   lo: string,
@@ -105,19 +103,19 @@ export const firstPairs = (
   return { texts, pairs, following: undefined };
 };
 
-/** Whether it is no piece that a host which follows the rules sends, or not what was sent. */
+/** Whether the piece is malformed or does not match its digest. */
 export const isWrongPiece = (s: HostState, body: Delegate): boolean =>
   !isInForm(s.constants.configuration.parameters, rangeOf(body), body.pairs) ||
   !areTtlsInForm(body) ||
   body.digest !== digestOf(body);
 
-/** Whose a piece is from now on: this host's. */
+/** Makes this host the owner of a piece. */
 const claimed = (s: HostState, piece: Delegate, now: number): HostState =>
   withPairs({ ...withTtls(s, piece, now), map: given(s.map, rangeOf(piece), s.index) }, piece.pairs);
 
 type Settlement = Extract<Body, { tag: 'settle' }>;
 
-/** The pieces held for a peer of which it now says whose they are, by their keys in `held`, in the order of sending. */
+/** The keys in `held` of the pieces that this `settle` covers, in the order sent. */
 const settledBy = ({ held }: HostState, from: number, { upTo }: Settlement): readonly string[] =>
   [...held.keys()]
     .filter((key) => placeOf(key).peer === from && placeOf(key).seqno <= upTo)
@@ -125,7 +123,7 @@ const settledBy = ({ held }: HostState, from: number, { upTo }: Settlement): rea
 
 const isTakenBack = ({ takenBack }: Settlement, key: string): boolean => takenBack.includes(placeOf(key).seqno);
 
-/** Whether it would give this host what it owns already, or a key twice. */
+/** Whether the `settle` would give this host a key that it already owns, or one key twice. */
 export const isWrongSettlement = (s: HostState, from: number, body: Settlement): boolean =>
   settledBy(s, from, body)
     .filter((key) => !isTakenBack(body, key))
@@ -133,7 +131,7 @@ export const isWrongSettlement = (s: HostState, from: number, body: Settlement):
     .sort((a, b) => (a.lo < b.lo ? -1 : 1))
     .some((range, i, all) => ownsSome(s.map, range, s.index) || (i > 0 && meet(all[i - 1] as KeyRange, range)));
 
-/** The state that owns what it held for a peer, but for what that one took back. */
+/** Applies a `settle`: this host takes in the pieces that it covers, and discards those that were taken back. */
 export const settled = (s: HostState, from: number, body: Settlement, now: number): HostState => {
   const keys = settledBy(s, from, body);
   const held = s.held.withMutations((draft) => {
@@ -143,7 +141,7 @@ export const settled = (s: HostState, from: number, body: Settlement, now: numbe
   return mine.reduce((state, piece) => claimed(state, piece, now), { ...s, held } as HostState);
 };
 
-/** The state that owns again what the peer with index `to` has not acknowledged, and moves nothing to it any more. */
+/** Takes back the pieces that peer `to` has not acknowledged, and cancels all moves to it. */
 export const takenBackFrom = (s: HostState, to: number, now: number): HostState => {
   const { acked, pieces } = s.peers.get(to) as Peer;
   const isOut = ({ seqno, takenBack }: Peer['pieces'][number]): boolean => seqno > acked && !takenBack;

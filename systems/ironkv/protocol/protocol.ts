@@ -1,5 +1,5 @@
 /**
- * The protocol of an IronKV host: a hash table spread over hosts, whose ranges move between them by single delivery
+ * The protocol of an IronKV host: a sharded hash table whose ranges move between hosts over reliable streams
  * (README.md; IronFleet, SOSP 2015, section 5.2).
  */
 import { actionsOf, anytime, type StepOf, uncheckedProtocolOf } from '../../../src/protocol/actions.js';
@@ -40,8 +40,9 @@ const moves = (s: HostState): readonly number[] => [...s.moves.keys()];
 const peers = (s: HostState): readonly number[] => [...s.peers.keys()];
 
 /**
- * The protocol that judges every host. Each action that consumes a packet takes every one of its kind, if only without
- * effect, so that none is ignored of which a host has a use, except between a leap of its clock and the next `tick`.
+ * The protocol against which every host is checked. Each action that consumes a packet accepts any packet of its kind,
+ * possibly without effect. A host therefore cannot ignore a useful packet, except between a leap of its clock and the
+ * next `tick`.
  */
 export const ironkvProtocol = uncheckedProtocolOf('ironkv', initHost, {
   request: onAt('request', (s, packet, now) => (hasLeaped(s, now) ? undefined : processRequest(s, packet, now))),

@@ -1,4 +1,4 @@
-/** Requests of clients: the rules in the order of README.md, "request". */
+/** Handles client requests, applying the rules of README.md, "request", in order. */
 import { successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import {
@@ -59,7 +59,7 @@ const redirected = (s: HostState, packet: Request, time: number, position: numbe
   });
 };
 
-/** What makes a request unfit for every host. */
+/** The reason for which every host would refuse this request, if any. */
 const misfit = (s: HostState, { seqno, floor, command }: Message<'request'>): Refusal | undefined => {
   const { keyBytesMax, valueBytesMax, sessionWindowMax } = s.constants.configuration.parameters;
   const { keyBytes, valueBytes } = longestIn(command);
@@ -69,14 +69,14 @@ const misfit = (s: HostState, { seqno, floor, command }: Message<'request'>): Re
 };
 
 const recordOf = (entry: SessionEntry | undefined, seqno: number): WriteRecord | undefined =>
-  // They ascend: most requests are beyond the last.
+  // Records ascend, and most requests are newer than the last record.
   (entry?.records.at(-1)?.seqno ?? -1) < seqno ? undefined : entry?.records.find((record) => record.seqno === seqno);
 
-/** Whether an ordered request comes when all before it are settled or executed; the last read may be asked again. */
+/** Whether all predecessors of an ordered request are settled or executed. The latest read may be retried. */
 const inTurn = (next: number, { seqno, floor, command }: Message<'request'>): boolean =>
   (seqno >= next && (seqno === floor || seqno === next)) || (isRead(command) && seqno + 1 === next);
 
-/** The records from `floor` on with a new one, ascending. */
+/** Drops the records below `floor`, and inserts `record` in seqno order. */
 const withRecord = (
   records: readonly WriteRecord[],
   floor: number,
@@ -88,7 +88,7 @@ const withRecord = (
   return [...kept, record].sort((a, b) => a.seqno - b.seqno);
 };
 
-/** `time`: that of the host. */
+/** `time` is the host's clock reading. */
 const executed = (
   s: HostState,
   packet: Request,
@@ -104,10 +104,10 @@ const executed = (
   return replied(stored(state, { session, floor, next, records }, contents), packet, time, outcome);
 };
 
-/** What a host does with a request when its clock reads `now`. */
+/** Handles a request when the host's clock reads `now`. */
 export const processRequest = (s: HostState, packet: Request, now: number): Effect => {
   const m = packet.message;
-  // The client heard of the switch from another host, and retries until this one has switched too.
+  // Another host has switched versions first. The client retries until this host has switched too.
   if (protocolVersionOf(m.command) > versionOf(s)) return { state: s, sends: [] };
   const unfit = misfit(s, m);
   if (unfit !== undefined) return refused(s, packet, now, unfit);
@@ -116,7 +116,7 @@ export const processRequest = (s: HostState, packet: Request, now: number): Effe
   if (lasting) {
     const record = isRead(m.command) ? undefined : recordOf(entry, m.seqno);
     if (record !== undefined) return replied(s, packet, now, record.outcome);
-    // The client has settled it: an old copy, which must not be executed now.
+    // A stale copy of a settled request. Its record may be gone, so executing it could repeat a write.
     if (m.seqno < (entry?.floor ?? 0)) return { state: s, sends: [] };
   }
   const position = positionOf(s.map, textOfKey(m.command.key));
@@ -124,13 +124,13 @@ export const processRequest = (s: HostState, packet: Request, now: number): Effe
   const range = rangeAt(s.map, position);
   if (!lasting) {
     const { state, contents, outcome } = resultOf(s, m.command, range, now);
-    // Nothing changes but key versions, and that what ended is removed.
+    // An unordered read can only change key versions and remove expired keys.
     const same = contents.table === s.table && contents.ends === s.ends;
     return replied(same ? state : { ...state, ...contents }, packet, now, outcome);
   }
   if (isExpired(s.horizons, m.session)) return refused(s, packet, now, 'SESSION_EXPIRED');
   if (entry === undefined && !isAnnounced(s, m.session)) return { state: s, sends: [] };
-  // Its client may have given it up.
+  // The client may have given up, and relies on the request not executing afterwards.
   if (now >= m.until) return refused(s, packet, now, 'TOO_LATE');
   if (m.ordered && !inTurn(entry?.next ?? 0, m)) return refused(s, packet, now, 'OUT_OF_ORDER');
   return executed(s, packet, now, { range, entry });

@@ -1,4 +1,4 @@
-/** Which hosts there are: how one joins, and how one leaves (README.md, "member", "introduce", "farewell"). */
+/** Membership: how hosts join and leave (README.md, "member", "introduce", "farewell"). */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { groupNameOf } from '../../../src/spec/groups.js';
 import { successor } from '../../../src/spec/nat.js';
@@ -17,10 +17,10 @@ import {
 import { given, type MapEntry, rangeAt } from './delegation-map.js';
 import { type Effect, firstPeer, type HostState, type Move, type Peer, packetTo, placeOf } from './state.js';
 
-/** What the host with this index is to the cluster; `undefined` where there is none. */
+/** The membership status of the host with this index, or `undefined` if there is no such host. */
 export const standingOf = ({ roster }: HostState, index: number): Standing | undefined => roster.hosts[index]?.standing;
 
-/** The index of the host at an end point; -1 where there is none. */
+/** The index of the host at an address, or -1. */
 export const indexOfHost = ({ roster }: HostState, address: EndPoint): number =>
   roster.hosts.findIndex((host) => host.address === address);
 
@@ -29,14 +29,14 @@ const withStanding = ({ version, hosts }: Roster, index: number, standing: Stand
   hosts: hosts.map((host, i) => (i === index ? { ...host, standing } : host)),
 });
 
-/** Who owns the lowest key keeps the list of hosts: so there is one keeper at most, and it has the newest list. */
+/** The owner of the empty key maintains the roster. There is thus at most one keeper, and it has the newest roster. */
 const isKeeper = ({ map, index }: HostState): boolean => (map[0] as MapEntry).host === index;
 
-/** Whether a change is not complete: somebody has not heard of it, or has not left yet. */
+/** Whether a change is in progress: a host is still leaving, or a peer has not confirmed the roster. */
 const isUnderWay = ({ roster: { version, hosts }, peers }: HostState): boolean =>
   hosts.some(({ standing }) => standing === 'leaving') || [...peers.values()].some(({ knows }) => knows < version);
 
-/** The moves of which something is left to a host that leaves end there: it gets no more. */
+/** Cancels the moves that still have keys to send to a host that is no longer a member. */
 const withoutMovesToLeavers = (s: HostState): HostState => {
   const isCut = ({ last, recipient }: Move): boolean => last === null && standingOf(s, recipient) !== 'member';
   const cut = s.moves.filter(isCut);
@@ -48,7 +48,7 @@ const withoutMovesToLeavers = (s: HostState): HostState => {
   return { ...s, shards, moves: s.moves.filter((move) => !isCut(move)) };
 };
 
-/** The state that goes by another list of hosts, which extends its own. */
+/** Adopts a roster that extends the current one. */
 const withRoster = (s: HostState, roster: Roster): HostState => {
   const { me, configuration } = s.constants;
   const { parameters } = configuration;
@@ -92,7 +92,7 @@ const leaving = (s: HostState, address: EndPoint): MemberVerdict | Roster => {
   return withStanding(s.roster, index, 'leaving');
 };
 
-/** What a host does with an order that another one is to join or to leave. */
+/** Handles an admin command to add or remove a host. */
 export const processMember = (s: HostState, { source, message }: Packet<Message<'member'>>): Effect => {
   const { host, change } = message;
   const reply = (state: HostState, verdict: MemberVerdict): Effect => ({
@@ -105,14 +105,13 @@ export const processMember = (s: HostState, { source, message }: Packet<Message<
   return typeof result === 'string' ? reply(s, result) : reply(withRoster(s, result), 'changing');
 };
 
-/** What is to be told to a peer of the hosts; `undefined` where it was. */
+/** The pending `introduce` for a peer, or `undefined` if there is none. */
 export const introductionTo = ({ roster, index, bounds }: HostState, { introduced }: Peer): Body | undefined =>
   index >= 0 && introduced < roster.version ? { tag: 'introduce', roster, bounds } : undefined;
 
-/** What a peer tells of all hosts. */
 type Introduction = Extract<Body, { tag: 'introduce' }>;
 
-/** Whether no host that follows the rules sends this list to this one. */
+/** Whether the introduction is invalid: no correct host would send it to this host. */
 export const isWrongIntroduction = (
   { roster, constants }: HostState,
   { roster: { hosts, version }, bounds }: Introduction,
@@ -124,8 +123,8 @@ export const isWrongIntroduction = (
   roster.hosts.some(({ address }, i) => i < hosts.length && hosts[i]?.address !== address);
 
 /**
- * The state of a host without a place that goes by the list in `message`, the first word of one who is no founder;
- * `s` itself where that is anything else.
+ * Lets a joining host adopt its first roster from a host that is not among the initial ones. Returns `s` unchanged
+ * unless the message is a valid `introduce` that starts such a host's stream.
  */
 export const broughtIn = (s: HostState, source: EndPoint, { seqno, body }: Message<'deliver'>): HostState => {
   const { configuration, me } = s.constants;
@@ -137,30 +136,30 @@ export const broughtIn = (s: HostState, source: EndPoint, { seqno, body }: Messa
   return from < 0 ? s : goingBy(s, from, body.roster);
 };
 
-/** The state that has heard from the host with index `from` which hosts there are. */
+/** Applies an `introduce` from the host with index `from`. */
 export const introducedTo = (s: HostState, from: number, { roster, bounds }: Introduction): HostState => {
   const peer = s.peers.get(from) as Peer;
   const peers = s.peers.set(from, { ...peer, knows: Math.max(peer.knows, roster.version) });
   const next = goingBy({ ...s, peers }, from, roster);
-  // Who has left cannot announce its sessions any more.
+  // Bounds travel with the roster, because a host that has left can no longer announce its sessions.
   return { ...next, bounds: next.bounds.map((bound, i) => Math.max(bound, bounds[i] ?? 0)) };
 };
 
-/** The state that goes by a list that a peer told, where that is newer. */
+/** Adopts a peer's roster if it is newer. */
 const goingBy = (s: HostState, from: number, roster: Roster): HostState => {
   if (roster.version <= s.roster.version) return s;
-  // Who leaves says so itself, with what its map has: until then it has not left.
+  // Wait for the leaving host's own `farewell`. Without its map, this host would redirect to a host that is gone.
   if (
     s.index >= 0 &&
     s.roster.hosts.some(({ standing }, i) => standing !== 'left' && roster.hosts[i]?.standing === 'left')
   )
     return s;
   const next = withRoster(s, roster);
-  // Who never had a key believes who brought it in, which may have had some.
+  // A new host redirects all keys to the host that introduced it, because the first host may have left.
   return s.index < 0 ? { ...next, map: [{ lo: '', host: from }] } : next;
 };
 
-/** Whether this host, which is to leave, has nothing left, and nobody will give it anything. */
+/** Whether this leaving host has nothing left, and no peer will send it more pieces. */
 const isFree = (s: HostState): boolean =>
   standingOf(s, s.index) === 'leaving' &&
   s.moves.length === 0 &&
@@ -169,26 +168,26 @@ const isFree = (s: HostState): boolean =>
   s.held.size === 0 &&
   [...s.peers.values()].every(({ knows, pieces }) => knows >= s.roster.version && pieces.length === 0);
 
-/** Whether it has numbers to give out: not before it has joined, nor once it could not announce them any more. */
+/** Whether this host may open sessions: only after joining, and only while it can still announce them. */
 export const mayOpen = (s: HostState): boolean => {
   const standing = standingOf(s, s.index);
   if (standing !== 'leaving') return standing === 'member';
   return [...s.peers.values()].every(({ introduced }) => introduced <= s.roster.version);
 };
 
-/** Whether this host has left, and all others know: it is of no use any more. */
+/** Whether all peers have acknowledged this host's `farewell`, so that its process may exit. */
 export const hasLeft = (s: HostState): boolean =>
   standingOf(s, s.index) === 'leaving' &&
   [...s.peers.values()].every(({ introduced, sent, acked }) => introduced > s.roster.version && sent === acked);
 
-/** The last word to a peer; `undefined` where it was said, or it is too early. */
+/** The `farewell` for a peer, or `undefined` if it was already sent or is not yet allowed. */
 export const farewellTo = (s: HostState, { introduced, announced }: Peer): Body | undefined => {
-  // Its sessions go on without it.
+  // This host's sessions outlive it, so its final bound must be announced first.
   if (introduced > s.roster.version || announced < (s.bounds[s.index] ?? 0) || !isFree(s)) return undefined;
   return { tag: 'farewell', map: s.map.map(({ lo, host }): Claim => ({ lo: bytesOfKey(lo), host })) };
 };
 
-/** Whether no host that follows the rules takes its leave so. */
+/** Whether the `farewell` is invalid: no correct host would send it. */
 export const isWrongFarewell = (s: HostState, from: number, map: readonly Claim[]): boolean => {
   if (standingOf(s, from) !== 'leaving' || map[0]?.lo.length !== 0) return true;
   return map.some(({ lo, host }, i) => {
@@ -198,7 +197,7 @@ export const isWrongFarewell = (s: HostState, from: number, map: readonly Claim[
   });
 };
 
-/** The state in which the host with index `from` has left: what it was believed to own is where it says. */
+/** Marks host `from` as left, and reassigns its ranges according to the map in its `farewell`. */
 export const leftBy = (s: HostState, from: number, map: readonly Claim[]): HostState => {
   const told = map.map(({ lo, host }): MapEntry => ({ lo: textOfKey(lo), host }));
   let repaired = s.map;

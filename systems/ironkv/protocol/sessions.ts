@@ -1,21 +1,18 @@
-/** What a host knows of sessions: stored, learned and forgotten (README.md, "To learn", "expire"). */
+/** Storing, merging and expiring sessions (README.md, "Helpers", "expire"). */
 import { successor } from '../../../src/spec/nat.js';
 import { hostsMax, type Knowledge, type Session, textOfSession, type WriteRecord } from '../shared/messages.js';
 import type { Effect, HostState, SessionEntry } from './state.js';
 
-/** The index of the host that gave out the number. */
+/** The index of the host that issued the session's number. */
 export const openerOf = ({ number }: Session): number => number % hostsMax;
 
-/** Whether writes of the session are never executed here from now on. */
+/** Whether the session is below its opener's horizon, so that this host never executes its writes again. */
 export const isExpired = (horizons: readonly number[], session: Session): boolean => {
   const horizon = horizons[openerOf(session)];
   return horizon !== undefined && session.number < horizon;
 };
 
-/**
- * The knowledge in place of what is known of its session, with a stamp of its own; and the contents, where the session
- * changed those too.
- */
+/** Stores a session's entry with a new stamp, together with the new contents if its request changed them. */
 export const stored = (
   s: HostState,
   { session, floor, next, records }: Knowledge,
@@ -23,7 +20,7 @@ export const stored = (
 ): HostState => {
   const stamp = successor(s.counts.stamp);
   const entry: SessionEntry = { session, floor, next, records, stamp };
-  // Field by field: a spread of so many costs several times as much, and each write makes one.
+  // Copy field by field: this runs on every write, and a spread of this size is several times slower.
   const state: { -readonly [Name in keyof HostState]: HostState[Name] } = {
     constants: s.constants,
     index: s.index,
@@ -49,7 +46,7 @@ export const stored = (
   return state;
 };
 
-/** The state with these horizons, without the sessions that are expired by them. */
+/** Sets the horizons, and drops the sessions that they expire. */
 export const withHorizons = (s: HostState, horizons: readonly number[]): HostState => ({
   ...s,
   horizons,
@@ -58,7 +55,7 @@ export const withHorizons = (s: HostState, horizons: readonly number[]): HostSta
   }),
 });
 
-/** The records of either list from `floor` on, ascending; of several with one seqno `mine`, else the first. */
+/** Merges the records from `floor` on, ascending. For equal seqnos, `mine` wins, then the first in `told`. */
 const mergedRecords = (
   mine: readonly WriteRecord[],
   told: readonly WriteRecord[],
@@ -70,13 +67,13 @@ const mergedRecords = (
 };
 
 const learnedSession = (s: HostState, told: Knowledge): HostState => {
-  // No host tells of a session whose opener it has not told of before.
+  // A correct host introduces an opener before it sends any of that opener's sessions.
   if (openerOf(told.session) >= s.horizons.length || isExpired(s.horizons, told.session)) return s;
   const mine = s.sessions.get(textOfSession(told.session));
   const floor = Math.max(mine?.floor ?? 0, told.floor);
   const next = Math.max(mine?.next ?? 0, told.next);
   const records = mergedRecords(mine?.records ?? [], told.records, floor);
-  // Where both lists have a seqno, the record is mine: equal seqnos are equal records.
+  // The merge prefers local records, so comparing seqnos is enough.
   const same =
     mine !== undefined &&
     floor === mine.floor &&
@@ -86,23 +83,23 @@ const learnedSession = (s: HostState, told: Knowledge): HostState => {
   return same ? s : stored(s, { session: told.session, floor, next, records });
 };
 
-/** What a host knows after it was told this. */
+/** Merges the horizons and sessions that a peer sent. */
 export const learned = (s: HostState, horizons: readonly number[], sessions: readonly Knowledge[]): HostState => {
   const highest = s.horizons.map((mine, i) => Math.max(mine, horizons[i] ?? 0));
   const grew = highest.some((horizon, i) => horizon !== s.horizons[i]);
   return sessions.reduce(learnedSession, grew ? withHorizons(s, highest) : s);
 };
 
-/** The sessions that changed since the peer was last told, the oldest change first. */
+/** The sessions that changed after stamp `told`, oldest change first. */
 export const newsFor = (s: HostState, told: number): readonly SessionEntry[] => {
-  // Nothing changed since: the usual case in a long move, which then need not look at any session.
+  // Skip the scan if nothing has changed, which is usual during a long move.
   if (told === s.counts.stamp) return [];
   const news: SessionEntry[] = [];
   for (const entry of s.sessions.values()) if (entry.stamp > told) news.push(entry);
   return news.sort((a, b) => a.stamp - b.stamp);
 };
 
-/** As a message tells it. */
+/** Converts an entry to its wire form. */
 export const knowledgeOf = ({ session, floor, next, records }: SessionEntry): Knowledge => ({
   session,
   floor,
@@ -110,7 +107,7 @@ export const knowledgeOf = ({ session, floor, next, records }: SessionEntry): Kn
   records,
 });
 
-/** `undefined` unless there are too many sessions. */
+/** The `expire` action. Disabled unless there are more than `sessionsMax` sessions. */
 export const expired = (s: HostState): Effect | undefined => {
   if (s.sessions.size <= s.constants.configuration.parameters.sessionsMax) return undefined;
   const numbers = s.horizons.map((): number[] => []);

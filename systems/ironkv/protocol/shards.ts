@@ -1,4 +1,4 @@
-/** Orders of administrators, and what a host says of itself (README.md, "shard" and "statusRequest"). */
+/** Admin commands and status reports (README.md, "shard", "takeBack", "answerStatus"). */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import { bytesOfKey, textOfKey } from '../shared/commands.js';
@@ -25,11 +25,11 @@ const rangeOf = ({ lo, hi }: Message<'shard'>): KeyRange => ({
   hi: hi === null ? null : textOfKey(hi),
 });
 
-/** What is left of a move; none once all is handed over. */
+/** The range that a move has yet to send, if any. */
 const leftOf = ({ next, hi, last }: Move): KeyRange | undefined =>
   last !== null || next === null ? undefined : { lo: next, hi };
 
-/** Why nothing is to be moved; `undefined` if it may be. */
+/** The reason to refuse the move, if any. */
 const refusalOf = (s: HostState, m: Message<'shard'>): ShardRefusal | undefined => {
   const { parameters } = s.constants.configuration;
   const { lo, hi } = rangeOf(m);
@@ -53,20 +53,20 @@ const shardReply = (s: HostState, target: EndPoint, seqno: number, verdict: Shar
   sends: [packetTo(s, target, { tag: 'shardReply', seqno, verdict })],
 });
 
-/** The answer to an order that its giver gave before, or has overtaken; `undefined` to a new one. */
+/** Handles an unauthorized, repeated or superseded admin command. Returns `undefined` for a new one. */
 const answeredAgain = (s: HostState, source: EndPoint, seqno: number): Effect | undefined => {
   const { administrators } = s.constants.configuration;
   if (indexOfHost(s, source) < 0 && !administrators.includes(source))
     return shardReply(s, source, seqno, 'NOT_ADMINISTRATOR');
   const latest = s.shards.get(source);
   if (latest === undefined || latest.seqno < seqno) return undefined;
-  // An old order, overtaken by a later one of the same administrator.
+  // A later command from the same administrator has superseded this one.
   if (latest.seqno > seqno) return { state: s, sends: [] };
   const moving = s.moves.some((move) => move.administrator === source && move.seqno === seqno);
   return shardReply(s, source, seqno, latest.verdict !== 'accepted' ? latest.verdict : moving ? 'moving' : 'done');
 };
 
-/** What a host does with a shard. */
+/** Handles an admin command to move a range. */
 export const processShard = (s: HostState, { source, message: m }: Shard): Effect => {
   const again = answeredAgain(s, source, m.seqno);
   if (again !== undefined) return again;
@@ -95,7 +95,7 @@ const moveStatus = ({ administrator, seqno, next, hi, recipient, last }: Move): 
   recipient,
 });
 
-/** What a host does with an order to take back what it moves to another one. */
+/** Handles an admin command to cancel the moves to a host. */
 export const processTakeBack = (
   s: HostState,
   { source, message: m }: Packet<Message<'takeBack'>>,
@@ -110,7 +110,7 @@ export const processTakeBack = (
   return shardReply(state, source, m.seqno, verdict === 'accepted' ? 'done' : verdict);
 };
 
-/** The positions in the map of which an answer tells that begins with the key `from`. */
+/** The map positions covered by a status that starts at the key `from`. */
 const shownFrom = (
   { map, constants }: HostState,
   from: Uint8Array,
@@ -126,7 +126,7 @@ const noCounts: KvCounters = {
 
 const noLoad: Load = { requests: 0, keys: 0, bytes: 0, cuts: [] };
 
-/** What a host says of itself that counts nothing: the state alone does not tell what was asked of it. */
+/** Zero loads and counters, for a node without host code. The protocol state does not track them. */
 export const nothingObserved = (s: HostState, packet: Packet<KvMessage> | undefined): readonly Observed[] => {
   if (packet?.message.tag !== 'statusRequest') return [];
   const { first, end } = shownFrom(s, packet.message.from);
@@ -134,7 +134,7 @@ export const nothingObserved = (s: HostState, packet: Packet<KvMessage> | undefi
   return [{ loads: own.map(() => noLoad), counters: noCounts }];
 };
 
-/** `undefined` unless there are as many loads as ranges of this host's own in the answer. */
+/** The `answerStatus` action. Disabled unless there is exactly one load for each owned range in the reply. */
 export const processStatusRequest = (
   s: HostState,
   { source, message: m }: Packet<Message<'statusRequest'>>,

@@ -11,13 +11,13 @@ import type { Delegate } from '../shared/delegate.js';
 import type { Body, KvMessage, Roster, Session, ShardRefusal, WriteRecord } from '../shared/messages.js';
 import { type DelegationMap, initialMap } from './delegation-map.js';
 
-/** What never changes: the cluster as it was founded, and where this host is. */
+/** The cluster's initial configuration, and this host's address. */
 export interface Constants {
   readonly configuration: Configuration;
   readonly me: EndPoint;
 }
 
-/** What a host knows of a session. `records` ascend by seqno. */
+/** A host's data for one session. `records` ascend by seqno. */
 export interface SessionEntry {
   readonly session: Session;
   readonly floor: number;
@@ -32,26 +32,26 @@ export interface Piece {
   readonly takenBack: boolean;
 }
 
-/** A pair of streams, to and from another host; the unacked bodies stand in `HostState.unacked`. */
+/** The streams to and from another host. The unacked bodies are in `HostState.unacked`. */
 export interface Peer {
   readonly received: number;
   readonly sent: number;
   readonly acked: number;
-  /** The sum of the sizes of the unacked bodies: kept, so that no step looks at all of them. */
+  /** The total size of the unacked bodies, cached so that no step has to scan them. */
   readonly unackedBytes: number;
   readonly told: number;
   readonly announced: number;
   readonly warned: number;
   readonly introduced: number;
   readonly knows: number;
-  /** Delegates of which the peer was not told whose they are, ascending. */
+  /** The unsettled delegates sent to the peer, ascending. */
   readonly pieces: readonly Piece[];
   readonly resendAtMs: number;
   readonly waitMs: number;
   readonly ackedAtCheck: number;
 }
 
-/** A range on its way out. Bounds are key texts; `next` null only with `last` not null. */
+/** An outgoing move. Bounds are key texts. `next` can be null only once `last` is set. */
 export interface Move {
   readonly administrator: EndPoint;
   readonly seqno: number;
@@ -61,13 +61,13 @@ export interface Move {
   readonly last: number | null;
 }
 
-/** An administrator's highest shard. */
+/** An administrator's latest command and its verdict. */
 export interface ShardEntry {
   readonly seqno: number;
   readonly verdict: 'accepted' | ShardRefusal;
 }
 
-/** `stamp` and `opened`. */
+/** The highest session stamp, and the lowest session count not yet issued or skipped. */
 export interface Counts {
   readonly stamp: number;
   readonly opened: number;
@@ -84,26 +84,26 @@ export interface Watched {
 /** A host of IronKV as its protocol sees it. */
 export interface HostState {
   readonly constants: Constants;
-  /** This host's own; -1 until it has joined. */
+  /** This host's index in the roster, or -1 until it has joined. */
   readonly index: number;
   readonly roster: Roster;
   /** By key text. */
   readonly table: OrderedMap<Uint8Array>;
-  /** When the keys end that do not live for ever, by key text; in milliseconds of this host's time. */
+  /** The expiry time of each key with a TTL, by key text, in milliseconds of `ttlTime`. */
   readonly ends: PersistentMap<string, number>;
   readonly map: DelegationMap;
   /** By `textOfSession`. */
   readonly sessions: PersistentMap<string, SessionEntry>;
   /** By opener's index. */
   readonly horizons: readonly number[];
-  /** By opener's index: counts, not numbers. */
+  /** By opener's index. These are session counts, not session numbers. */
   readonly bounds: readonly number[];
   readonly counts: Counts;
-  /** By index; every host but oneself and those that left. */
+  /** By index: every other host that has not left. */
   readonly peers: PersistentMap<number, Peer>;
   /** By `unackedKey`. */
   readonly unacked: PersistentMap<string, Body>;
-  /** Pieces that peers have handed over, and have not settled yet, by `unackedKey` of their streams. */
+  /** Received pieces that are not yet settled, by `unackedKey` of their sender and seqno. */
   readonly held: PersistentMap<string, Delegate>;
   readonly moves: readonly Move[];
   readonly shards: PersistentMap<EndPoint, ShardEntry>;
@@ -125,7 +125,7 @@ export const versionOf = ({ protocolVersion }: HostState): number => protocolVer
 /** The time by which keys expire when the host's clock reads `nowMs`. */
 export const ttlTime = ({ pausedMs = 0 }: HostState, nowMs: number): number => nowMs - pausedMs;
 
-/** The place of body `seqno` of the stream to a peer. */
+/** The map key for body `seqno` of a peer's stream. */
 export const unackedKey = (peer: number, seqno: number): string => `${peer}/${seqno}`;
 
 /** The inverse of `unackedKey`. */
@@ -134,7 +134,7 @@ export const placeOf = (key: string): { readonly peer: number; readonly seqno: n
   return { peer: Number(key.slice(0, slash)), seqno: Number(key.slice(slash + 1)) };
 };
 
-/** The streams to and from a host that was never met. */
+/** The initial state of a peer's streams. */
 export const firstPeer = ({ resendMs, sessionsAnnounced }: Configuration['parameters']): Peer => ({
   received: 0,
   sent: 0,
@@ -151,7 +151,7 @@ export const firstPeer = ({ resendMs, sessionsAnnounced }: Configuration['parame
   ackedAtCheck: 0,
 });
 
-/** A host before its first step. One that the configuration does not name waits until it may join. */
+/** A host's initial state. A host that is not among the initial hosts waits to be introduced. */
 export const initHost = (configuration: Configuration, me: EndPoint): HostState => {
   const index = configuration.hosts.indexOf(me);
   const others = configuration.hosts.map((_, i) => i).filter((i) => i !== index);
@@ -175,7 +175,7 @@ export const initHost = (configuration: Configuration, me: EndPoint): HostState 
   };
 };
 
-/** Where an action leads. */
+/** An action's next state and outgoing packets. */
 export type Effect = Successor<HostState, KvMessage>;
 
 /** One packet from this host. */

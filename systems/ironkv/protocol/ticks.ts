@@ -1,4 +1,4 @@
-/** How a host keeps time that nobody measured out of its TTLs (README.md, "tick"). */
+/** Keeps unmeasured time from counting toward TTLs (README.md, "tick"). */
 import { clockLeapMsMin } from '../../../src/spec/clock-leap.js';
 import { add } from '../../../src/spec/nat.js';
 import { tickPeriodMs } from '../shared/configuration.js';

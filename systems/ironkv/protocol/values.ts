@@ -1,21 +1,20 @@
 /**
- * Copies of values, for the protocol's table. Small ones lie side by side in slabs: an `ArrayBuffer` for each of a
- * million values is a third of the memory of a judge, and work for each collection. The slab that is being filled is
- * the only thing here that changes, in bytes that no value has yet, so that nobody can tell; and no host copies from or
- * into it.
+ * Copies values for the protocol's table. Small values share slabs: with a million values, one `ArrayBuffer` each would
+ * take a third of the judge's memory and slow every garbage collection. Only unused bytes of the current slab are ever
+ * written, so the mutation is not observable. Host code does not use these slabs.
  */
 import { mayReplaceSlab } from '../../../src/key-value/slabs.js';
 
-/** Bytes of a slab; a value that is kept keeps at most one alive. */
+/** The size of a slab. A live value keeps at most one slab alive. */
 const slabBytes = 4096;
 
-/** Bytes of the longest value that lies in a slab: little of one is lost at its end. */
+/** The longest value stored in a slab. This bounds the space wasted at a slab's end. */
 const slabValueBytesMax = 512;
 
 let slab = new ArrayBuffer(slabBytes);
 let used = 0;
 
-/** A copy of `value`, which nobody changes. */
+/** Returns a copy of `value`, which must not be modified. */
 export const ownCopy = (value: Uint8Array): Uint8Array => {
   const { length } = value;
   if (length > slabValueBytesMax) return new Uint8Array(value);

@@ -47,7 +47,7 @@ export const versionsDropped = (s: HostState, keys: readonly string[]): Effect |
   return isEnabled ? { state: withoutVersions(s, keys), sends: [] } : undefined;
 };
 
-/** What a protocol without a host drops. It lets the table overflow by an eighth, so that it rarely has to search. */
+/** The versions that a node without host code drops. The table may overflow by an eighth, so scans are rare. */
 export const oldVersions = (s: HostState): readonly (readonly string[])[] => {
   const { versions, issued } = watchedIn(s);
   if (versions.size <= versionsKept + versionsKept / 8) return [];
