@@ -1,7 +1,7 @@
 /** Finds formulas that are legal, but check less than their author probably expects. */
 import { termsUsedBy } from '../modules/dependencies.js';
 import { levels } from '../modules/facts.js';
-import { variableDeclaredBy } from '../modules/terms.js';
+import { ownParameters, variableDeclaredBy } from '../modules/terms.js';
 import { placeOf } from '../syntax/source.js';
 import type { Behavior } from './behavior.js';
 import { type Spec, termNamed } from './spec.js';
@@ -24,9 +24,11 @@ const missingFromSubscript = ({ modules }: Spec, { subscript }: Behavior): strin
   ];
 };
 
+/** Constant operators are exempt, because configurations often replace them by actions. */
 const changingConstants = ({ modules, analysis }: Spec): string[] =>
   modules.instantiations.flatMap(({ module, constants, hasVariables }) =>
     constants
+      .filter((constant) => ownParameters(constant).length === 0)
       .filter((constant) => hasVariables && analysis.ofBody(constant).level > levels.constant)
       .map(
         ({ name }) =>
