@@ -1,6 +1,6 @@
 /**
- * Who moves ranges: sends from an end point that the configuration names, and asks until the move is done (README.md,
- * "What clients add").
+ * The admin client. It sends from a configured administrator address, and polls until a move is done (README.md, "What
+ * clients add").
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { askAll } from '../../../src/client/ask-all.js';
@@ -25,25 +25,25 @@ import { doesAnswer, type HostStatus, statusOver } from './status.js';
 
 /** How an administrator reaches a cluster. */
 export interface AdministratorOptions extends ClientOptions {
-  /** The end points from which orders may come, as in the configuration. */
+  /** The addresses that may send admin commands, as in the cluster configuration. */
   readonly administrators: readonly EndPoint[];
-  /** What messages call a host. By default its end point, or its group's name. */
+  /** Names a host in error messages. The default is its address, or its group's name. */
   readonly nameOf?: (host: EndPoint) => string;
 }
 
-/** Why a range was not moved. What was moved before stays moved. */
+/** Why a range was not moved completely. Parts that have already moved are not rolled back. */
 export type ShardError =
   | { readonly tag: 'Refused'; readonly reason: ShardRefusal; readonly message: string }
-  /** The recipient did not answer, and was therefore given nothing more. */
+  /** The recipient did not answer, so no further moves to it were started. */
   | { readonly tag: 'RecipientSilent'; readonly message: string }
   | { readonly tag: 'Timeout'; readonly message: string };
 
-/** What was done: orders that hosts completed; 0 where the recipient had all before. */
+/** A completed move. `orders` counts the commands that hosts completed: 0 if the recipient already owned the range. */
 export interface ShardDone {
   readonly orders: number;
 }
 
-/** The keys from `lo` up to `hi` (null: to the end), and the end point of the host that is to have them. */
+/** The range `[lo, hi)` to move, unbounded if `hi` is null, and the recipient's address. */
 export interface ShardOrder {
   readonly lo: Uint8Array;
   readonly hi: Uint8Array | null;
@@ -74,35 +74,35 @@ const refused = (reason: ShardRefusal): ShardError => ({
   message: `${reason}: ${words[reason]}`,
 });
 
-/** Refusals after which things may change by themselves. */
+/** Transient refusals, which are worth retrying. */
 const passing: ReadonlySet<ShardVerdict> = new Set(['NOT_OWNER', 'ALREADY_MOVING', 'TOO_MANY_MOVES']);
 
-/** What came of an order; `silent`: the host said nothing to it. */
+/** The result of an admin command; `silent` if the host never replied. */
 type OrderEnd = ShardVerdict | 'silent';
 
 const silence = (host: string): string =>
   `${host} does not answer the command: either it has stopped, or this machine's clock has gone back since an earlier command from this address`;
 
-/** What came of the orders for one range so far. */
+/** The progress of moving one range. */
 interface Progress {
-  /** Orders sent, whatever came of them, and those that hosts completed. */
+  /** The number of commands sent. `done` counts those that completed. */
   given: number;
   done: number;
-  /** Whether a host took on any. */
+  /** Whether a host accepted any command. */
   takenOn: boolean;
-  /** Whether one that was taken on in this round is not done. */
+  /** Whether a command accepted in this round is still in progress. */
   waiting: boolean;
-  /** What is known of why the range is not moved. */
+  /** The last known reason why the move is incomplete. */
   last: string;
 }
 
 const defaultName = (host: EndPoint): string => groupNameOf(host) ?? host;
 
-/** One administrator and its socket. It gives one order at a time. */
+/** An admin client with its own socket. It sends one command at a time. */
 export class Administrator {
   readonly #transport: Transport<KvMessage>;
   readonly #hosts: readonly EndPoint[];
-  /** What messages call a host. */
+  /** Names a host in error messages. */
   readonly nameOf: (host: EndPoint) => string;
   #lastSeqno = 0;
 
@@ -112,10 +112,7 @@ export class Administrator {
     this.nameOf = nameOf;
   }
 
-  /**
-   * Listens at the first of the configured end points that is free on this machine. `Left`: why there is none, in one
-   * sentence.
-   */
+  /** Binds to the first administrator address that is free on this machine. `Left` explains a failure. */
   static async open(
     given: AdministratorOptions | WithGroups<AdministratorOptions>,
   ): Promise<E.Either<string, Administrator>> {
@@ -135,7 +132,7 @@ export class Administrator {
     return E.left(`no address under "administrators" is available on this machine: ${reasons.join('; ')}`);
   }
 
-  /** The end point that orders come from. */
+  /** The source address of this client's commands. */
   get me(): EndPoint {
     return this.#transport.me;
   }
@@ -146,9 +143,9 @@ export class Administrator {
   }
 
   /**
-   * Moves the range and waits until the recipient owns all of it. Nothing is ordered while the recipient does not
-   * answer: what is handed over to a host that has ended is lost. After a timeout what hosts took on goes on; the same
-   * order can be given again.
+   * Moves the range and waits until the recipient owns all of it. No move starts while the recipient is silent, because
+   * pieces sent to a dead host are unavailable until taken back. After a timeout, accepted moves continue, and the call
+   * can be repeated.
    */
   async shard(order: ShardOrder, timeoutMs: number): Promise<E.Either<ShardError, ShardDone>> {
     const { recipient } = order;
@@ -168,7 +165,7 @@ export class Administrator {
       if (foreign.length > 0) progress.last = 'moving';
       else if (statuses.some(({ answer }) => answer !== undefined)) progress.last = this.#withNobody(statuses);
       for (const part of foreign) {
-        // Asked just before: since the last answer it may have ended.
+        // Probe the recipient before each command, because it may have crashed since its last reply.
         const isFirstToGroup = progress.given === 0 && groupNameOf(recipient) !== undefined;
         const untilMs = isFirstToGroup ? Math.min(deadlineMs, monotonicNowMs() + quorumTimeoutMs) : deadlineMs;
         if (!(await this.#answers(recipient, untilMs))) {
@@ -184,8 +181,8 @@ export class Administrator {
   }
 
   /**
-   * Has every host that answers take back what it moves to `recipient` and what that one has not acknowledged; the
-   * number of these hosts. Nothing is lost, whatever has become of the recipient.
+   * Asks every reachable host to cancel its moves to `recipient` and take back the unacknowledged pieces. Returns how
+   * many hosts confirmed. This is safe whether the recipient is dead or alive.
    */
   async takeBack(recipient: EndPoint): Promise<number> {
     const answering = (await this.status()).filter(({ address, answer }) => answer && address !== recipient);
@@ -199,7 +196,10 @@ export class Administrator {
     return [...answers.values()].filter((verdict) => verdict === 'done').length;
   }
 
-  /** Orders that a host joins or leaves; the verdict of who keeps the list, `undefined` where nobody answers. */
+  /**
+   * Requests that a host join or leave. Returns the keeper's verdict, `NOT_KEEPER` if only other hosts reply, or
+   * `undefined` if no host does.
+   */
   async member(order: Omit<Message<'member'>, 'tag'>): Promise<MemberVerdict | undefined> {
     const { host, change } = order;
     const answering = (await this.status()).filter(({ answer }) => answer !== undefined);
@@ -228,10 +228,7 @@ export class Administrator {
       : `${where}; no answer from ${silent.join(', ')}`;
   }
 
-  /**
-   * Whether the host answers; it is asked until the time is over, and for as long as any question waits for an answer
-   * at least.
-   */
+  /** Whether the host answers by the deadline. It always gets at least `answerTimeoutMs`. */
   #answers(host: EndPoint, deadlineMs: number): Promise<boolean> {
     return doesAnswer(this.#transport, host, Math.max(answerTimeoutMs, deadlineMs - monotonicNowMs()));
   }
@@ -258,7 +255,7 @@ export class Administrator {
     };
   }
 
-  /** Orders one part to be moved and notes what came of it; why it was refused for good, if it was. */
+  /** Requests the move of one part, and updates `progress`. Returns the reason for a permanent refusal, if any. */
   async #orderPart(
     owner: EndPoint | undefined,
     part: OwnedPart,
@@ -277,10 +274,7 @@ export class Administrator {
     return undefined;
   }
 
-  /**
-   * Gives one order, again and again with one seqno, until it is done or refused, or the time is over; not for ever to
-   * a host that never answers.
-   */
+  /** Repeats a command with the same seqno until it is done, refused or unanswered, or the deadline passes. */
   async #orderUntilDone(
     owner: EndPoint,
     { lo, hi }: OwnedPart,
@@ -305,13 +299,13 @@ export class Administrator {
       });
       const answer = answers.get(owner);
       last = answer ?? last;
-      // One that has fallen silent may have handed all over, and left: whoever has the range now says so.
+      // A silent owner may have finished the move and left. The caller's next status shows the current owner.
       if (answer !== 'moving' || monotonicNowMs() >= deadlineMs) return last;
       await sleep(waitMs);
     }
   }
 
-  // Readings of the clock in microseconds, so that a later administrator at the same end point starts above.
+  // Seqnos are microsecond timestamps, so that a later process at the same address starts higher.
   #nextSeqno(): number {
     this.#lastSeqno = Math.max(Date.now() * 1000, this.#lastSeqno + 1);
     return this.#lastSeqno;

@@ -1,6 +1,6 @@
 /**
- * A pace for each host, and the requests that wait for it (README.md, "What clients add"). With one pace for all, a
- * host that is slow, far away or gone would keep requests from the others.
+ * Congestion control and a request queue for each host (README.md, "What clients add"). With one shared window, a slow,
+ * distant or dead host would block requests to the others.
  */
 import { Pace } from '../../../src/client/pace.js';
 import type { Request } from '../../../src/client/request-core.js';
@@ -8,13 +8,13 @@ import type { RetryOptions } from '../../../src/client/retry-clock.js';
 import { WaitingQueue } from '../../../src/client/waiting-queue.js';
 import type { Command } from '../shared/commands.js';
 
-/** What a client asks of one host. */
+/** A client's congestion window and queued requests for one host. */
 export class Backlog {
   readonly pace: Pace;
   readonly waiting: WaitingQueue<Request<Command>>;
-  /** Requests that were sent, and count against this pace. */
+  /** The requests in flight that count against this window. */
   underWay = 0;
-  /** Since when the host is asked and has said nothing; `Infinity` where it is not so. */
+  /** The time of the first send since the host's last message, or `Infinity` if there was none. */
   silentSinceMs = Infinity;
 
   constructor({ retryMs, retryMsMax }: RetryOptions, waiting = new WaitingQueue<Request<Command>>()) {
@@ -22,32 +22,32 @@ export class Backlog {
     this.waiting = waiting;
   }
 
-  /** With how little time left a request that waits here is given up. */
+  /** The remaining time below which a queued request fails without being sent. */
   readonly hopelessMs = ({ timeoutMs }: Request<Command>): number => this.pace.hopelessMs(timeoutMs);
 }
 
-/** From now on a request that was sent counts against the pace of `backlog`, or against none. */
+/** Counts an in-flight request against the window of `backlog`, or against none, instead of its previous one. */
 export const charge = (request: { backlog: Backlog | undefined }, backlog: Backlog | undefined): void => {
   if (request.backlog !== undefined) request.backlog.underWay--;
   if (backlog !== undefined) backlog.underWay++;
   request.backlog = backlog;
 };
 
-/** What backlogs are told of hosts, and do to their client. */
+/** The callbacks that backlogs need from their client. */
 export interface BacklogEffects {
-  /** The believed owner of the command's key. */
+  /** The presumed owner of the command's key. */
   ownerOf(command: Command): number;
   /** Whether more than one host is known. */
   areSeveral(): boolean;
   wakeBy(timeMs: number): void;
 }
 
-/** The backlogs of one client whose requests have no order. */
+/** The backlogs of an unordered client. */
 export class Backlogs {
   readonly #options: RetryOptions;
   readonly #effects: BacklogEffects;
   readonly #byHost: Backlog[] = [];
-  /** Whose turn it is: where the session's window is what is scarce, no host gets all of it. */
+  /** The round-robin position, so that no host takes the whole session window. */
   #turn = 0;
 
   constructor(options: RetryOptions, effects: BacklogEffects) {
@@ -60,27 +60,27 @@ export class Backlogs {
     return this.#byHost.every(({ waiting }) => waiting.empty);
   }
 
-  /** That of the host with this number. */
+  /** The backlog of a host, created on first use. */
   of(host: number): Backlog {
     while (this.#byHost.length <= host) this.#byHost.push(new Backlog(this.#options));
     return this.#byHost[host] as Backlog;
   }
 
-  /** Something was sent to `host`. */
+  /** Records a send to `host`. */
   asked(host: number, nowMs: number): void {
     const backlog = this.of(host);
     backlog.silentSinceMs = Math.min(backlog.silentSinceMs, nowMs);
   }
 
-  /** `host` said something, be it too late. */
+  /** Records any message from `host`, even a late reply. */
   heard(host: number, nowMs: number): void {
     const backlog = this.of(host);
-    // What piled up while it was gone says nothing of how fast it is now, and counts against the old pace.
+    // Start a new window. Requests that piled up during the outage say nothing about the host's speed now.
     if (nowMs >= this.#goneAtMs(backlog)) this.#byHost[host] = new Backlog(this.#options, backlog.waiting);
     backlog.silentSinceMs = Infinity;
   }
 
-  /** Takes a request that may be sent now: one that waited, else one of `fresh`, of which those that may not wait. */
+  /** Takes a sendable request, preferring queued ones to `fresh`. Fresh requests for a busy host join its queue. */
   take(fresh: WaitingQueue<Request<Command>>, nowMs: number): Request<Command> | undefined {
     for (let left = this.#byHost.length; left > 0; left--) {
       this.#turn = (this.#turn + 1) % this.#byHost.length;
@@ -92,7 +92,7 @@ export class Backlogs {
     return this.#takeFrom(fresh, nowMs);
   }
 
-  /** Takes out what would be answered too late; the caller's own. */
+  /** Removes and returns the queued requests that would be answered too late. */
   takeHopeless(nowMs: number): readonly Request<Command>[] {
     return this.#byHost.flatMap(({ waiting, hopelessMs }) => waiting.takeExpired(nowMs, hopelessMs));
   }
@@ -102,7 +102,7 @@ export class Backlogs {
     return Math.min(...this.#byHost.map(({ waiting, hopelessMs }) => waiting.lookAtMs(nowMs, hopelessMs)));
   }
 
-  /** Keys may have found other owners while they waited. */
+  /** Looks up each owner again, because a key may have moved while its request was queued. */
   #takeFrom(queue: WaitingQueue<Request<Command>>, nowMs: number): Request<Command> | undefined {
     for (let request = queue.shift(); request !== undefined; request = queue.shift()) {
       const backlog = this.of(this.#effects.ownerOf(request.asked));
@@ -113,7 +113,7 @@ export class Backlogs {
     return undefined;
   }
 
-  /** A host that says nothing until then is taken for gone, and each request has to ask its own way of the others. */
+  /** When a silent host is presumed down. Its window is then ignored, so that each request can probe other hosts. */
   #goneAtMs({ silentSinceMs }: Backlog): number {
     return this.#effects.areSeveral() ? silentSinceMs + this.#options.retryMsMax : Infinity;
   }

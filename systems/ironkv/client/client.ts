@@ -1,6 +1,6 @@
 /**
- * The client of IronKV: finds the owner of each key, asks again until an answer comes, and fails with a typed error
- * that says what is known.
+ * The IronKV client. It finds each key's owner and retries until it gets a reply. A failure is a typed error that says
+ * whether the request may have executed.
  */
 import {
   type BadArgument,
@@ -72,24 +72,24 @@ export {
 } from './rebalance.js';
 export { askStatus, type HostAnswer, type HostStatus } from './status.js';
 
-/** How long a request may take where the caller does not say. */
+/** The default timeout of a request. */
 export const requestTimeoutMsDefault = 5000;
 
-/** What goes with a request. */
+/** Options for a single request. */
 export interface RequestOptions {
-  /** How long to ask before the request ends as `Timeout`. */
+  /** How long to retry before the request fails with `Timeout`. */
   readonly timeoutMs?: number;
 }
 
-/** How a request of a `KvStoreClient` ends without a value. */
+/** The errors of a `KvStoreClient` request. */
 export type RequestError = ClientError | CommandFailure | BadArgument;
 
 type Answer<A> = Promise<E.Either<RequestError, A>>;
 
 /**
- * One client with a session of its own, which is opened with the first request. Many requests may be outstanding; they
- * are executed in the order in which they were made only if the client was opened as `ordered`. Keys and values must
- * not change until a request ends; what is returned is the caller's own. A string stands for its UTF-8 bytes.
+ * A client with its own session, which opens with the first request. Many requests may be in flight. They execute in
+ * submission order only if the client was opened as `ordered`. Do not modify keys or values until their request ends.
+ * The caller owns returned values. Strings are encoded as UTF-8.
  */
 export class KvStoreClient {
   readonly #client: TimedClient<Command, Settlement>;
@@ -97,7 +97,7 @@ export class KvStoreClient {
   readonly #keyBytesMax: number;
   readonly #valueBytesMax: number;
 
-  /** Takes over `port`. */
+  /** Takes ownership of `port`. */
   constructor(port: ClientPort, limits: Pick<ClientOptions, 'keyBytesMax' | 'valueBytesMax'> = {}) {
     this.#port = port;
     this.#client = new TimedClient(port);
@@ -105,44 +105,45 @@ export class KvStoreClient {
     this.#valueBytesMax = Math.min(limits.valueBytesMax ?? defaultParameters.valueBytesMax, wireMax.valueBytes);
   }
 
-  /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
+  /** Opens a client with its own socket. `Left` explains a failure. */
   static async open(options: ClientOptions | WithGroups<ClientOptions>): Promise<E.Either<string, KvStoreClient>> {
     const port = await ClientPort.open(options);
     return E.isLeft(port) ? port : E.right(new KvStoreClient(port.right, options));
   }
 
   /**
-   * One more client, with a session of its own on this one's socket: what they ask in one turn travels together. It has
-   * this one's options but for `choices`. Each is closed by itself, and the last closes the socket; then this throws.
+   * Creates a client with its own session on the same socket, so requests from one event-loop turn are sent together.
+   * It inherits this client's options, overridden by `choices`. Close each client separately. The last one closes the
+   * socket, after which this method throws.
    */
   another(choices?: SessionChoices): KvStoreClient {
     const limits = { keyBytesMax: this.#keyBytesMax, valueBytesMax: this.#valueBytesMax };
     return new KvStoreClient(this.#port.another(choices), limits);
   }
 
-  /** The value; null where the key is absent. */
+  /** Returns the value, or null if the key is absent. */
   get(key: BytesOrText, options?: RequestOptions): Answer<Uint8Array | null> {
-    // A copy: whoever keeps a value should not keep the datagram that it came in.
+    // Copy the value, so that keeping it does not keep its whole datagram alive.
     const own = (o: Outcome) => (o.tag === 'value' ? (o.value === null ? null : new Uint8Array(o.value)) : undefined);
     return this.#ask({ tag: 'get', key }, options, own);
   }
 
-  /** The length of the value in bytes; null where the key is absent. */
+  /** Returns the value's length in bytes, or null if the key is absent. */
   length(key: BytesOrText, options?: RequestOptions): Answer<number | null> {
     return this.#ask({ tag: 'length', key }, options, (o) => (o.tag === 'length' ? o.length : undefined));
   }
 
-  /** Writes `value`, always or only where the key is absent or present; whether that took place. */
+  /** Writes `value`, optionally only if the key is absent or present (`when`). Returns whether it did. */
   set(key: BytesOrText, value: BytesOrText, options?: RequestOptions & { readonly when?: When }): Answer<boolean> {
     return this.#ask({ tag: 'set', key, value, when: options?.when ?? 'always' }, options, doneOf);
   }
 
-  /** Whether there was a value to delete. */
+  /** Deletes the key. Returns whether it existed. */
   delete(key: BytesOrText, options?: RequestOptions): Answer<boolean> {
     return this.#ask({ tag: 'delete', key }, options, doneOf);
   }
 
-  /** Writes `value` if the key holds `old` (null: if it is absent); whether that took place. */
+  /** Writes `value` if the key holds `old`, or is absent and `old` is null. Returns whether it did. */
   compareAndSet(
     key: BytesOrText,
     old: BytesOrText | null,
@@ -152,20 +153,20 @@ export class KvStoreClient {
     return this.#ask({ tag: 'compareAndSet', key, old, value }, options, doneOf);
   }
 
-  /** Adds `by`, a safe integer, to the decimal integer at the key, 0 where it is absent; the sum. */
+  /** Adds the safe integer `by` to the key's decimal integer, and returns the sum. An absent key counts as 0. */
   increment(key: BytesOrText, by = 1, options?: RequestOptions): Answer<number> {
-    // A sum may come out as -0, which messages do not know.
+    // Adding 0 normalizes -0, which messages cannot encode.
     return this.#ask({ tag: 'increment', key, by: by + 0 }, options, numberOf);
   }
 
-  /** Appends to the value, empty where the key is absent; the new length in bytes. */
+  /** Appends to the value, and returns the new length in bytes. An absent key counts as empty. */
   append(key: BytesOrText, value: BytesOrText, options?: RequestOptions): Answer<number> {
     return this.#ask({ tag: 'append', key, value }, options, numberOf);
   }
 
   /**
-   * Makes all `writes` at one moment if the keys hold what is `expected` of them (null: they are absent), and otherwise
-   * none; whether that was so. Fails with `KEYS_APART` where the keys do not live on one host.
+   * Applies all `writes` atomically if every `expected` key has its value (null means absent), and otherwise none.
+   * Returns whether the expectations held. Fails with `KEYS_APART` if the keys are not on one host.
    */
   all(
     writes: readonly [WithText<KeyWrite>, ...WithText<KeyWrite>[]],
@@ -198,12 +199,12 @@ export class KvStoreClient {
     return E.right(found);
   }
 
-  /** Closes the socket, unless others share it; what is unanswered fails as `Closed`. May be called again. */
+  /** Closes the client, and its socket unless that is shared. Pending requests fail with `Closed`. Idempotent. */
   close(): Promise<void> {
     return this.#client.close();
   }
 
-  /** What is wrong with a request: nothing of it may be queued. */
+  /** Validates a request before any of it is queued. */
   #errorIn(command: Command, timeoutMs: number): RequestError | undefined {
     const problem = problemOf(command) ?? timeoutProblem(timeoutMs);
     if (problem !== undefined) return badArgument(problem);

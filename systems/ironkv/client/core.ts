@@ -1,7 +1,7 @@
 /**
- * A client as a deterministic state machine: times and packets go in, sends and settlements come out (README.md, "What
- * clients add"). It opens a session when it needs one, finds the owner of each key, and asks again until an answer
- * comes. A port on a socket drives it, and the gateway of the Redis protocol.
+ * The client as a deterministic state machine: clock readings and packets go in, sends and results come out (README.md,
+ * "What clients add"). It opens sessions on demand, finds each key's owner, and retries until it gets a reply.
+ * `ClientPort` and the Redis gateway drive it.
  */
 import { closedError, keyTooLong, overloaded, sessionExpired, valueTooLarge } from '../../../src/client/failure.js';
 import { type Ended, RequestCore } from '../../../src/client/request-core.js';
@@ -27,9 +27,9 @@ const largeValueBytes = 256 * 1024;
 /** A low estimate of how fast a group receives, stores and replicates a value. */
 const replicatedBytesPerMs = 2048;
 
-/** Redirects that are followed at once, one after the other. */
+/** The number of consecutive redirects to follow without backoff. */
 const redirectsAtOnce = 4;
-/** The wait for room in the reliable host's queue. */
+/** How long to wait when the reliable host's queue is full. */
 const fullWaitMs = 5;
 
 /** A client and its session. */
@@ -43,14 +43,14 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   readonly #lane: Lane;
   readonly #repeats: Repeats;
   readonly #retries: Retries;
-  /** Absent where the client keeps no pace, or an order. */
+  /** Present only for an unordered client with congestion control. */
   readonly #backlogs: Backlogs | undefined;
   /** Until then, a group may still be replicating a large value of this client. */
   #replicatingUntilMs = 0;
   protected readonly failed = failed;
 
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
-    // What keeps an order waits in one queue, whose one pace would suit no two hosts.
+    // An ordered client has a single queue, and a single congestion window cannot suit several hosts.
     super({ ...options, paced: options.paced === true && options.ordered && options.hosts.length === 1 }, effects);
     if (!(options.window >= 1)) throw new RangeError('the window must be at least 1');
     const { hosts, random, reliableHost } = options;
@@ -82,7 +82,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     });
   }
 
-  /** As every client. Throws, and keeps nothing of it, where `command` cannot be sent at all. */
+  /** Queues a request and returns its ID. Throws, without queuing it, if `command` is invalid or too large. */
   override request(nowMs: number, command: Command, timeoutMs: number): number {
     const problem = problemOf(command);
     if (problem !== undefined) throw new RangeError(problem);
@@ -90,7 +90,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     return super.request(nowMs, command, timeoutMs);
   }
 
-  /** Takes a packet. What is no answer to something outstanding, or comes from a stranger, is ignored. */
+  /** Handles a packet. Ignores unknown senders, and replies to requests that are no longer pending. */
   onPacket(source: EndPoint, message: KvMessage, nowMs: number): void {
     const host = this.#directory.numberOf(source);
     if (host === undefined) return;
@@ -111,7 +111,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     }
   }
 
-  /** Asks who the hosts are by now. */
+  /** Polls for the current list of hosts. */
   look(): void {
     this.#hosts.look();
   }
@@ -120,7 +120,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     return this.#directory.numberOf(source) !== undefined;
   }
 
-  /** None of the sessions is known any more. */
+  /** The cluster ID has changed, so no host knows this client's sessions. */
   protected override onAnotherBirth(nowMs: number): void {
     const windows = new Set([this.#sessions.current, ...this.#sessions.outstanding().map(({ window }) => window)]);
     this.end([...windows].flatMap((window) => (window ? this.#abandon(window, nowMs, () => sessionGone) : [])));
@@ -151,7 +151,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     if (!someWait && (current === undefined || !ordered)) return;
     const window = this.#sessions.windowFor(nowMs, someWait);
     if (window === undefined) {
-      // What is outstanding ends under the old session.
+      // Pending requests finish in the old session.
       if (ordered && current !== undefined) this.#lane.advance(current, nowMs);
       return;
     }
@@ -171,7 +171,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
 
   #onReply(window: Window, host: number, pending: Pending, outcome: Outcome, nowMs: number): void {
     if (!fits(pending.asked, outcome)) return;
-    // Who had the key may have left for good, and redirects nobody any more.
+    // Trust the host that answered the probe. The previous owner may have left, and then sends no redirects.
     if (isAstray(pending) && host !== this.#ownerOf(pending.key)) this.#ranges.learnAround(pending.key, host);
     const { sentAtMs = nowMs, redirectedAtMs = sentAtMs } = pending;
     this.clock.answeredAfter(nowMs - sentAtMs, nowMs);
@@ -180,7 +180,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     if (host !== this.#options.reliableHost) this.#repeats.answered(host, outcome, nowMs, this.clock.firstWaitMs);
   }
 
-  /** Takes a request, whose end it is, out of its window. */
+  /** Removes a finished request from its window. */
   #remove(window: Window, pending: Pending): void {
     window.remove(pending);
     charge(pending, undefined);
@@ -209,7 +209,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
         return;
       case 'OUT_OF_ORDER':
         if (pending.target === undefined) return;
-        // The first time what came before was probably on its way.
+        // Retry without backoff the first time, because its predecessor was probably still in flight.
         this.#hold(pending, pending.silences === 0 ? 0 : this.#backedOffMs(pending, nowMs));
         pending.silences++;
         this.advance(nowMs);
@@ -225,9 +225,9 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     }
   }
 
-  /** A copy came when the host took it for given up; or it could not tell, since the host's time was not known. */
+  /** A copy arrived after its `until`, which is 0 if the client did not yet know the host's time. */
   #onTooLate(window: Window, host: number, pending: Pending, time: number, nowMs: number): void {
-    // Otherwise another copy is under way, and may be executed.
+    // Ignore the refusal of an older copy: a newer one may still execute.
     if (pending.target !== host || time < pending.until) return;
     const inTime = this.#untilAt(window, host, pending) > time;
     if (this.#options.ordered) {
@@ -253,7 +253,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     pending.redirectedAtMs = nowMs;
     pending.silences = 0;
     const atOnce = pending.redirects <= redirectsAtOnce;
-    // Beyond that the range is probably on its way between two hosts.
+    // After that many redirects, the range is probably in transit between two hosts.
     this.#hold(pending, atOnce ? 0 : this.#backedOffMs(pending, nowMs));
     const { ordered } = this.#options;
     if (atOnce && !ordered) this.#send(window, pending, host, nowMs);
@@ -261,7 +261,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#repeats.answered(source, undefined, nowMs, this.clock.firstWaitMs);
   }
 
-  /** Takes a request back, to be sent again not before `fromMs`. */
+  /** Marks a request for resending, no earlier than `fromMs`. */
   #hold(pending: Pending, fromMs: number): void {
     pending.target = undefined;
     this.#repeats.forget(pending);
@@ -270,7 +270,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#lane.backTo(pending.seqno);
   }
 
-  /** Gives the session up: what was sent of it ends with what `errorOf` gives, the rest goes on in the next one. */
+  /** Abandons a session. Requests that are safe to resend move to the next one; the rest fail with `errorOf`. */
   #abandon(window: Window, nowMs: number, errorOf: (pending: Pending) => ClientError): readonly Ended<Settlement>[] {
     for (const pending of window.all()) {
       this.#repeats.forget(pending);
@@ -283,8 +283,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   }
 
   /**
-   * Gives up what is outstanding and overdue; in an ordered session all with it, so that nothing is executed before
-   * what it came after.
+   * Fails the overdue requests. An ordered session is abandoned as a whole, because continuing it past an abandoned
+   * request could execute its requests out of order.
    */
   protected takeOverdue(nowMs: number): readonly Ended<Settlement>[] {
     const due = this.#sessions.outstanding().filter((p) => nowMs >= p.deadlineMs);
@@ -332,7 +332,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     return Math.max(nowMs, this.#replicatingUntilMs);
   }
 
-  /** The time of the host from which on it is not to execute the request. */
+  /** The request's deadline on the host's clock. */
   #untilAt(window: Window, host: number, pending: Pending): number {
     return this.#times.at(host, endOf(window, pending, this.#options.ordered));
   }
@@ -341,7 +341,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     return this.#ranges.hostOf(key) ?? this.#sessions.anyHost;
   }
 
-  /** Whom to ask: the believed owner of the key, or in its turn another host. */
+  /** The host to send to: the key's presumed owner, or another host when a probe is due. */
   #targetOf(pending: Pending): number {
     const { localOnly, reliableHost } = this.#options;
     if (reliableHost !== undefined && localOnly?.has(pending.asked)) return reliableHost;
@@ -350,7 +350,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     return this.#directory.after(believed, pending.silences / silencesPerHost);
   }
 
-  /** Lengthens the wait of a request; when it ends. */
+  /** Increases a request's backoff, and returns its next retry time. */
   #backedOffMs(pending: Pending, nowMs: number): number {
     this.clock.backOff(pending, nowMs);
     return pending.retryAtMs;

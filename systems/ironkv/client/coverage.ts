@@ -1,6 +1,6 @@
 /**
- * Who has which keys, from what all hosts say of themselves: parts of a range by owner, moves under way, keys that
- * nobody serves, and keys that two hosts claim. Observations, on which nothing rests.
+ * Derives ownership from the hosts' status replies: the owners of a range, moves in progress, unserved keys, and keys
+ * that two hosts claim. These are only observations, and safety does not depend on them.
  */
 import { bytesOfKey, textOfKey } from '../shared/commands.js';
 import type { MoveStatus } from '../shared/messages.js';
@@ -12,30 +12,27 @@ export interface KeyRange {
   readonly hi: Uint8Array | null;
 }
 
-/** A range that several hosts say is their own. */
+/** A range that several hosts claim to own. */
 export interface ContestedRange extends KeyRange {
   /** Indices of hosts, ascending. */
   readonly hosts: readonly number[];
 }
 
-/** What is wrong with who has which keys. Ranges ascend. */
+/** Ownership problems. The ranges are in ascending order. */
 export interface Coverage {
-  /** No host that answers owns them, and none has them on their way to a host that answers. */
+  /** Ranges that no reachable host owns, and that are not in transit to a reachable host. */
   readonly unserved: readonly KeyRange[];
   readonly contested: readonly ContestedRange[];
 }
 
-/**
- * A move, and whether the host answers that is to have the range: what was handed over to one that does not waits for
- * it.
- */
+/** A move in progress. If the recipient does not answer, the pieces already sent to it are unavailable. */
 export interface MoveUnderWay extends Pick<MoveStatus, 'next' | 'hi' | 'recipient'> {
-  /** The index of the host that gives the range away. */
+  /** The index of the sending host. */
   readonly from: number;
   readonly recipientAnswers: boolean;
 }
 
-/** A part of a range that one host owns, its bounds as texts of keys. */
+/** The part of a range that one host owns. Bounds are key texts. */
 export interface OwnedPart {
   /** The index of the host. */
   readonly owner: number;
@@ -54,7 +51,7 @@ const lower = (a: string | null, b: string | null): string | null => {
   return a < b ? a : b;
 };
 
-/** The parts of `[lo, hi)` that hosts say are their own, ascending. */
+/** The parts of `[lo, hi)` that hosts claim to own, ascending. */
 export const ownedParts = (statuses: readonly HostStatus[], lo: string, hi: string | null): readonly OwnedPart[] => {
   const parts: OwnedPart[] = [];
   for (const [owner, { answer }] of statuses.entries()) {
@@ -78,11 +75,11 @@ export const covers = (parts: readonly OwnedPart[], lo: string, hi: string | nul
   return at === null || (hi !== null && at >= hi);
 };
 
-/** The hosts that did not answer, though they should; by their places among `statuses`, as all hosts here. */
+/** The indices in `statuses` of the hosts that did not answer and have not left. */
 export const silentHosts = (statuses: readonly HostStatus[]): readonly number[] =>
   statuses.flatMap(({ answer, standing }, host) => (answer === undefined && standing !== 'left' ? [host] : []));
 
-/** The moves that hosts say are under way, by host. */
+/** The moves that hosts report as in progress, ordered by sender. */
 export const movesUnderWay = (statuses: readonly HostStatus[]): readonly MoveUnderWay[] =>
   statuses.flatMap(({ answer }, from) =>
     (answer?.moves ?? []).map(({ next, hi, recipient }) => {
@@ -91,7 +88,7 @@ export const movesUnderWay = (statuses: readonly HostStatus[]): readonly MoveUnd
     }),
   );
 
-/** Keys of which one look says that a host claims them, or (`host` null) that they may be on their way. */
+/** A range that, in one status round (`look`), is claimed by `host`, or may be in transit if `host` is null. */
 interface Span {
   readonly look: number;
   readonly host: number | null;
@@ -100,8 +97,8 @@ interface Span {
 }
 
 /**
- * What hosts may have handed over that the recipient has not taken yet: the range below what is left of the move that
- * the host believes to be the recipient's.
+ * The ranges that may be in transit: for each move, the range just below its unsent part that the sender's map assigns
+ * to the recipient.
  */
 const underWaySpans = (statuses: readonly HostStatus[], look: number): readonly Span[] =>
   movesUnderWay(statuses).flatMap(({ from, next, hi: end, recipient, recipientAnswers }): readonly Span[] => {
@@ -118,12 +115,12 @@ const underWaySpans = (statuses: readonly HostStatus[], look: number): readonly 
 const claimSpans = (statuses: readonly HostStatus[], look: number): readonly Span[] =>
   ownedParts(statuses, '', null).map(({ owner, lo, hi }) => ({ look, host: owner, lo, hi }));
 
-/** What is said of the keys between two neighbouring bounds. */
+/** The problem, if any, with the keys between two adjacent bounds. */
 type Finding = 'unserved' | readonly number[] | undefined;
 
 const isContested = (finding: Finding): finding is readonly number[] => typeof finding === 'object';
 
-/** What every look says: a range that was on its way while hosts were asked looks wrong in one of them only. */
+/** Reports a problem only if every round shows it. A range that moved during a round looks wrong only in that one. */
 const findingOf = (spans: ReadonlySet<Span>, looks: number): Finding => {
   const said = Array.from({ length: looks }, () => new Set<number | null>());
   for (const { look, host } of spans) said[look]?.add(host);
@@ -154,9 +151,8 @@ const boundsOf = (spans: readonly Span[]) => {
 };
 
 /**
- * What is wrong in each of `looks`, which are one or more times what all hosts said, and in the same place. Answers are
- * not of one moment, so that a single look may take a range that was on its way for one that nobody or that two hosts
- * have.
+ * Finds the ownership problems that all of `looks` show, each of which is one round of status replies. Hosts reply at
+ * different times, so in a single round a moving range can appear to have no owner, or two.
  */
 export const coverageOf = (looks: readonly (readonly HostStatus[])[]): Coverage => {
   const spans = looks.flatMap((look, i) => [...claimSpans(look, i), ...underWaySpans(look, i)]);

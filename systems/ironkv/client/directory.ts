@@ -1,36 +1,36 @@
 /**
- * Which hosts a client knows: those that it was made with, and those of which it heard. It numbers them itself;
- * their indices in the cluster's list are of no use to it.
+ * The hosts that a client was configured with or has discovered. The client numbers them itself, independently of their
+ * roster indices.
  */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 
-/** Hosts by the client's own numbers, from 0. Those that have left the cluster stay, and do not answer. */
+/** Hosts by client-local number, from 0. Hosts that leave the cluster are not removed. */
 export class HostDirectory {
   readonly #addresses: EndPoint[];
   readonly #numberOf: Map<EndPoint, number>;
 
-  /** `hosts` are numbered in their order; there is one at least. */
+  /** Numbers `hosts` in order. There must be at least one. */
   constructor(hosts: readonly EndPoint[]) {
     this.#addresses = [...hosts];
     this.#numberOf = new Map(hosts.map((host, number) => [host, number]));
   }
 
-  /** All, by number. Must not be changed. */
+  /** All addresses, by number. Do not modify the array. */
   get addresses(): readonly EndPoint[] {
     return this.#addresses;
   }
 
-  /** The address of a host that has a number. */
+  /** The address of a known host. */
   at(number: number): EndPoint {
     return this.#addresses[number] as EndPoint;
   }
 
-  /** The number of the host at an end point; `undefined` for anybody else. */
+  /** The number of the host at an address, or `undefined` if it is unknown. */
   numberOf(address: EndPoint): number | undefined {
     return this.#numberOf.get(address);
   }
 
-  /** The number of a host, which has one from now on. */
+  /** Returns a host's number, assigning one if the host is new. */
   learn(address: EndPoint): number {
     const known = this.#numberOf.get(address);
     if (known !== undefined) return known;
@@ -38,7 +38,7 @@ export class HostDirectory {
     return this.#addresses.push(address) - 1;
   }
 
-  /** The number of the host that is `turns` behind this one, and after the last the first. */
+  /** The number of the host `turns` positions later, wrapping around. */
   after(number: number, turns: number): number {
     return (number + turns) % this.#addresses.length;
   }

@@ -1,6 +1,6 @@
 /**
- * What stands behind a gateway in a host's process (README.md, "The gateway of the Redis protocol"): ordered sessions,
- * whose requests enter the host as packets like any other client's, journaled and judged.
+ * The backend of a gateway in a host's process (README.md, "The gateway of the Redis protocol"). It uses ordered
+ * sessions, whose requests reach the host as ordinary packets, and so are journaled and checked.
  */
 import { drawToken } from '../../../src/client/draw-token.js';
 import { type GatewayPlace, GatewaySessions } from '../../../src/client/gateway-sessions.js';
@@ -19,7 +19,7 @@ import { RangeCache } from './range-cache.js';
 import { Repeats } from './repeats.js';
 import { askStatus } from './status.js';
 
-/** What a gateway works on. */
+/** A gateway's dependencies. */
 export interface GatewayParts extends GatewayPlace<KvMessage> {
   readonly cluster: ClientOptions;
   readonly configuration: Configuration;
@@ -27,17 +27,17 @@ export interface GatewayParts extends GatewayPlace<KvMessage> {
 
 const retries = { retryMs: 100, retryMsMax: 1000, renewMs: renewMsDefault, random: Math.random };
 
-/** Whether `host` owns `key`. One that owns everything, or nothing, makes no text of it. */
+/** Whether `host` owns `key`. Skips decoding the key if the map has a single entry. */
 export const isOwnedBy = ({ map, index }: Pick<KvHost, 'map' | 'index'>, key: Uint8Array): boolean =>
   map.hostAt(map.entries().length === 1 ? 0 : map.positionOf(textOfKey(key))) === index;
 
-/** Bytes of the value at `key`: 0 where `host` owns the key and has none, `undefined` where another host owns it. */
+/** The length of the value at `key`: 0 if `host` owns the key and it is absent, `undefined` if it is not the owner. */
 export const valueBytesAt = (host: Pick<KvHost, 'table' | 'map' | 'index'>, key: Uint8Array): number | undefined =>
   host.table.get(textOfKey(key))?.length ?? (isOwnedBy(host, key) ? 0 : undefined);
 
 type Opened = Promise<E.Either<string, GatewaySessions<KvMessage, Command, Settlement>>>;
 
-/** The sessions of a gateway share what they know of ranges and clocks. */
+/** A gateway's sessions share their range cache, host clock estimates and retry budget. */
 const openSessions = async (
   cluster: ClientOptions,
   place: ConstructorParameters<typeof GatewaySessions<KvMessage, Command, Settlement>>[1],
@@ -71,7 +71,7 @@ const openSessions = async (
   );
 };
 
-/** The sessions of a gateway in the process of an unreplicated host. `Left`: one sentence. */
+/** Opens the sessions of a gateway in the process of an unreplicated host. `Left` explains a failure. */
 export const openKvGateway = (parts: GatewayParts, localOnly = new WeakSet<Command>()): Opened => {
   const { hosts, parameters } = parts.configuration;
   const directory = new HostDirectory(hosts);
@@ -85,16 +85,16 @@ export const openKvGateway = (parts: GatewayParts, localOnly = new WeakSet<Comma
   });
 };
 
-/** The sessions of a gateway to replicated groups, of which its own is the first host. `Left`: one sentence. */
+/** Opens the sessions of a gateway to replicated groups. Its own group is the first host. `Left` explains a failure. */
 export const openGroupGateway = (cluster: ClientOptions, window: number, timeoutMs: number): Opened => {
   const { hosts } = cluster;
   const directory = new HostDirectory(hosts);
   return openSessions(cluster, { timeoutMs }, { hosts, window, directory, firstHost: 0, unorderedReads: true });
 };
 
-/** The keys of all hosts together; `undefined` where one does not answer. */
+/** The total number of keys on all hosts, or `undefined` if a host does not answer. */
 export const countKeys = async (cluster: ClientOptions, timeoutMs: number): Promise<number | undefined> => {
-  // Over a socket of its own: the answers must not meet those to requests.
+  // Uses a separate socket, so that status replies do not mix with replies to requests.
   const statuses = await askStatus(cluster, timeoutMs);
   if (E.isLeft(statuses)) return undefined;
   let keys = 0;

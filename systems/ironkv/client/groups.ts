@@ -37,7 +37,7 @@ export const addressingOf = ({ nodes }: Pick<ClusterConfig, 'nodes'>): Addressin
 
 let codec: Codec<KvMessage | GroupMessage> | undefined;
 
-/** Opens a socket on which each group is one host. `Left`: one sentence. */
+/** Opens a socket on which each group is one host. `Left` explains a failure. */
 export const openGroupTransport = (
   options: ClientSocketOptions & { readonly groups: GroupMembers },
   me?: EndPoint,

@@ -1,21 +1,21 @@
-/** The times of hosts as clients know them, from what they were told and their own clock (README.md, "Deadlines"). */
+/** Estimates each host's clock from its last reported time and the client's own clock (README.md, "Deadlines"). */
 import { natMax } from '../../../src/spec/nat.js';
 
 /**
- * One millisecond in so many is left out, and one besides for what rounding hides: a host whose clock is a little slow
- * is to be as far when its client gives up.
+ * Estimates omit one millisecond per this period, plus one for rounding. Even a host with a slightly slow clock has
+ * then reached the deadline when its client gives up.
  */
 const lagPeriodMs = 1024;
 
-/** What clients that share a clock know. */
+/** Lower bounds on the hosts' clocks. Clients that use the same clock can share an instance. */
 export class HostTimes {
-  /** By the host's index: the time that it told last, and when that was heard. */
+  /** By host: its last reported time, and when that report arrived. */
   readonly #told: number[] = [];
   readonly #heardAtMs: number[] = [];
 
   /**
-   * The host told `time`. The last one counts, even if it is less: one that is too low costs a question, one of a clock
-   * that began anew would be too high for ever.
+   * Records a host's reported time. The latest report wins even if it is lower: an underestimate costs one retry, but a
+   * reading from before a clock reset would stay too high forever.
    */
   heard(host: number, time: number, nowMs: number): void {
     this.#told[host] = time;
@@ -23,8 +23,8 @@ export class HostTimes {
   }
 
   /**
-   * A time that the host has reached when the client's clock reads `ms`, which may lie ahead; 0 where it told none. Of
-   * `Infinity`, the last of all.
+   * A lower bound on the host's clock when the client's clock reads `ms`, which may be in the future. Returns the
+   * maximum time for `Infinity`, and otherwise 0 if the host has reported no time.
    */
   at(host: number, ms: number): number {
     if (ms === Infinity) return natMax;

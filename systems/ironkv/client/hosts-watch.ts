@@ -1,14 +1,14 @@
-/** How a client hears of hosts to which nobody sent it: it asks now and then (README.md, "What clients add"). */
+/** Polls for hosts that no redirect has named (README.md, "What clients add"). */
 import { Lookout } from '../../../src/client/lookout.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Message } from '../shared/messages.js';
 import type { HostDirectory } from './directory.js';
 import type { ClientEffects } from './options.js';
 
-/** Nearly the last key: a host then tells of few ranges, which are of no use here. */
+/** A key near the end of the key space, so that the reply lists few ranges. Only its roster is needed. */
 const from = Uint8Array.of(0xff);
 
-/** Asks who the hosts are. */
+/** Keeps a client's list of hosts up to date. */
 export class HostsWatch {
   readonly #directory: HostDirectory;
   readonly #effects: ClientEffects;
@@ -25,7 +25,7 @@ export class HostsWatch {
     this.#effects.send(this.#lookout.next(known, known), { tag: 'statusRequest', nonce: 0, from });
   }
 
-  /** A host says how it is. */
+  /** Learns the roster in a status reply. */
   onStatus({ hosts }: Message<'status'>): void {
     this.#lookout.answered();
     for (const { address, key, standing } of hosts) {

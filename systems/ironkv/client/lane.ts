@@ -1,30 +1,29 @@
-/**
- * In which order the requests of an ordered session leave its client (README.md, "Why this is safe", "Order within a
- * session").
- */
+/** The send order of an ordered session's requests (README.md, "Why this is safe", "Order within a session"). */
 import { isRead } from '../shared/commands.js';
 import { isAstray, type Pending, type Window } from './pending.js';
 
-/** What a lane is told of hosts, and does to the world. */
+/** The callbacks that the ordered sender needs from its client. */
 export interface LaneEffects {
   /** The host to ask. */
   targetOf(pending: Pending): number;
-  /** Sends; false where that could not be done now. */
+  /** Sends the request. Returns false if that is not possible now. */
   send(window: Window, pending: Pending, host: number, nowMs: number): boolean;
 }
 
 /**
- * Lets requests leave one after the other. One follows others only to the same host, so that they arrive there one
- * behind the other; and no read of which a reply may ever have been lost, on whichever host it was executed: what is
- * executed behind it makes it impossible to ask again, and the host that is asked now may have heard from the other one
- * that the read was executed.
+ * Sends an ordered session's requests in sequence. It pipelines only requests to the same host, so that they arrive in
+ * order.
+ *
+ * Nothing is sent behind an unanswered read that was ever sent over a lossy link: once a later request executes, the
+ * read can no longer be retried. This holds even if the retry uses a lossless link, because that host may have learned
+ * from the first one that the read executed.
  */
 export class Lane {
   readonly #effects: LaneEffects;
   #window: Window | undefined;
-  /** Those with seqnos below were sent, and the last of them allowed what to follow. */
+  /** All requests with lower seqnos have been sent. */
   #cursor = 0;
-  /** The host of the last of them, and whether it may be followed there. */
+  /** The host of the last sent request, and whether another request may be pipelined behind it. */
   #lastHost = -1;
   #lastFollowed = false;
 
@@ -32,14 +31,14 @@ export class Lane {
     this.#effects = effects;
   }
 
-  /** The request with this seqno is to be sent again. */
+  /** Rewinds so that the request with this seqno is sent again. */
   backTo(seqno: number): void {
     if (seqno < this.#cursor) this.#cursor = seqno;
   }
 
   /** Sends the requests of `window` that are next. */
   advance(window: Window, nowMs: number): void {
-    // A session's seqnos have nothing to do with those of the one before.
+    // Seqnos restart in each session.
     this.#cursor = window === this.#window ? Math.max(this.#cursor, window.floor) : window.floor;
     this.#window = window;
     for (; this.#cursor < window.next; this.#cursor++) {
@@ -54,7 +53,7 @@ export class Lane {
       }
       const repeatable = !pending.maybeUnheard || !isRead(pending.asked);
       this.#lastHost = host;
-      // Behind one that asks its way nothing would be executed, and what was sent may be lost with it.
+      // Send nothing behind a probe. It would probably not execute, and would be lost if the probe timed out.
       this.#lastFollowed = repeatable && !isAstray(pending) && (first || follows);
     }
   }

@@ -1,4 +1,4 @@
-/** Lets hosts join a cluster of IronKV, and leave it with their ranges moved first (README.md, "What clients add"). */
+/** Adds hosts to an IronKV cluster, and removes them after moving their ranges (README.md, "What clients add"). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicNowMs } from '../../../src/host/real-time.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
@@ -27,7 +27,7 @@ const words: Readonly<Record<MemberRefusal, string>> = {
   LAST_HOST: 'it is the last host, so no other host could take its keys',
 };
 
-/** The refusals that need other words if the hosts are groups. */
+/** The refusals that need different wording if the hosts are groups. */
 const groupWords: Readonly<Partial<Record<MemberRefusal, string>>> = {
   UNDER_WAY: 'another group is joining or leaving; wait for that to finish, or repeat its command',
   HAS_LEFT: 'a group of that name has left the cluster, so give the new group another name',
@@ -41,7 +41,7 @@ const optionsFor = (config: ClusterConfig): AdministratorOptions => ({
   nameOf: (host) => config.nodes.find(({ address }) => address === host)?.id ?? groupNameOf(host) ?? host,
 });
 
-/** Who belongs to the cluster, by what its hosts answered; `undefined` where none did. */
+/** The cluster's membership according to the status replies, or `undefined` if there are none. */
 const toldBy = (statuses: readonly HostStatus[]): MembersTold | undefined => {
   const heard = statuses.filter(({ standing }) => standing !== undefined);
   if (heard.length === 0) return undefined;
@@ -58,7 +58,7 @@ const ask: MemberOffice['ask'] = async (config, timeoutMs) => {
   return told === undefined ? E.left('no reachable host knows the member list') : E.right(told);
 };
 
-/** Moves what the leaver owns, each range to the member with the fewest keys; why not, if it could not. */
+/** Moves each range of a leaving host to the member with the fewest keys. Returns an error message on failure. */
 const emptied = async (by: Administrator, leaver: EndPoint, deadlineMs: number): Promise<string | undefined> => {
   for (;;) {
     const statuses = await by.status();
@@ -78,7 +78,10 @@ const emptied = async (by: Administrator, leaver: EndPoint, deadlineMs: number):
   }
 };
 
-/** Orders a change again and again until the hosts know it; the last verdict, `undefined` where none is known. */
+/**
+ * Repeats a membership command until it is refused, its verdict is in `until`, or the deadline passes. Returns the
+ * verdict, or `undefined` if it is unknown.
+ */
 const ordered = async (
   by: Administrator,
   host: EndPoint,
@@ -90,10 +93,10 @@ const ordered = async (
   for (;;) {
     const verdict = await by.member({ host, key, change });
     isTaken ||= verdict === 'changing';
-    // While the lowest key is on its way nobody keeps the list.
+    // There is no keeper while the empty key is in transit.
     const isOpen = verdict === undefined || verdict === 'changing' || verdict === 'NOT_KEEPER';
     if ((verdict !== undefined && until.includes(verdict)) || !isOpen) return verdict;
-    // Those who are not the keeper do not know what it did.
+    // `NOT_KEEPER` does not reveal whether the keeper has accepted the change.
     if (monotonicNowMs() >= deadlineMs) return isTaken ? 'changing' : undefined;
     await sleep(pollMs);
   }
@@ -101,17 +104,17 @@ const ordered = async (
 
 const isRefusal = (verdict: MemberVerdict): verdict is MemberRefusal => verdict !== 'changing' && verdict !== 'done';
 
-/** `Left`: why nothing was changed. `Right`: what is left to do, `undefined` where nothing is. */
+/** `Left`: why nothing changed. `Right`: the remaining work, or `undefined` if the change is complete. */
 type End = E.Either<string, string | undefined>;
 
-/** How a change ends that is not known to be begun; `undefined` where it is under way or done. */
+/** The result of a refused or unconfirmed change; `undefined` if the change is in progress or done. */
 const unbegun = (host: EndPoint, verdict: MemberVerdict | undefined): End | undefined => {
   if (verdict === undefined) return E.right(`${words.NOT_KEEPER}; the owner may have accepted the change`);
   if (!isRefusal(verdict)) return undefined;
   return E.left((groupNameOf(host) === undefined ? undefined : groupWords[verdict]) ?? words[verdict]);
 };
 
-/** Who does not answer, though a host leaves only once it has heard from all; `undefined` where all do. */
+/** An error that names the silent hosts, if any. A host can leave only after every peer has confirmed. */
 const silence = (statuses: readonly HostStatus[], by: Administrator): string | undefined => {
   const silent = silentHosts(statuses).flatMap((i) => statuses[i] ?? []);
   const names = silent.flatMap(({ address, standing }) => (standing === undefined ? [] : [by.nameOf(address)]));
@@ -132,7 +135,7 @@ const removed = async (by: Administrator, host: EndPoint, deadlineMs: number): P
 
 const changed = async (by: Administrator, { add, remove }: MemberChange, timeoutMs: number): Promise<End> => {
   const deadlineMs = monotonicNowMs() + timeoutMs;
-  // Before anybody joins: else half of a replacement would be made.
+  // Check before adding the new host, or a replacement would stop halfway.
   const silent = remove === null ? undefined : silence(await by.status(), by);
   if (silent !== undefined) return E.left(silent);
   if (add === null) return remove === null ? E.right(undefined) : removed(by, remove, deadlineMs);
@@ -161,5 +164,5 @@ const order: MemberOffice['order'] = async (config, told, change, timeoutMs) => 
   }
 };
 
-/** How the hosts of a cluster of IronKV change. */
+/** IronKV's admin client for membership changes. */
 export const ironkvOffice: MemberOffice = { ask, order };

@@ -1,4 +1,4 @@
-/** What a client of IronKV is made of, and what it does to the world. */
+/** The options and effects of an IronKV client core. */
 import type { RetryOptions } from '../../../src/client/retry-clock.js';
 import type * as client from '../../../src/client/session-port.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
@@ -10,22 +10,22 @@ import type { Settlement } from './outcome.js';
 import type { RangeCache } from './range-cache.js';
 import type { Repeats } from './repeats.js';
 
-/** What a client does to the world. */
+/** The callbacks through which a client core sends messages and reports results. */
 export type ClientEffects = client.ClientEffects<KvMessage, Settlement>;
 
-/** What a client is made of. */
+/** The options of a client core. */
 export interface ClientCoreOptions extends RetryOptions {
   /** The hosts that are known at first, by index. */
   readonly hosts: readonly EndPoint[];
   /** Whether requests are executed in the order in which they were made. */
   readonly ordered: boolean;
-  /** Requests that may be outstanding, at most the cluster's `sessionWindowMax`; more wait for their turn. */
+  /** The maximum number of requests in flight, up to the cluster's `sessionWindowMax`. Further requests queue. */
   readonly window: number;
-  /** The age at which a session in use is changed for a new one, so that it stays among the young. */
+  /** The age at which an active session is replaced, because hosts expire the oldest sessions first. */
   readonly renewMs: number;
   /** An unpredictable number of 53 bits. */
   readonly nonce: () => number;
-  /** The index of the host, if there is one, to and from which nothing is lost or changes its order. */
+  /** The index of a host, if any, whose link neither loses nor reorders messages. */
   readonly reliableHost?: number;
   /** Commands that go only to `reliableHost`. If it does not own their key, they fail with `KEYS_APART`. */
   readonly localOnly?: WeakSet<Command>;
@@ -38,15 +38,12 @@ export interface ClientCoreOptions extends RetryOptions {
    * because nothing follows a read until it is answered. A replicated group answers such a read without its log.
    */
   readonly unorderedReads?: boolean;
-  /** What is known of who owns what; may be shared, together with `directory`. */
+  /** The cache of range owners. Clients may share it if they also share `directory`. */
   readonly ranges?: RangeCache;
-  /** What is known of where hosts are. */
+  /** The addresses of the known hosts. */
   readonly directory?: HostDirectory;
-  /** What is known of the hosts' clocks; may be shared by clients with one clock. */
+  /** Estimates of the hosts' clocks. Clients that use the same clock may share them. */
   readonly times?: HostTimes;
-  /**
-   * What is repeated where no answer comes; shared by clients that share a socket, so that they do not ask a host
-   * together for what one alone would not.
-   */
+  /** The retry budget. Clients on one socket can share it, so that their combined retries do not overload a host. */
   readonly repeats?: Repeats;
 }

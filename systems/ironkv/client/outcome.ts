@@ -1,14 +1,14 @@
-/** How a request of a client ends, and what is known where it has no reply (README.md, "What clients add"). */
+/** The results and errors of client requests (README.md, "What clients add"). */
 import type { KeyTooLong, SessionFailure, ValueTooLarge } from '../../../src/client/failure.js';
 import type { CommandError, Outcome } from '../shared/commands.js';
 
-/** Why a request has no outcome. `message` says in a sentence what `known` says to a program. */
+/** Why a request has no outcome. `known` says whether it may have executed, and `message` explains that in words. */
 export type ClientError =
   | SessionFailure
   | KeyTooLong
   | ValueTooLarge
   | { readonly tag: 'OutOfWindow'; readonly message: string; readonly known: 'unknown' }
-  /** An earlier request of the ordered session was given up, and the session with it. */
+  /** An earlier request of the ordered session was abandoned, which ended the session. */
   | { readonly tag: 'OrderLost'; readonly message: string; readonly known: 'unknown' };
 
 /** How a request ended. */
@@ -36,7 +36,7 @@ const failureWords: Readonly<Record<CommandError, string>> = {
   VALUE_TOO_LARGE: 'the result would be longer than the cluster allows',
 };
 
-/** The failure of a command, in words. */
+/** Builds the error for a command that executed and failed. */
 export const commandFailure = (error: CommandError): CommandFailure => ({
   tag: 'Failed',
   error,
@@ -51,7 +51,7 @@ export const outOfWindow: ClientError = {
     "OUT_OF_WINDOW: the client's window is larger than the cluster's; whether the request was executed is unknown",
 };
 
-/** The order of the session ended with an earlier request that was given up. */
+/** The ordered session ended because an earlier request was abandoned. */
 export const orderLost: ClientError = {
   tag: 'OrderLost',
   known: 'unknown',
@@ -60,8 +60,8 @@ export const orderLost: ClientError = {
 };
 
 /**
- * The session expired, as was said of another of its requests. The owner of this one's key may not have heard so yet,
- * and may still execute it.
+ * Another request of the session was refused with `SESSION_EXPIRED`. The owner of this request's key may not have
+ * learned of the expiry yet, and may still execute it.
  */
 export const sessionGone: ClientError = {
   tag: 'SessionExpired',

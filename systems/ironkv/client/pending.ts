@@ -1,4 +1,4 @@
-/** What a client of IronKV was asked for: a request of its own for each command. */
+/** A client's pending requests, one per command. */
 import { timedOut } from '../../../src/client/failure.js';
 import type { Ended, Request } from '../../../src/client/request-core.js';
 import type { Retry } from '../../../src/client/retry-clock.js';
@@ -8,47 +8,47 @@ import type { Session } from '../shared/messages.js';
 import type { Backlog } from './backlogs.js';
 import { type ClientError, failed, type Settlement } from './outcome.js';
 
-/** A request without an outcome. Of one that waits to be sent, `retryAtMs` is when it may be. */
+/** A request without an outcome. While it waits to be sent, `retryAtMs` is the earliest send time. */
 export interface Pending extends Retry, Request<Command> {
   /** The text of its key. */
   readonly key: string;
-  /** The session's in which it has its seqno. */
+  /** The window of the session that assigned its seqno. */
   readonly window: Window;
   seqno: number;
-  /** The index of the host that it is on its way to; `undefined` while it waits to be sent (again). */
+  /** The host to which it is in flight, or `undefined` while it waits to be sent or resent. */
   target: number | undefined;
-  /** Of the copy that was sent last: the time of its host from which on that one does not execute it. */
+  /** The deadline in the latest copy, on its target's clock. */
   until: number;
-  /** When it was sent first; `undefined` before. */
+  /** When it was first sent, if it was. */
   sentAtMs: number | undefined;
-  /** When a host last sent it elsewhere: what it waited until then, it waited for no host's turn. */
+  /** When it was last redirected. Earlier waiting does not count toward the current host's latency. */
   redirectedAtMs: number | undefined;
-  /** Whether it was ever sent to a host from which a reply may be lost: it may have been executed there unheard. */
+  /** Whether it was ever sent over a lossy link, so that it may have executed and lost its reply. */
   maybeUnheard: boolean;
-  /** Times that nobody answered. */
+  /** The attempts since the last redirect that got no reply, or `OUT_OF_ORDER`. */
   silences: number;
-  /** Redirects followed since the last silence. */
+  /** The redirects followed since the last unanswered attempt. */
   redirects: number;
-  /** Against whose pace it counts, where each host has one. */
+  /** The per-host congestion window that it counts against, if any. */
   backlog: Backlog | undefined;
 }
 
-/** Every so many silences another host is asked. */
+/** After every this many unanswered attempts, the client probes another host. */
 export const silencesPerHost = 3;
 
-/** Whether another host than the believed owner of its key is to be asked. */
+/** Whether this attempt is a probe of a host other than the key's presumed owner. */
 export const isAstray = ({ silences }: Pending): boolean => silences > 0 && silences % silencesPerHost === 0;
 
 /** The outstanding requests of a session. */
 export type Window = SessionWindow<Session, Pending>;
 
-/** When the request ends at the latest: those of an ordered session end together. */
+/** The request's effective deadline. In an ordered session, it also ends when the oldest request times out. */
 export const endOf = (window: Window, pending: Pending, ordered: boolean): number =>
   ordered ? Math.min(pending.deadlineMs, window.get(window.floor)?.deadlineMs ?? Infinity) : pending.deadlineMs;
 
 /** A request that was not sent yet. */
 export const pendingOf = (request: Request<Command>, window: Window, waitMs: number): Pending => ({
-  // No spread: with further fields behind it, each object would get hidden classes of its own.
+  // Avoid a spread: followed by more fields, it would give each object its own hidden classes.
   id: request.id,
   asked: request.asked,
   timeoutMs: request.timeoutMs,
@@ -68,15 +68,15 @@ export const pendingOf = (request: Request<Command>, window: Window, waitMs: num
   backlog: undefined,
 });
 
-/** The end of a request whose time is over. */
+/** The result of a request that timed out. */
 export const overdue = ({ id, timeoutMs, sentAtMs }: Pending): Ended<Settlement> => [
   id,
   failed(timedOut(timeoutMs, sentAtMs !== undefined)),
 ];
 
 /**
- * What becomes of the requests of a session that ended: those that are lost, with what `errorOf` gives, and those that
- * may go on in another one.
+ * Splits the requests of an ended session. Those in `lost` fail, with a timeout or with `errorOf`. Those in `again` can
+ * safely continue in another session.
  */
 export const partsOf = (
   window: Window,

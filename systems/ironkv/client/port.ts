@@ -1,6 +1,4 @@
-/**
- * A client of IronKV on a socket. The light way in: settlements come by callback, and the caller tells the time.
- */
+/** The low-level IronKV client on a socket. Results arrive by callback, and the caller supplies the time. */
 import { drawToken } from '../../../src/client/draw-token.js';
 import type { GroupMembers } from '../../../src/client/group-router.js';
 import {
@@ -26,17 +24,15 @@ export interface ClientOptions extends SessionClientOptions {
   readonly hosts: readonly EndPoint[];
   /** For a replicated cluster: the nodes of each group. Then omit `hosts`, or give the groups' addresses. */
   readonly groups?: GroupMembers | undefined;
-  /**
-   * The cluster's `keyBytesMax` and `valueBytesMax`; what is larger fails at once. Defaults those parameters' defaults.
-   */
+  /** The cluster's `keyBytesMax` and `valueBytesMax`, with the same defaults. Larger requests fail immediately. */
   readonly keyBytesMax?: number;
   readonly valueBytesMax?: number;
 }
 
-/** The age at which a session in use is changed for a new one. */
+/** The default age at which an active session is replaced. */
 export const renewMsDefault = 60_000;
 
-/** Opens the socket of a client, at any free port or at the end point `me`. `Left`: one sentence. */
+/** Opens a client socket at the address `me`, or on any free port. `Left` explains a failure. */
 export const openClientTransport = (
   options: ClientOptions,
   me?: EndPoint,
@@ -47,7 +43,7 @@ export const openClientTransport = (
     : openGroupTransport({ ...options, groups }, me);
 };
 
-/** How clients on one socket are told apart. */
+/** Routes messages to the clients that share a socket. */
 export const naming: Naming<KvMessage> = {
   nameOf: (m) => ('session' in m ? m.session.nonce : m.tag === 'open' ? m.nonce : undefined),
   newsOf: (m) => (m.tag === 'status' ? m.tag : undefined),
@@ -57,7 +53,7 @@ export const naming: Naming<KvMessage> = {
 export class ClientPort extends SessionPort<KvMessage, Command, Settlement, ClientCore> {
   readonly #options: ClientOptions;
 
-  /** Takes over a transport, or takes a place on a shared socket. */
+  /** Takes ownership of a transport, or attaches to a shared socket. */
   constructor(on: Transport<KvMessage> | SharedSocket<KvMessage>, options: ClientOptions) {
     const socket = on instanceof SharedSocket ? on : new SharedSocket(on, naming);
     const { hosts, ordered = false, window = defaultParameters.sessionWindowMax } = options;
@@ -80,14 +76,14 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
     this.#options = options;
   }
 
-  /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
+  /** Opens a client with its own socket. `Left` explains a failure. */
   static async open(given: ClientOptions | WithGroups<ClientOptions>): Promise<E.Either<string, ClientPort>> {
     const options = { ...given, ...addressingIn(given) };
     const transport = await openClientTransport(options);
     return E.isLeft(transport) ? transport : E.right(new ClientPort(transport.right, options));
   }
 
-  /** One more client on this one's socket, with its options but for `choices`. Throws where the socket is closed. */
+  /** Creates a client on the same socket, with `choices` overriding the options. Throws if the socket is closed. */
   another(choices: SessionChoices = {}): ClientPort {
     return new ClientPort(this.socket, { ...this.#options, ...choices });
   }

@@ -1,15 +1,13 @@
-/**
- * What a client believes about who owns which key: ranges that redirects and statuses told, the latest word winning.
- */
+/** A client's cache of range owners. Newer information replaces older. */
 
 interface Range {
   readonly lo: string;
-  /** Null: beyond every key. */
+  /** Null means unbounded. */
   readonly hi: string | null;
   readonly host: number;
 }
 
-/** Ranges that are remembered. A map of more of them is learnt again where it is asked for. */
+/** The maximum number of cached ranges. A full cache is cleared and refilled on demand. */
 const rangesMax = 4096;
 
 /** A partial map from key texts (`textOfKey`) to hosts' indices. */
@@ -17,18 +15,18 @@ export class RangeCache {
   /** Ascending, without overlap. */
   #ranges: Range[] = [];
 
-  /** The ranges known; ascending. */
+  /** The number of cached ranges. */
   get size(): number {
     return this.#ranges.length;
   }
 
-  /** The believed owner of `key`; `undefined` where nothing was told. */
+  /** The presumed owner of `key`, or `undefined` if none is cached. */
   hostOf(key: string): number | undefined {
     const range = this.#ranges[this.#firstAbove(key) - 1];
     return range !== undefined && (range.hi === null || key < range.hi) ? range.host : undefined;
   }
 
-  /** Takes `[lo, hi)` to be `host`'s. An empty range changes nothing. */
+  /** Records `host` as the owner of `[lo, hi)`. Ignores an empty range. */
   learn(lo: string, hi: string | null, host: number): void {
     if (hi !== null && lo >= hi) return;
     const from = this.#firstReaching(lo);
@@ -46,7 +44,7 @@ export class RangeCache {
     else this.#ranges.splice(from, to - from, ...replaced);
   }
 
-  /** Takes `key` to be `host`'s, and with it the range, or the gap between two, in which it lies. */
+  /** Records `host` as the owner of the cached range, or the gap between ranges, that contains `key`. */
   learnAround(key: string, host: number): void {
     const above = this.#firstAbove(key);
     const before = this.#ranges[above - 1];

@@ -1,63 +1,60 @@
 /**
- * Which ranges to move so that hosts share the load (README.md, "What clients add"). A pure plan from what hosts
- * observed; nothing rests on it. Each move of a plan goes from a host that is too busy to the idlest one, and gives it
- * less than would make it as busy as the other was: the sum of the squares of the hosts' loads falls, so that under a
- * steady load the moves end.
+ * Plans moves that balance the hosts' load (README.md, "What clients add"). The plan is a pure function of the load
+ * reports, and safety does not depend on it. Each move goes from an overloaded host to the idlest one, and leaves the
+ * recipient less busy than the sender was. The sum of squared loads thus falls, so rebalancing ends under a steady
+ * load.
  */
 import { textOfKey } from '../shared/commands.js';
 import type { Cut } from '../shared/messages.js';
 import type { HostStatus } from './status.js';
 
-/** A range of one host, and what was asked of it in a period, on average. */
+/** An owned range, with its average number of requests per period. */
 export interface RangeLoad {
   readonly lo: Uint8Array;
-  /** Null: beyond every key. */
+  /** Null means unbounded. */
   readonly hi: Uint8Array | null;
   /** The index of its owner. */
   readonly host: number;
   readonly requests: number;
   readonly keys: number;
-  /** Keys above `lo`, ascending, each with the requests below it. */
+  /** Ascending split points above `lo`, each with the number of requests below it. */
   readonly cuts: readonly Cut[];
 }
 
-/** A move that is worth making. */
+/** A proposed move. */
 export interface Proposal {
   readonly lo: Uint8Array;
   readonly hi: Uint8Array | null;
   /** Indices of hosts. */
   readonly from: number;
   readonly to: number;
-  /** What it moves, in requests of a period, as far as is known. */
+  /** The estimated load that it moves, in requests per period. */
   readonly requests: number;
-  /** Whether it is a part of a range, cut out of it. */
+  /** Whether it splits a range instead of moving all of it. */
   readonly isPart: boolean;
 }
 
-/** When a plan moves something. */
+/** The thresholds and limits of a plan. */
 export interface PlanOptions {
-  /** A host with a load above the mean times this is relieved. */
+  /** A host is overloaded if its load exceeds the mean times this factor. */
   readonly imbalanceMax: number;
   readonly movesMax: number;
-  /** Requests of all hosts in a period below which nothing is moved. */
+  /** Nothing is moved if the hosts' total requests per period are below this. */
   readonly requestsMin: number;
 }
 
-/** What `ironkeel rebalance` uses. */
+/** The defaults of `ironkeel rebalance`. */
 export const planDefaults: PlanOptions = { imbalanceMax: 1.2, movesMax: 8, requestsMin: 100 };
 
-/** Each cut makes the map longer: what is cut out must serve better by this share of what is wanted. */
+/** The cost of each bound that a move adds to the map, as a fraction of the load to shift. */
 const cutPenalty = 0.1;
-/** A move that shifts less of the mean is not worth it. */
+/** The smallest worthwhile move, as a fraction of the mean load. */
 const shiftMin = 0.02;
-/** Of the mean: by how much a recipient may be above it if parts of the right size are not to be had. */
+/** How far a move may exceed the load to shift, as a fraction of the mean load. */
 const slack = 0.05;
-/**
- * Of the mean: by how much at least the recipient stays below what the busier host had, wherever a move takes more than
- * is wanted.
- */
+/** A still larger move must leave the recipient this fraction of the mean below the sender's previous load. */
 const margin = 0.1;
-/** Standard deviations of a number of requests that arrive by chance: what is nearer to the mean may be noise. */
+/** A load within this many standard deviations of the mean, assuming random arrivals, may be noise. */
 const noiseDeviations = 4;
 
 interface Candidate {
@@ -69,10 +66,7 @@ interface Candidate {
 const sameBound = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
   a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
 
-/**
- * The part of a range from its bound `from` to its bound `to`: bound 0 is `lo`, the last one is `hi`, between them are
- * the cuts.
- */
+/** The part of a range between two of its bounds. Bound 0 is `lo`, the cuts follow, and the last is `hi`. */
 const partOf = (range: RangeLoad, from: number, to: number): RangeLoad => {
   const { cuts } = range;
   const below = from === 0 ? 0 : (cuts[from - 1]?.below ?? 0);
@@ -82,13 +76,13 @@ const partOf = (range: RangeLoad, from: number, to: number): RangeLoad => {
     hi: end === undefined ? range.hi : end.key,
     host: range.host,
     requests: (end === undefined ? range.requests : end.below) - below,
-    // Of the parts the keys are not known.
+    // Hosts report no key counts for parts.
     keys: 0,
     cuts: cuts.slice(from, to - 1).map((cut) => ({ key: cut.key, below: cut.below - below })),
   };
 };
 
-/** All of a range, and every run of its parts. */
+/** The whole range, and every contiguous sequence of its parts. */
 const candidatesOf = (range: RangeLoad, to: number): readonly Candidate[] => {
   const end = range.cuts.length + 1;
   const candidates: Candidate[] = [{ range, moved: { ...range, host: to }, kept: [] }];
@@ -102,7 +96,7 @@ const candidatesOf = (range: RangeLoad, to: number): readonly Candidate[] => {
   return candidates;
 };
 
-/** Bounds by which the map grows: none where the part goes to the owner of the neighbouring range. */
+/** How many bounds the move adds to the map. None if the part goes to the owner of the adjacent range. */
 const boundsAdded = ({ range, moved, kept }: Candidate, ranges: readonly RangeLoad[]): number => {
   if (kept.length !== 1) return kept.length;
   const lower = sameBound(moved.lo, range.lo);
@@ -116,7 +110,7 @@ const totalsOf = (ranges: readonly RangeLoad[], hosts: readonly number[]): Reado
   return totals;
 };
 
-/** What two hosts have to do, and all hosts on average. */
+/** The loads of the busiest and the idlest host, and the mean load. */
 interface Gap {
   readonly most: number;
   readonly least: number;
@@ -124,9 +118,9 @@ interface Gap {
 }
 
 /**
- * The best candidate, if any is good. What is wanted brings one of both hosts to the mean. Where each part is larger,
- * as single busy keys are, the smallest will do, but never more than half of what the host has: instead of a hot key
- * what lies around it goes.
+ * Picks the best acceptable candidate. The ideal move brings one of the two hosts to the mean. If every part is larger,
+ * as with hot keys, the smallest will do, up to half of the sender's load. A hotter key stays, and the keys around it
+ * move.
  */
 const bestOf = (
   candidates: readonly Candidate[],
@@ -141,7 +135,7 @@ const bestOf = (
       return Math.abs(requests - wanted) + boundsAdded(candidate, ranges) * cutPenalty * wanted;
     }
     const relieves = requests <= most / 2 && least + requests <= most - margin * mean;
-    // Beyond all that fit.
+    // This cost ranks it behind every candidate that fits.
     return relieves ? most + requests : Number.POSITIVE_INFINITY;
   };
   let best: { readonly candidate: Candidate; readonly cost: number } | undefined;
@@ -152,7 +146,7 @@ const bestOf = (
   return best?.candidate;
 };
 
-/** The next move; `undefined` where none is worth it. */
+/** The next worthwhile move, if any. */
 const nextMove = (
   ranges: readonly RangeLoad[],
   hosts: readonly number[],
@@ -168,16 +162,17 @@ const nextMove = (
     const candidates = ranges.filter(({ host }) => host === from).flatMap((range) => candidatesOf(range, to));
     const best = bestOf(candidates, ranges, { most, least, mean });
     if (best !== undefined) return best;
-    // It cannot be relieved; the others still can share what they have.
+    // No move helps the busiest host, so balance the others among themselves.
     others = others.slice(1);
   }
   return undefined;
 };
 
 /**
- * Moves that bring the load of `hosts`, given by index, nearer to each other, in an order in which they can be made.
- * Ranges of other hosts are left alone. When it proposes nothing, no host has more than `imbalanceMax` times the mean
- * (or noise), but those whose load is that of single keys, and the mean is that of the others.
+ * Proposes moves, in execution order, that balance the load of `hosts` (by index). Other hosts' ranges stay in place.
+ * An empty plan means that the load is below `requestsMin`, or that no host exceeds the mean by more than
+ * `imbalanceMax` or noise allows. Hosts that no move can help, because of hot keys, are excluded from that mean and
+ * limit.
  */
 export const planMoves = (
   ranges: readonly RangeLoad[],
@@ -197,7 +192,7 @@ export const planMoves = (
   return proposals;
 };
 
-/** The ranges that hosts own, ascending, as they say themselves. */
+/** The ranges that hosts claim to own, ascending. */
 export const ownedRanges = (statuses: readonly HostStatus[]): readonly RangeLoad[] =>
   statuses
     .flatMap(({ answer }, host) =>
@@ -211,8 +206,8 @@ const nameOf = ({ lo, hi, host }: RangeLoad): string =>
   `${host} ${textOfKey(lo).length} ${textOfKey(lo)}${hi === null ? '' : `-${textOfKey(hi)}`}`;
 
 /**
- * The ranges of the last of `observations`, each with its mean load over those observations in which it was the same
- * range, and the cuts of the one in which it was busiest.
+ * The ranges of the last observation. Each has its mean load over the observations with the same bounds and owner, and
+ * the cuts from the busiest of those.
  */
 export const averagedRanges = (observations: readonly (readonly RangeLoad[])[]): readonly RangeLoad[] => {
   const seen = new Map<string, { count: number; requests: number; busiest: RangeLoad }>();
@@ -229,7 +224,7 @@ export const averagedRanges = (observations: readonly (readonly RangeLoad[])[]):
   });
 };
 
-/** The cut of a range that is nearest to halving its load; `undefined` where there is none. */
+/** The cut that comes closest to halving a range's load, or `undefined` if there are no cuts. */
 export const middleCut = (requests: number, cuts: readonly Cut[]): Cut | undefined =>
   cuts.reduce<Cut | undefined>((best, cut) => {
     const off = ({ below }: Cut): number => Math.abs(below - requests / 2);

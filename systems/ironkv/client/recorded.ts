@@ -1,7 +1,4 @@
-/**
- * What clients of IronKV ask and are told, recorded in the words of the table's model of linearizability
- * (docs/linearizability.md, `table`).
- */
+/** Records a client's calls and results for the `table` linearizability model (docs/linearizability.md). */
 import type { Call, HistoryRecorder, Result } from '../../../src/checks/linearizability/index.js';
 import { callOf, textIn } from '../../../src/key-value/recorded.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -14,73 +11,72 @@ const valueText = (value: Uint8Array | null): Result => (value === null ? null :
 
 const asItIs = <A extends Result>(result: A): Result => result;
 
-/** A value and where it goes. */
 interface Pair {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
 
-/** Whether nothing happened, for a reason that the model, which judges each key for itself, knows nothing of. */
+/** Whether the request had no effect, for a reason that the per-key model cannot represent. */
 const isUndone = (error: RequestError): boolean =>
   error.tag === 'Failed' ? error.error === 'KEYS_APART' || error.outOfMemory === true : error.known === 'not executed';
 
 /**
- * A client whose requests are recorded, each of those under way in a lane of its own: a recorder's client asks one
- * thing at a time.
+ * A client that records its requests. The recorder allows one call at a time per client name, so each concurrent
+ * request gets its own name (a lane).
  */
 export class RecordedKvStore {
   readonly #client: KvStoreClient;
   readonly #recorder: HistoryRecorder<Call, Result>;
   readonly #name: string;
-  /** Lanes with nothing under way. */
+  /** Lanes with no request in flight. */
   readonly #free: string[] = [];
   #lanes = 0;
 
-  /** `name` is of this client alone, among those of the recorder. */
+  /** `name` must be unique among the recorder's clients. */
   constructor(client: KvStoreClient, recorder: HistoryRecorder<Call, Result>, name: string) {
     this.#client = client;
     this.#recorder = recorder;
     this.#name = name;
   }
 
-  /** As the client's. */
+  /** Calls and records `KvStoreClient.get`. */
   get(key: Uint8Array, options?: RequestOptions): Answer<Uint8Array | null> {
     return this.#told({ tag: 'get', key }, () => this.#client.get(key, options), valueText);
   }
 
-  /** As the client's. */
+  /** Calls and records `KvStoreClient.length`. */
   length(key: Uint8Array, options?: RequestOptions): Answer<number | null> {
     return this.#told({ tag: 'length', key }, () => this.#client.length(key, options), asItIs);
   }
 
-  /** As the client's. */
+  /** Calls and records `KvStoreClient.set`. */
   set(key: Uint8Array, value: Uint8Array, options?: RequestOptions & { readonly when?: When }): Answer<boolean> {
     const command: KeyCommand = { tag: 'set', key, value, when: options?.when ?? 'always' };
     return this.#told(command, () => this.#client.set(key, value, options), asItIs);
   }
 
-  /** As the client's. */
+  /** Calls and records `KvStoreClient.delete`. */
   delete(key: Uint8Array, options?: RequestOptions): Answer<boolean> {
     return this.#told({ tag: 'delete', key }, () => this.#client.delete(key, options), asItIs);
   }
 
-  /** As the client's. */
+  /** Calls and records `KvStoreClient.compareAndSet`. */
   compareAndSet(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions): Answer<boolean> {
     const command: KeyCommand = { tag: 'compareAndSet', key, old, value };
     return this.#told(command, () => this.#client.compareAndSet(key, old, value, options), asItIs);
   }
 
-  /** As the client's. */
+  /** Calls and records `KvStoreClient.increment`. */
   increment(key: Uint8Array, by = 1, options?: RequestOptions): Answer<number> {
     return this.#told({ tag: 'increment', key, by }, () => this.#client.increment(key, by, options), asItIs);
   }
 
-  /** As the client's. */
+  /** Calls and records `KvStoreClient.append`. */
   append(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Answer<number> {
     return this.#told({ tag: 'append', key, value }, () => this.#client.append(key, value, options), asItIs);
   }
 
-  /** The client's `all`, of values that are set in any case: each is a request of its own to the model. */
+  /** Sets all values with `KvStoreClient.all`, and records each as a separate call. */
   async setAll(values: readonly [Pair, ...Pair[]], options?: RequestOptions): Answer<boolean> {
     const setOf = ({ key, value }: Pair) => ({ tag: 'set', key, value, when: 'always' }) as const;
     const [first, ...others] = values;
@@ -98,7 +94,7 @@ export class RecordedKvStore {
     return answer;
   }
 
-  /** Records that `command` is asked; what is returned takes what the client was told. */
+  /** Records the call, and returns a function that records its result. */
   #begin(command: KeyCommand): <A>(answer: E.Either<RequestError, A>, resultIn: (answer: A) => Result) => void {
     const lane = this.#free.pop() ?? `${this.#name}.${++this.#lanes}`;
     const id = this.#recorder.call(lane, callOf(command));

@@ -1,39 +1,38 @@
 /**
- * Which requests without an answer clients repeat at once. Where answers are long, most were not lost: they queue at
- * the host, which has to make each one again for each repetition, and has no room for it. So repetitions are few there,
- * and the next ones follow the answers.
+ * Limits the bytes that clients retry at once. A large reply that seems lost is usually still queued at the host, which
+ * would build it again for every retry. Postponed retries are released as replies arrive.
  */
 import { longestIn, type Outcome } from '../shared/commands.js';
 import type { Pending } from './pending.js';
 
-/** Bytes of values that the requests repeated at once carry, and ask for as far as clients can tell. */
+/** The budget of one retry round: the value bytes that its requests carry or are estimated to read. */
 const repeatBytesMax = 1 << 20;
 
-/** The length of values read, while none was told: eight reads are repeated at once. */
+/** The initial estimate of a read's size. It allows eight reads per round. */
 const answerBytesFirst = repeatBytesMax / 8;
 
-/** The share of the last value in `#answerBytes` where it is shorter than those before. */
+/** The weight of a new sample that is below `#answerBytes`. A larger sample replaces the estimate. */
 const smoothing = 1 / 8;
 
-/** How often the time between rounds doubles without an answer. */
+/** How many times the round length can double while the host is silent. */
 const doublingsMax = 2;
 
-/** Who repeats requests of its own. */
+/** A client that can resend its postponed requests. */
 export interface Repeater {
-  /** Sends `pending`, and all that goes with it, again. */
+  /** Resends `pending`, along with any requests that must go with it. */
   repeat(pending: Pending, nowMs: number): void;
 }
 
-/** The repetitions at one host. */
+/** The retry budget for one host. */
 class HostRepeats {
-  /** The length of the values that were read lately. */
+  /** The estimated size of a read, from recent replies. */
   #answerBytes = answerBytesFirst;
-  /** Of the round under way. */
+  /** The bytes used in the current round. */
   #bytes = 0;
   #roundEndsAtMs = 0;
   /** Rounds since the last answer. */
   #silentRounds = 0;
-  /** What waited long enough and was not repeated. */
+  /** Due retries that exceeded the budget. */
   readonly #postponed = new Map<Pending, Repeater>();
 
   answered(outcome: Outcome | undefined): void {
@@ -44,8 +43,8 @@ class HostRepeats {
   }
 
   /**
-   * Whether what goes together may be repeated now. A round that is over is followed by the next: it lasts `waitMs`,
-   * and longer the longer no answer came.
+   * Whether these requests may be retried now, as a unit. Starts a new round if the last is over. A round lasts
+   * `waitMs`, with backoff while the host is silent.
    */
   admits(together: readonly Pending[], nowMs: number, waitMs: number): boolean {
     if (nowMs >= this.#roundEndsAtMs) {
@@ -65,7 +64,7 @@ class HostRepeats {
     this.#postponed.delete(pending);
   }
 
-  /** What an answer makes room for: those postponed first, in a round of their own. They are postponed no longer. */
+  /** Starts a new round after a reply. Removes and returns the oldest postponed retries, up to the budget. */
   next(nowMs: number, waitMs: number): readonly (readonly [Pending, Repeater])[] {
     if (this.#postponed.size === 0) return none;
     this.#bytes = 0;
@@ -87,17 +86,14 @@ class HostRepeats {
 
 const none: readonly (readonly [Pending, Repeater])[] = [];
 
-/**
- * The repetitions of clients that share a way to the hosts. At least one request is repeated at each host in each
- * round.
- */
+/** The retry budgets of clients that share a socket. Each round allows at least one retry per host. */
 export class Repeats {
   /** By index. */
   readonly #hosts = new Map<number, HostRepeats>();
-  /** Where a request is postponed. */
+  /** The host at which each request is postponed. */
   readonly #postponedAt = new Map<Pending, HostRepeats>();
 
-  /** The host answered a request, without an `outcome` by a redirect; further ones may be repeated there. */
+  /** Releases postponed retries after a reply from `host`. `outcome` is `undefined` for a redirect. */
   answered(host: number, outcome: Outcome | undefined, nowMs: number, waitMs: number): void {
     const repeats = this.#at(host);
     repeats.answered(outcome);
@@ -108,9 +104,8 @@ export class Repeats {
   }
 
   /**
-   * Whether `together`, which `repeater` sends in one go and which has a first request, may be repeated at the host
-   * now. If not it is postponed: its first request is handed back once answers make room, unless it is admitted or
-   * forgotten before.
+   * Whether the non-empty batch `together` may be retried at `host` now. If not, its first request is passed to
+   * `repeater` once replies free the budget, unless it is admitted or forgotten first.
    */
   admits(host: number, together: readonly Pending[], repeater: Repeater, nowMs: number, waitMs: number): boolean {
     const repeats = this.#at(host);
@@ -122,7 +117,7 @@ export class Repeats {
     return false;
   }
 
-  /** `pending` is sent now, or is not waited for any more. */
+  /** Cancels a postponed retry, because the request was sent or has ended. */
   forget(pending: Pending): void {
     if (this.#postponedAt.size === 0) return;
     this.#postponedAt.get(pending)?.forget(pending);

@@ -1,4 +1,4 @@
-/** What a client knows of commands and their outcomes. */
+/** Client-side validation of commands and outcomes. */
 
 import { isOutOfMemory } from '../../../src/key-value/quota.js';
 import { notBytesOrText } from '../../../src/key-value/text-arguments.js';
@@ -36,7 +36,7 @@ const outcomeTags: Readonly<Record<Command['tag'], Outcome['tag']>> = {
   add: 'sum',
 };
 
-/** What may fail though it was executed. */
+/** Commands that can execute and still fail. */
 const fallible: ReadonlySet<Command['tag']> = new Set([
   'increment',
   'append',
@@ -49,7 +49,7 @@ const fallible: ReadonlySet<Command['tag']> = new Set([
 /** Commands that only the memory quota makes fail. */
 const storing: ReadonlySet<Command['tag']> = new Set(['set', 'setWithTtl', 'compareAndSet']);
 
-/** Whether `outcome` is of the kind that `command` has. */
+/** Whether this kind of outcome is possible for the command. */
 export const fits = ({ tag }: Command, outcome: Outcome): boolean =>
   outcome.tag === outcomeTags[tag] ||
   (outcome.tag === 'failed' && (fallible.has(tag) || (storing.has(tag) && isOutOfMemory({ tag }, outcome))));
@@ -78,7 +78,7 @@ const togetherProblem = (together: Together): string | undefined => {
   return undefined;
 };
 
-/** Why `command` is none, whatever its size, if so: what the types do not rule out, or a caller without types. */
+/** Why `command` is malformed, if it is, ignoring its size. This also covers callers without type checking. */
 export const problemOf = (command: Command): string | undefined => {
   const problem = bytesProblem(command.key);
   if (problem !== undefined) return problem;
@@ -105,7 +105,7 @@ export const problemOf = (command: Command): string | undefined => {
   }
 };
 
-/** Whether a message has room for `command`; a cluster takes less. */
+/** Whether `command` fits the wire format. A cluster's own limits are lower. */
 export const fitsMessages = (command: Command): boolean => {
   const { keyBytes, valueBytes } = longestIn(command);
   if (keyBytes > wireMax.keyBytes || valueBytes > wireMax.valueBytes) return false;
@@ -119,5 +119,5 @@ export const fitsMessages = (command: Command): boolean => {
   return versions.length + expected.length + commands.length <= wireMax.together && bytes <= 2 * wireMax.valueBytes;
 };
 
-/** Whether two sessions are one. */
+/** Whether two session IDs are equal. */
 export const sameSession = (a: Session, b: Session): boolean => a.number === b.number && a.nonce === b.nonce;

@@ -1,6 +1,6 @@
 /**
- * What one connection to a gateway asks of IronKV (README.md, "The gateway of the Redis protocol"). Several commands at
- * one moment are read, worked out here, and executed by the host of their keys if nothing came between.
+ * Runs one gateway connection's commands on IronKV (README.md, "The gateway of the Redis protocol"). For a transaction,
+ * the gateway reads the keys and computes the result. Their owner commits it if they have not changed.
  */
 import {
   type Condition,
@@ -21,25 +21,25 @@ import type { Settlement } from './outcome.js';
 import { fitsMessages } from './requests.js';
 import type { Runs } from './runs.js';
 
-/** Cursors that a gateway remembers; those that were given first are forgotten first. */
+/** The maximum number of cursors that a gateway keeps. The oldest are dropped first. */
 const cursorsMax = 10_000;
 const cursorBytesMax = 4 * 2 ** 20;
 
-/** Where searches of all connections of a gateway go on: a key does not fit into the number that clients know. */
+/** Maps SCAN cursors to keys for all of a gateway's connections, because a key does not fit in a numeric cursor. */
 export class Cursors {
   readonly #keys = new Map<string, Uint8Array>([['0', new Uint8Array()]]);
   #bytes = 0;
 
-  /** The key from which the search with this cursor goes on. */
+  /** The key at which this cursor's scan continues. */
   keyAt(cursor: string): Uint8Array | undefined {
     return this.#keys.get(cursor);
   }
 
-  /** A cursor for a search that goes on from `key`; '0' where it is over. */
+  /** Issues a cursor for a scan that continues at `key`, or '0' if the scan is complete. */
   cursorAt(key: Uint8Array | null): string {
     if (key === null) return '0';
     const cursor = String(1 + Math.floor(Math.random() * (Number.MAX_SAFE_INTEGER - 1)));
-    // It came with all keys before it.
+    // The key is a view, which would keep its whole page of keys alive.
     this.#keys.set(cursor, compact(key));
     this.#bytes += key.length;
     for (const [oldest, { length }] of this.#keys) {
@@ -51,7 +51,7 @@ export class Cursors {
   }
 }
 
-/** What a session works with besides the cluster. */
+/** A session's dependencies, other than the cluster. */
 export interface SessionParts {
   readonly cursors: Cursors;
   readonly valueBytesMax: number;
@@ -68,28 +68,28 @@ const strange = failed('the host sent an unexpected reply');
 const storeSettlement = (command: kv.Command, ended: Settlement): StoreSettlement =>
   ended.tag === 'outcome' && isOutOfMemory(command, ended.outcome) ? storeIsFull : (ended as StoreSettlement);
 
-/** How often commands are worked out anew because somebody else changed their keys. */
+/** The maximum number of attempts of a transaction that conflicts with other clients. */
 const triesMax = 1000;
 
-/** Bytes of the values that commands at one moment read, and of those that they tell: more than a request takes. */
+/** Limits the value bytes that a transaction reads, and those that it returns. It exceeds the request size limit. */
 const valuesBytesMax = 4 * wireMax.valueBytes;
 
 const tooMuch = failed(
   'the commands and the values of their keys exceed the limits of one request; nothing was executed',
 );
 
-/** What was read of the keys, and what the commands make of it. */
+/** An uncommitted transaction: the values read, and the resulting writes and outcomes. */
 interface Draft {
   readonly expected: readonly kv.Expected[];
   readonly writes: readonly kv.Write[];
   readonly outcomes: readonly kv.Outcome[];
 }
 
-/** Requests of one connection, each executed after those before it. */
+/** Executes one connection's requests in order. */
 export class KvRespSession implements StoreSession {
   readonly #session: Runs;
   readonly #parts: SessionParts;
-  /** What came while several commands are under way, in order; `undefined` while none are. */
+  /** The calls queued behind the running transaction, or `undefined` if none is running. */
   #waiting: (() => void)[] | undefined;
   readonly #onHeldBytes: (bytes: number) => void;
 
@@ -134,7 +134,7 @@ export class KvRespSession implements StoreSession {
     return { keys: found.keys, next: this.#parts.cursors.cursorAt(found.next) };
   };
 
-  /** Looks at all keys, so that each is as likely as another. */
+  /** Scans all keys, so that the choice is uniform. */
   readonly randomKey: StoreSession['randomKey'] = async () => {
     await this.#turn();
     let chosen: Uint8Array | null = null;
@@ -145,7 +145,7 @@ export class KvRespSession implements StoreSession {
     return why ?? chosen;
   };
 
-  /** One key after the other: what is written meanwhile may stay. */
+  /** Deletes keys one by one, so concurrent writes may survive. */
   readonly clear: StoreSession['clear'] = async () => {
     await this.#turn();
     let problem: string | undefined;
@@ -156,7 +156,7 @@ export class KvRespSession implements StoreSession {
     return why ?? problem;
   };
 
-  /** Hosts are asked outside the session, so what came before must have ended. One call at a time. */
+  /** Status requests bypass the session, so earlier commands must finish first. Calls must not overlap. */
   readonly countKeys: StoreSession['countKeys'] = async () => {
     await this.#turn();
     await this.#session.allSettled();
@@ -165,9 +165,9 @@ export class KvRespSession implements StoreSession {
 
   readonly close = (): void => this.#session.close();
 
-  /** When all that was asked before was sent. */
+  /** Resolves once no earlier transaction is running or queued. */
   async #turn(): Promise<void> {
-    // What waited before may be several commands again, behind which the rest waits anew.
+    // A queued call may start another transaction, so check again after each wait.
     while (this.#waiting !== undefined) await new Promise<void>((resolve) => this.#waiting?.push(resolve));
   }
 
@@ -181,7 +181,7 @@ export class KvRespSession implements StoreSession {
     return ended.outcome.tag === 'keys' ? ended.outcome : strange;
   }
 
-  /** Shows all keys, some at a time; why that ended early, if it did. */
+  /** Passes all keys to `show`, page by page. Returns an error message if the scan fails. */
   async #each(show: (keys: readonly Uint8Array[]) => void | Promise<void>): Promise<string | undefined> {
     for (let key: Uint8Array | null = new Uint8Array(); key !== null; ) {
       const found: Extract<Outcome, { tag: 'keys' }> | StoreFailure = await this.#keysFrom(key, wireMax.keys);
@@ -203,7 +203,7 @@ export class KvRespSession implements StoreSession {
     return { tag: 'versions', versions };
   }
 
-  /** Reads, works out, and writes if what was read is still so, until that takes place. */
+  /** Runs an optimistic transaction: reads, computes and commits, and retries on a conflict. */
   async #all(commands: readonly kv.Command[], conditions: readonly Condition[]): Promise<StoreSettlements> {
     const { versions: watched, expected } = splitConditions(conditions);
     const read = byText([...expected, ...commands]);
@@ -234,7 +234,7 @@ export class KvRespSession implements StoreSession {
     return failed(`CONFLICT: other clients changed the keys during each of ${triesMax} attempts; nothing was executed`);
   }
 
-  /** What each key holds, and what is left of its TTL, as if the time were 0. */
+  /** Reads each key's value and remaining TTL, as an entry at time 0. */
   async #held(keys: ReadonlyMap<string, Uint8Array>): Promise<Map<string, Held> | StoreFailure> {
     let bytes = 0;
     const asked = [...keys].map(async ([text, key]): Promise<readonly [string, Held] | StoreFailure> => {
@@ -293,7 +293,7 @@ const commitOf = (
 const sameValue = (found: Uint8Array | undefined, value: Uint8Array | null): boolean =>
   found === undefined || value === null ? found === (value ?? undefined) : equalBytes(found, value);
 
-/** What commands leave and tell where the keys hold this; `undefined` where they tell too much. */
+/** Executes the commands locally on `held`. Returns `undefined` if their replies are too large. */
 const draftOf = (
   held: ReadonlyMap<string, Held>,
   keys: ReadonlyMap<string, Uint8Array>,
@@ -312,7 +312,7 @@ const draftOf = (
     toldBytes += outcome.tag === 'value' ? (outcome.value?.length ?? 0) : 0;
     if (toldBytes > valuesBytesMax) return undefined;
     const tookPlace = outcome.tag !== 'failed' && (outcome.tag !== 'done' || outcome.done);
-    // Whether a TTL is longer than what is left of another was decided here: the host, a moment later, need not ask.
+    // The condition of an `expire` was decided here. The host could decide differently a moment later.
     if (!kv.isRead(command) && tookPlace)
       writes.push(command.tag === 'expire' ? { ...command, when: 'always' } : command);
     outcomes.push(outcome);

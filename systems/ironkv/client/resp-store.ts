@@ -15,7 +15,7 @@ const countKeysTimeoutMs = 1000;
 /** IronKV: each command goes to the owner of its key. */
 export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either<string, RespStore>> => {
   const { config, constants, host, hostActs, guard, me, openDoor, timeoutMs } = of;
-  // Those with which the cluster began may all have left; this one names the others.
+  // Include this host, which can name the others even if all initial hosts have left.
   const cluster = { ...clientSocketFor(config), hosts: [...new Set([...constants.hosts, me])] };
   const localOnly = new WeakSet<Command>();
   const opened = await openKvGateway({ cluster, configuration: constants, me, openDoor, timeoutMs }, localOnly);
@@ -26,7 +26,7 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
   // Once this host has switched, all hosts support versions, and those that have not switched yet soon will.
   const hasVersions = (): boolean => (of.activeVersion?.() ?? 1) >= 2;
   const parts = { cursors: new Cursors(), valueBytesMax, countKeys: counted, hasVersions };
-  // What a host knows in whose place the protocol acts is out of date.
+  // While the understudy has taken over, the host code's state is stale.
   const nearby: Nearby = {
     owns: guard((key) => hostActs() && isOwnedBy(host, key), false),
     valueAt: guard((key) => host.table.get(key), undefined),

@@ -1,7 +1,4 @@
-/**
- * What a client asks again, and when: requests without an answer, and the question for a session (README.md, "What
- * clients add").
- */
+/** Schedules the retries of unanswered requests and of `open` (README.md, "What clients add"). */
 import type { RetryClock } from '../../../src/client/retry-clock.js';
 import type { LaneEffects } from './lane.js';
 import type { ClientCoreOptions } from './options.js';
@@ -9,13 +6,13 @@ import { isAstray, type Pending } from './pending.js';
 import type { Repeater, Repeats } from './repeats.js';
 import type { Sessions } from './sessions.js';
 
-/** What retries do to the client. */
+/** The callbacks that retries need from their client. */
 export interface RetryEffects extends LaneEffects {
-  /** The index of the believed owner of its key. */
+  /** The index of the presumed owner of the request's key. */
   ownerOf(pending: Pending): number;
-  /** Takes a request back, to be sent again in its turn. */
+  /** Marks a request for resending in order. */
   hold(pending: Pending): void;
-  /** Sends what there is room for. */
+  /** Sends as many requests as the windows allow. */
   pump(nowMs: number): void;
 }
 
@@ -41,18 +38,18 @@ export class Retries implements Repeater {
     this.#effects = effects;
   }
 
-  /** The next deadline or end of a wait, of what is outstanding and of the question for a session. */
+  /** The earliest deadline or retry time of any pending request or `open`. */
   wakeAtMs(nowMs: number): number {
     let wakeMs = this.#sessions.retryAtMs;
     for (const { deadlineMs, retryAtMs, target } of this.#sessions.outstanding()) {
       wakeMs = Math.min(wakeMs, deadlineMs);
-      // What may be sent and was not waits for others, not for the time.
+      // An unsent request that is already due is waiting for other requests, not for a timer.
       if (target !== undefined || retryAtMs > nowMs) wakeMs = Math.min(wakeMs, retryAtMs);
     }
     return wakeMs;
   }
 
-  /** Sends again, in one bundle, what has waited long enough. */
+  /** Resends everything that is due, in one batch. */
   askAgain(nowMs: number): void {
     const { ordered } = this.#options;
     const outstanding = this.#sessions.outstanding();
@@ -64,10 +61,10 @@ export class Retries implements Repeater {
     else if (due.length > 0) this.#askAgainInOrder(due, outstanding, nowMs);
   }
 
-  /** Sends a request again that was postponed; of an ordered session all that goes with it. */
+  /** Resends a postponed request. In an ordered session, resends all requests that may have been lost. */
   repeat(pending: Pending, nowMs: number): void {
     const { window } = pending;
-    // The owner has just answered: the turn of another host is over.
+    // The owner has just answered, so there is no need to probe another host.
     if (isAstray(pending)) pending.silences++;
     if (!this.#options.ordered) this.#effects.send(window, pending, this.#effects.targetOf(pending), nowMs);
     else {
@@ -91,7 +88,7 @@ export class Retries implements Repeater {
     for (const pending of again) send(pending.window, pending, targetOf(pending), nowMs);
   }
 
-  /** All there is of the session: one lost request holds up the rest. */
+  /** Retries the session's requests together, because one lost request blocks the rest. */
   #askAgainInOrder(due: readonly Pending[], outstanding: readonly Pending[], nowMs: number): void {
     const together = this.#mayBeLost(outstanding);
     if (together.length === 0) return;
@@ -104,8 +101,8 @@ export class Retries implements Repeater {
   }
 
   /**
-   * Whether these may be repeated now. They count at the owner, whoever's turn it is to be asked: answers of the owner
-   * alone make room, and another host may never give one.
+   * Whether these requests may be retried now. Even a probe is charged to the presumed owner, because only replies
+   * release postponed retries, and the probed host may never reply.
    */
   #admits(together: readonly Pending[], nowMs: number): boolean {
     const owner = this.#effects.ownerOf(together[0] as Pending);
@@ -113,12 +110,12 @@ export class Retries implements Repeater {
     return this.#repeats.admits(owner, together, this, nowMs, this.#clock.firstWaitMs);
   }
 
-  /** What is on its way to a host from which a reply may be lost. */
+  /** The requests in flight over lossy links. */
   #mayBeLost(outstanding: readonly Pending[]): readonly Pending[] {
     return outstanding.filter(({ target }) => target !== undefined && target !== this.#options.reliableHost);
   }
 
-  /** Another wait as long as the last one: nobody was asked. */
+  /** Waits again without increasing the backoff, because nothing was sent. */
   #waitOnce(pending: Pending, nowMs: number): void {
     pending.retryAtMs = this.#clock.after(nowMs, pending.waitMs);
   }

@@ -1,10 +1,10 @@
 /**
- * Gets and plain Sets that a connection asks for one behind the other are one request (README.md, "The gateway of the
- * Redis protocol"): what a request costs in client, host and judge is several times what such a command does.
+ * Batches a connection's consecutive GETs and plain SETs into one request, a run (README.md, "The gateway of the Redis
+ * protocol"). A request's overhead in client, host and judge is several times the cost of such a command.
  *
- * A `together` tells only whether it took place. So what the Gets will find is guessed, and expected: nobody is told a
- * guess before a judged step has confirmed it (Kung and Robinson, "On optimistic methods for concurrency control",
- * 1981).
+ * A `together` reports only whether it succeeded. The gateway therefore guesses the GETs' results and sends them as
+ * expected values. No client sees a guess until a checked step has confirmed it (Kung and Robinson, "On optimistic
+ * methods for concurrency control", 1981).
  */
 import type { GatewaySession } from '../../../src/client/gateway-sessions.js';
 import { BytePool } from '../../../src/network/codec/byte-pool.js';
@@ -14,25 +14,25 @@ import type { Settlement } from './outcome.js';
 /** Bytes of the keys and values of a run. */
 export const runBytesMax = 64 * 1024;
 
-/** Bytes of a value that is guessed: a longer one costs more than its request does. */
+/** The longest value to guess. A longer one would cost more than a separate request. */
 export const guessBytesMax = 1024;
 
-/** What follows a run waits for it, and a step more costs about as much as so many requests. */
+/** The shortest run that other commands may wait for. The extra step costs about as much as this many requests. */
 export const followedRunMin = 8;
 
-/** For each command of a run that was in vain so many Gets go by themselves, which bounds the work that is lost. */
+/** After a failed run, this many GETs per command of the run are sent singly, which bounds the wasted work. */
 export const singlesPerMiss = 16;
 
-/** What the host of this process seems to have just now; a wrong answer costs time only. */
+/** An unchecked view of the local host's state. A wrong answer only costs time. */
 export interface Nearby {
   owns(key: Uint8Array): boolean;
-  /** The bytes stay the host's. */
+  /** The host still owns the returned bytes. */
   valueAt(key: string): Uint8Array | undefined;
 }
 
 type Get = Extract<Command, { tag: 'get' }>;
 
-/** Without a condition, so that its outcome is known beforehand: that of a `together` can stand for it. */
+/** An unconditional SET. Its outcome is the same as that of a successful `together`. */
 type PlainSet = Extract<Command, { tag: 'set' }>;
 
 interface Asked<C extends Command = Command> {
@@ -47,7 +47,7 @@ type Run = readonly Asked<RunCommand>[];
 
 const mayRun = (asked: Asked): asked is Run[number] => asked.command.tag === 'get' || asked.command.tag === 'set';
 
-/** A run as a request, and what its Gets find, in their order, if that takes place. */
+/** A run's request, and the results of its GETs, in order, if the request succeeds. */
 interface Plan {
   readonly expected: readonly Expected[];
   readonly commands: readonly PlainSet[];
@@ -74,7 +74,7 @@ export const planOf = (run: readonly { readonly command: RunCommand }[], nearby:
     if (value === null) {
       const held = nearby.valueAt(key);
       if (held !== undefined && held.length > guessBytesMax) return undefined;
-      // A copy: what is told must be what was confirmed, whatever host code does to its bytes meanwhile.
+      // Copy it, so that the client gets exactly the confirmed value even if host code modifies its bytes.
       value = held === undefined ? null : guesses.copy(held);
       expected.push({ key: command.key, value });
     }
@@ -83,25 +83,25 @@ export const planOf = (run: readonly { readonly command: RunCommand }[], nearby:
   return { expected, commands, found };
 };
 
-/** A session that makes runs of what it is asked, and asks another one for them. The order stays. */
+/** Wraps a session and batches its commands into runs, preserving their order. */
 export class Runs implements GatewaySession<Command, Settlement> {
   readonly #session: GatewaySession<Command, Settlement>;
   readonly #nearby: Nearby;
-  /** What is gathered until the end of this turn. */
+  /** The commands collected in this event-loop turn. */
   #run: Run[number][] = [];
   #runBytes = 0;
   #isUnderWay = false;
   /**
-   * From `#behindFrom` on, what came while a run is under way. It must not leave: where the run does not take place,
-   * its commands are asked anew, and come before it.
+   * From `#behindFrom` on: the commands that arrived while a run was in flight. They must wait, because a failed run's
+   * commands are resent and must execute first.
    */
   #behind: Asked[] = [];
   #behindFrom = 0;
-  /** Requests of one command each that have not settled. No run begins behind them, where it might wait long. */
+  /** The number of unsettled single-command requests. No run starts behind them, because it could wait long. */
   #singles = 0;
-  /** So many Gets still go by themselves before the next guess. */
+  /** How many more GETs are sent singly before the next guess. */
   #unguessed = 0;
-  /** Commands that were asked for and have not settled, and who waits until there are none. */
+  /** The number of unsettled commands, and the callback for when it reaches 0. */
   #unsettled = 0;
   #onAllSettled: (() => void) | undefined;
   #closed = false;
@@ -132,7 +132,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
     this.#session.close();
   }
 
-  /** Gathers or sends; `false` where it has to wait for the run that it ended. */
+  /** Adds a command to the run, or sends it. Returns false if it ended the run and must wait for it. */
   #takes(asked: Asked): boolean {
     if (mayRun(asked) && this.#takesRoom(asked.command)) {
       if (this.#run.push(asked) === 1) process.nextTick(this.#endOfTurn);
@@ -143,7 +143,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
     return !this.#isUnderWay;
   }
 
-  /** Whether the command fits the run that is gathered; then its bytes are counted. */
+  /** Reserves room for the command in the current run. Returns whether it fits. */
   #takesRoom(command: Get | PlainSet): boolean {
     if (this.#singles > 0 || this.#run.length === wireMax.together) return false;
     if (command.tag === 'get' ? this.#unguessed > 0 : command.when !== 'always') return false;
@@ -155,7 +155,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
 
   readonly #endOfTurn = (): void => this.#sendRun(2);
 
-  /** Sends what was gathered: as one request where it is at least so many. */
+  /** Sends the collected commands: as one request if there are at least `least`, otherwise singly. */
   #sendRun(least: number): void {
     const run = this.#run;
     const first = run[0];
@@ -177,7 +177,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
 
   #onRunSettled(run: Run, found: Plan['found'], settlement: Settlement): void {
     const outcome = settlement.tag === 'outcome' ? settlement.outcome : undefined;
-    // A range has moved meanwhile, or a guess was wrong, and nothing was executed.
+    // Nothing executed, because a range has moved, a guess was wrong, or the store is full.
     const isInVain = outcome !== undefined && !(outcome.tag === 'done' && outcome.done);
     let gets = 0;
     for (const asked of run) {
@@ -187,12 +187,15 @@ export class Runs implements GatewaySession<Command, Settlement> {
       else this.#settle(asked, { tag: 'outcome', outcome: { tag: 'value', value: found[gets++] ?? null } });
     }
     if (isInVain) this.#unguessed = singlesPerMiss * run.length;
-    // Only now: what those ask who were told comes behind what waits.
+    // Clear this last, so that commands issued by the callbacks above queue behind the waiting ones.
     this.#isUnderWay = false;
     this.#goOn(outcome === undefined);
   }
 
-  /** Takes what waited, up to the next run; after a lost one all at once, or each would wait its time in turn. */
+  /**
+   * Sends the waiting commands up to the next run. After a lost run it sends them all singly, because successive runs
+   * would each wait for a full timeout.
+   */
   #goOn(isLost: boolean): void {
     const behind = this.#behind;
     for (; this.#behindFrom < behind.length; this.#behindFrom++) {
@@ -200,7 +203,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
       if (isLost) this.#sendSingle(asked);
       else if (!this.#takes(asked)) break;
     }
-    // Cut only once half of it has left: a copy after each run would cost the square of its length.
+    // Trim only once half is consumed. Copying after every run would take quadratic time.
     if (2 * this.#behindFrom < behind.length) return;
     this.#behind = behind.slice(this.#behindFrom);
     this.#behindFrom = 0;

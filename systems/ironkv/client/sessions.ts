@@ -1,6 +1,6 @@
 /**
- * The sessions of one client of IronKV: the one in use, the younger one that takes over from it, the question for the
- * next, and those that were left with requests outstanding.
+ * A client's sessions: the current one, its replacement, the pending `open`, and retired sessions that still have
+ * requests in flight.
  */
 import type { RetryClock } from '../../../src/client/retry-clock.js';
 import { SessionOpener } from '../../../src/client/session-opener.js';
@@ -12,30 +12,30 @@ import { type Pending, silencesPerHost, type Window } from './pending.js';
 import { sameSession } from './requests.js';
 
 /**
- * Sessions that a client leaves with requests outstanding, at most: their hosts may be dead, and hosts remember only so
- * many sessions.
+ * The maximum number of retired sessions with requests in flight. Their hosts may be dead, and hosts keep only a
+ * limited number of sessions.
  */
 const leftOpenMax = 8;
 
-/** Whom to ask for sessions: first the host with the index `anyHost`. */
+/** The hosts to ask for a session, starting with the one at index `anyHost`. */
 export interface Openers {
   readonly anyHost: number;
   readonly directory: HostDirectory;
 }
 
 /**
- * Which session a request goes into. One is changed for a younger one when it has aged, or when its lowest request has
- * had no answer for so long that it holds up all others. An ordered session then has to be without anything
- * outstanding, so that order is kept; of another one what is outstanding ends where it was begun.
+ * Chooses the session for each request. A session is replaced when it is old, or when an unanswered request has blocked
+ * an unordered session's window for too long. An ordered session must drain first, to preserve order. An unordered
+ * session finishes its pending requests alongside the new one.
  */
 export class Sessions {
   readonly #options: ClientCoreOptions;
   readonly #effects: ClientEffects;
   readonly #opener: SessionOpener<Message<'open'>, number>;
   #current: Window | undefined;
-  /** Takes over once nothing is outstanding in `#current`. */
+  /** The opened session that will replace `#current`. */
   #fresh: Window | undefined;
-  /** Left with something outstanding. */
+  /** Retired sessions with requests in flight. */
   readonly #leftOpen = new Set<Window>();
   readonly #directory: HostDirectory;
   #wasAnswered = false;
@@ -49,12 +49,12 @@ export class Sessions {
     this.#anyHost = anyHost;
   }
 
-  /** The one in use. */
+  /** The session in use. */
   get current(): Window | undefined {
     return this.#current;
   }
 
-  /** What is outstanding, in all of them; the caller's own array. */
+  /** The pending requests of all sessions, in a new array. */
   outstanding(): readonly Pending[] {
     const inUse = this.#current?.all() ?? [];
     return this.#leftOpen.size === 0 ? inUse : [...[...this.#leftOpen].flatMap((window) => window.all()), ...inUse];
@@ -68,24 +68,24 @@ export class Sessions {
     return undefined;
   }
 
-  /** Something in `window` was settled. */
+  /** Called when a request in `window` settles. Drops a retired session once it is empty. */
   settledIn(window: Window): void {
     if (window.size === 0) this.#leftOpen.delete(window);
   }
 
-  /** The index of a host to ask where nothing is known. */
+  /** The index of the host to try when a key's owner is unknown. */
   get anyHost(): number {
     return this.#anyHost;
   }
 
-  /** When the question for a session is asked again. */
+  /** When the pending `open` is retried. */
   get retryAtMs(): number {
     return this.#opener.retryAtMs;
   }
 
   /**
-   * The window for further requests; `undefined` where a session must be opened first, which is done if it is `wanted`,
-   * or must take over first.
+   * The window for new requests, or `undefined` if a session must open or drain first. Starts opening a session if one
+   * is needed and `wanted`.
    */
   windowFor(nowMs: number, wanted: boolean): Window | undefined {
     const current = this.#current;
@@ -103,7 +103,7 @@ export class Sessions {
     return fresh;
   }
 
-  /** Whether `session` is the one that was asked for. */
+  /** Handles `opened`. Returns whether it answers the pending `open`. */
   onOpened(session: Session, nowMs: number): boolean {
     if (this.#opener.underWay?.message.nonce !== session.nonce) return false;
     this.#opener.end();
@@ -117,13 +117,13 @@ export class Sessions {
     return this.#opener.due(nowMs) !== undefined;
   }
 
-  /** Asks for a session again, every so many tries another host. */
+  /** Retries the pending `open`, periodically switching hosts. */
   askAgain(nowMs: number): void {
     const opening = this.#opener.due(nowMs);
     if (opening === undefined) return;
     const { reliableHost } = this.#options;
     this.#opener.again(opening, nowMs);
-    // Who has never been answered knows nothing of who runs, and the file names those that left, too.
+    // Until the first reply, switch on every attempt: the configuration may list hosts that are down or have left.
     const turn = (!this.#wasAnswered || opening.tries % silencesPerHost === 0) && reliableHost === undefined;
     if (turn) this.#anyHost = this.#directory.after(this.#anyHost, 1);
     this.#ask(opening.message);
@@ -140,18 +140,18 @@ export class Sessions {
     this.#opener.end();
   }
 
-  /** Gives one up, with what is outstanding in it. */
+  /** Abandons a session with its pending requests. */
   leave(window: Window): void {
     this.#leftOpen.delete(window);
     if (window === this.#current) this.#current = undefined;
   }
 
-  /** One has expired. */
+  /** Records that a session has expired. */
   expired(window: Window, nowMs: number): void {
     this.#opener.expired(window.openedAtMs, nowMs);
   }
 
-  /** Leaves all. */
+  /** Abandons all sessions. */
   close(): void {
     this.#leftOpen.clear();
     this.#current = undefined;
@@ -163,7 +163,7 @@ export class Sessions {
     return !this.#options.ordered && this.#leftOpen.size < leftOpenMax;
   }
 
-  /** Whether a younger one should take over. */
+  /** Whether the session should be replaced. */
   #isOver(window: Window, nowMs: number): boolean {
     if (this.#aged(window, nowMs)) return true;
     const heldUpBy = window.full && this.#mayLeaveOpen ? window.get(window.floor) : undefined;

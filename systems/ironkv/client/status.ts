@@ -1,4 +1,4 @@
-/** Asks hosts what they hold: their maps, page by page, and the load of the ranges that they own. */
+/** Fetches the hosts' status: their maps, page by page, and the load on the ranges that they own. */
 import { randomInt } from 'node:crypto';
 import { askAll } from '../../../src/client/ask-all.js';
 import type { Transport } from '../../../src/network/transport.js';
@@ -18,11 +18,11 @@ import {
 import { addressingIn, type WithGroups } from './groups.js';
 import { type ClientOptions, openClientTransport } from './port.js';
 
-/** What one host says of itself. */
+/** One host's status report. */
 export interface HostAnswer {
-  /** Its whole map. Ranges with a load are its own; of the others it gives its opinion. */
+  /** The host's whole map. It owns the ranges that have a load; the other entries may be stale. */
   readonly ranges: readonly RangeStatus[];
-  /** All that it has heard of. */
+  /** The host's roster. */
   readonly hosts: readonly HostEntry[];
   readonly moves: readonly MoveStatus[];
   readonly keys: number;
@@ -30,11 +30,11 @@ export interface HostAnswer {
   readonly counters: KvCounters;
 }
 
-/** A host, and its answer; `undefined` where it did not give one in time. */
+/** A host and its report. `answer` is `undefined` if the host did not reply in time. */
 export interface HostStatus {
   readonly address: EndPoint;
   readonly answer: HostAnswer | undefined;
-  /** What it is to the cluster, as far as others know; `undefined` where it has not joined. */
+  /** Its membership status in the newest reported roster, or `undefined` if it is not listed. */
   readonly standing: Standing | undefined;
 }
 
@@ -46,7 +46,7 @@ const askPage = (
   from: Uint8Array,
   timeoutMs: number,
 ): Promise<ReadonlyMap<EndPoint, Message<'status'>>> => {
-  // Answers to earlier questions from the same port say nothing of now.
+  // The nonce filters out stale replies to earlier requests from the same port.
   const nonce = randomInt(2 ** 32);
   return askAll<KvMessage, Message<'status'>>(transport, kvCodec, {
     targets,
@@ -57,17 +57,14 @@ const askPage = (
   });
 };
 
-/**
- * Whether a host answers within `timeoutMs`. It is asked again and again until then, over a transport as of
- * `statusOver`.
- */
+/** Whether a host answers within `timeoutMs`, with retries. Nothing else may read from `transport` meanwhile. */
 export const doesAnswer = async (
   transport: Transport<KvMessage>,
   host: EndPoint,
   timeoutMs: number,
 ): Promise<boolean> => (await askPage(transport, [host], lowestKey, timeoutMs)).has(host);
 
-/** The rest of a map whose first page came; `undefined` where the host fell silent. */
+/** Fetches the remaining pages of a host's map. Returns `undefined` if the host stops answering. */
 const wholeAnswer = async (
   transport: Transport<KvMessage>,
   address: EndPoint,
@@ -78,7 +75,7 @@ const wholeAnswer = async (
   let page = first;
   while (page.next !== null) {
     const next = (await askPage(transport, [address], page.next, timeoutMs)).get(address);
-    // Pages that do not go on would never end.
+    // A page that makes no progress would cause an endless loop.
     if (next === undefined || (next.next !== null && Buffer.compare(next.next, page.next) <= 0)) return undefined;
     ranges.push(...next.ranges);
     page = next;
@@ -87,7 +84,7 @@ const wholeAnswer = async (
   return { ranges, hosts, moves, keys, sessions, counters };
 };
 
-/** How far a list has come: it grows with each host that joins, begins to leave, or has left. */
+/** Orders rosters by age. The result grows whenever a host joins, starts to leave, or has left. */
 const progressOf = (hosts: readonly HostEntry[]): number =>
   hosts.reduce((sum, { standing }) => sum + 1 + standings.indexOf(standing), 0);
 
@@ -98,7 +95,7 @@ const rosterIn = (answers: Iterable<Pick<HostAnswer, 'hosts'>>): readonly HostEn
   return newest;
 };
 
-/** The answer with hosts named by their places in `asked`, and no more by their indices in the cluster. */
+/** Renumbers the hosts in a report from roster indices to positions in `asked`. */
 const placed = (answer: HostAnswer, asked: readonly EndPoint[]): HostAnswer => {
   const placeOf = (index: number): number => {
     const address = answer.hosts[index]?.address;
@@ -112,9 +109,8 @@ const placed = (answer: HostAnswer, asked: readonly EndPoint[]): HostAnswer => {
 };
 
 /**
- * The answers of all `hosts`, in their order, and behind them of others of the cluster whom these name, over a
- * transport whose messages nobody else takes meanwhile. Hosts in answers are numbered by that order. Pages are not of
- * one moment.
+ * Returns the status of all `hosts` in order, followed by any other hosts that they list. Host numbers in the reports
+ * refer to that order. Nothing else may read from `transport` meanwhile. A map's pages are not a consistent snapshot.
  */
 export const statusOver = async (
   transport: Transport<KvMessage>,
@@ -147,7 +143,8 @@ export const statusOver = async (
 };
 
 /**
- * The status of each host as `statusOver` tells them, as far as they answer within `timeoutMs`. `Left`: no socket.
+ * Returns the status of the given hosts, followed by any other hosts that they list. `timeoutMs` limits each wait for
+ * replies. `Left` means that no socket could be opened.
  */
 export const askStatus = async (
   given: ClientOptions | WithGroups<ClientOptions>,
