@@ -1,17 +1,16 @@
 /**
- * The host's ghost record of what it did: hints from which the judge makes protocol steps. A wrong one can only cause
- * an alarm.
+ * The host's ghost record of its actions. The judge uses these hints to choose protocol steps, so a wrong hint can only
+ * cause a false alarm.
  */
 import type { ActionRecord } from '../../../src/host/action-record.js';
 import type { KvMessage } from '../shared/messages.js';
 
-/** Each takes the packets of its name; `ignore` those of a kind that has no meaning for a host. */
+/** Each of these actions consumes the packets of the same name. `ignore` consumes kinds that a host does not handle. */
 const takers = ['request', 'open', 'shard', 'takeBack', 'member', 'deliver', 'ack', 'upgrade'] as const;
 
 /**
- * One action of a host, in the order in which it happened. Its witness: of `answerStatus` what the host says of itself
- * besides its state, of `delegate` and `inform` a position in the moves, of `bury` the text of a key, of
- * `dropVersions` a list of them, of all others that have one a host's index.
+ * One recorded action. Its witness, if any, is the loads and counters for `answerStatus`, a position in `moves` for
+ * `delegate` and `inform`, a key text for `bury`, a list of key texts for `dropVersions`, and otherwise a host's index.
  */
 export type KvAction = ActionRecord<
   | (typeof takers)[number]
@@ -31,7 +30,7 @@ export type KvAction = ActionRecord<
   | 'dropVersions'
 >;
 
-/** The action that carries nothing. */
+/** The record of `expire`, which has no witness. */
 export const expireAction: KvAction = { action: 'expire' };
 
 /** The host has noted the time, for its TTLs. */
@@ -40,11 +39,11 @@ export const tickAction: KvAction = { action: 'tick' };
 /** The same, after a second or more without a step. */
 export const wakeAction: KvAction = { action: 'wake' };
 
-/** The records of packets taken with nothing left open, each made once: they cost no allocation. */
+/** Caches the records of packet actions without a witness, to avoid an allocation per packet. */
 export class TakenPackets {
   readonly #made = new Map<KvMessage['tag'], KvAction[]>();
 
-  /** The record that the received packet at `index`, of the kind `tag`, was taken. */
+  /** The record for consuming the step's packet at `index`, whose kind is `tag`. */
   at(tag: KvMessage['tag'], index: number): KvAction {
     let ofKind = this.#made.get(tag);
     if (ofKind === undefined) {

@@ -1,5 +1,5 @@
 /**
- * Tells each peer which sessions of this host may be used, and which of its own are expired (README.md, "announce").
+ * Announces this host's session bound to each peer, with its horizon for that peer's sessions (README.md, "announce").
  */
 import type { Cluster } from './cluster.js';
 import type { Deliveries } from './deliveries.js';
@@ -20,7 +20,7 @@ export class Announcer {
     this.#deliveries = deliveries;
   }
 
-  /** Action for each peer that lacks something, and has room: a peer that does not answer holds up no other. */
+  /** Takes `announce` for each peer that needs it and has room. A silent peer does not delay the others. */
   announce(): void {
     if (this.#cluster.myIndex < 0) return;
     const { bounds, horizons } = this.#sessions;

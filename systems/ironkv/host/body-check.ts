@@ -1,7 +1,4 @@
-/**
- * Which bodies a host takes from a peer: what no host sends that follows README.md, and what is not what was sent, is
- * refused before it changes anything.
- */
+/** Validates bodies from peers. A corrupted body, or one no correct host sends, is refused before it has any effect. */
 import { unreachable } from '../../../src/spec/prelude.js';
 import { type Delegate, digestOf } from '../shared/delegate.js';
 import type { Body } from '../shared/messages.js';
@@ -11,11 +8,11 @@ import type { Members } from './members.js';
 
 const isBelow = (a: Uint8Array, b: Uint8Array | null): boolean => b === null || Buffer.compare(a, b) < 0;
 
-/** Whether all lengths are within the limits, and the bytes in order: the lower bound, the keys, the upper bound. */
+/** Whether all lengths are within the limits, and the lower bound, keys and upper bound are in order. */
 const isOrderly = ({ lo, hi, pairs, ttls }: Delegate, { parameters }: Cluster): boolean => {
   const { keyBytesMax, valueBytesMax } = parameters;
   if (lo.length > keyBytesMax || (hi !== null && hi.length > keyBytesMax) || !isBelow(lo, hi)) return false;
-  // Each TTL is that of a pair of its own.
+  // Each TTL must refer to a distinct, existing pair.
   for (let i = 0, above = -1; i < ttls.length; i++) {
     const { pair } = ttls[i] as (typeof ttls)[number];
     if (pair <= above || pair >= pairs.length) return false;
@@ -32,14 +29,14 @@ const isOrderly = ({ lo, hi, pairs, ttls }: Delegate, { parameters }: Cluster): 
   });
 };
 
-/** What tells right bodies from wrong ones. */
+/** The state needed to validate a body. */
 export interface Standards {
   readonly cluster: Cluster;
   readonly custody: Custody;
   readonly members: Members;
 }
 
-/** Whether the next body of the stream of the peer at `sender` may be accepted. Costs what the body carries. */
+/** Whether the next body from the peer at `sender` is valid. The cost does not depend on the table's size. */
 export const isAcceptable = (sender: number, body: Body, { cluster, custody, members }: Standards): boolean => {
   switch (body.tag) {
     case 'announce':

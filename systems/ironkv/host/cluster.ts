@@ -1,19 +1,19 @@
-/** What a host knows of the cluster: its constants for good, and which hosts there are as far as it has heard. */
+/** A host's view of the cluster: the fixed configuration, and its current roster. */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { groupNameOf } from '../../../src/spec/groups.js';
 import type { Configuration, Parameters } from '../shared/configuration.js';
 import type { Roster, Standing } from '../shared/messages.js';
 import { defaultSizes, type Sizes } from '../shared/sizes.js';
 
-/** The cluster as one host sees it, prepared for quick use. */
+/** The cluster as one host sees it, indexed for fast lookup. */
 export class Cluster {
   readonly me: EndPoint;
-  /** Those that came later, as far as the cluster's file names them. */
+  /** The configured hosts that are not among the initial ones. */
   readonly joined: ReadonlySet<EndPoint>;
   readonly administrators: ReadonlySet<EndPoint>;
   readonly parameters: Parameters;
   readonly sizes: Sizes;
-  /** By index; those that left keep their places. */
+  /** By index. Hosts that have left keep their indices. */
   readonly hosts: EndPoint[] = [];
   readonly indexOf = new Map<EndPoint, number>();
   /** -1 until this host has joined. */
@@ -21,7 +21,7 @@ export class Cluster {
   #roster: Roster = { version: 0, hosts: [] };
   readonly #isGrouped: boolean;
 
-  /** The cluster as it was founded, seen from `me`; throws where the configuration names one end point twice. */
+  /** The initial cluster, as seen from `me`. Throws if the configuration lists an address twice. */
   constructor({ hosts, joined, grouped, administrators, parameters, sizes }: Configuration, me: EndPoint) {
     this.me = me;
     this.joined = new Set(joined);
@@ -38,7 +38,7 @@ export class Cluster {
     return this.#roster;
   }
 
-  /** A later list, which has all hosts of this one in their places. */
+  /** Adopts a newer roster, which must keep every host at its index. */
   set roster(roster: Roster) {
     this.#roster = roster;
     for (let index = this.hosts.length; index < roster.hosts.length; index++) {
@@ -54,7 +54,7 @@ export class Cluster {
     return this.joined.has(source) || (this.#isGrouped && groupNameOf(source) !== undefined);
   }
 
-  /** What the host at `index` is to the cluster. */
+  /** The membership status of the host at `index`. */
   standingOf(index: number): Standing | undefined {
     return this.#roster.hosts[index]?.standing;
   }

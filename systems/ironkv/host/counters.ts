@@ -1,7 +1,7 @@
-/** What a host counts for its operators. */
+/** A host's counters for operators. */
 import type { KvCounters } from '../shared/messages.js';
 
-/** The counters of a host that starts; whoever counts changes them. */
+/** Returns mutable counters that start at zero. */
 export const noCounts = (): { -readonly [name in keyof KvCounters]: number } => ({
   strangers: 0,
   delegatesRefused: 0,

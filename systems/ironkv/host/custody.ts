@@ -1,6 +1,6 @@
 /**
- * Pieces of moves between two hosts: what has come waits until its sender says whose it is, and what was sent can be
- * taken back until its recipient has acknowledged it (README.md, "settle", "takeBack").
+ * The two-phase transfer of pieces. A recipient holds a piece until the sender settles it. A sender can take a piece
+ * back until the recipient's ack arrives (README.md, "settle", "takeBack").
  */
 import { textOfKey } from '../shared/commands.js';
 import type { Delegate } from '../shared/delegate.js';
@@ -15,12 +15,12 @@ type Settlement = Extract<Body, { tag: 'settle' }>;
 
 const endOf = ({ hi }: Delegate): string | null => (hi === null ? null : textOfKey(hi));
 
-/** The place of a delegate in the stream of a peer. */
+/** The key of a piece in `held`. */
 const placeOf = (sender: number, seqno: number): string => `${sender}/${seqno}`;
 
-/** The pieces that came to this host, and those that left it. */
+/** This host's unsettled pieces, both received and sent. */
 export class Custody {
-  /** What came and is not settled, by sender's index and seqno. */
+  /** Received pieces that are not yet settled, by sender's index and seqno. */
   readonly held = new Map<string, Delegate>();
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
@@ -36,14 +36,14 @@ export class Custody {
     this.#mover = mover;
   }
 
-  /** A piece came. It is nobody's until its sender knows that. */
+  /** Holds a received piece. It must not be served yet, because the sender may still take it back. */
   hold(sender: number, seqno: number, piece: Delegate): void {
     const place = placeOf(sender, seqno);
     this.held.set(place, piece);
     this.#scope.touchAt('held', place);
   }
 
-  /** Whether a host that follows README.md may say so: it gives me nothing that is mine already, nor twice. */
+  /** Whether the `settle` is valid: it gives this host no key that it already owns, and no key twice. */
   isRight(sender: number, settlement: Settlement): boolean {
     const { map } = this.#holdings;
     const pieces = [...this.#settled(sender, settlement)].flatMap(({ piece, isMine }) => (isMine ? [piece] : []));
@@ -57,7 +57,7 @@ export class Custody {
     return true;
   }
 
-  /** A peer says whose the pieces are that came from it. */
+  /** Applies a `settle`: takes in the pieces that it covers, and discards those that were taken back. */
   settle(sender: number, settlement: Settlement): void {
     for (const { place, piece, isMine } of [...this.#settled(sender, settlement)]) {
       this.held.delete(place);
@@ -66,7 +66,7 @@ export class Custody {
     }
   }
 
-  /** Action for each peer that has acknowledged pieces and was not told whose they are. */
+  /** Takes `settle` for each peer that has acked, unsettled pieces, and has room. */
   tellWhose(): void {
     for (const [index, peer] of this.#deliveries.peers) {
       const { acked } = peer;
@@ -80,7 +80,7 @@ export class Custody {
     }
   }
 
-  /** What the host at `index` has not acknowledged is this host's again, and it gets no more. */
+  /** Takes back the pieces that the host at `index` has not acknowledged, and cancels all moves to it. */
   takeBack(index: number): void {
     const peer = this.#deliveries.peers.get(index);
     if (peer === undefined) return;
@@ -98,7 +98,7 @@ export class Custody {
     return this.#holdings.deliveries;
   }
 
-  /** The pieces of which a settlement speaks; after a restart in any order. */
+  /** The held pieces that a `settle` covers. After a restart, their order is arbitrary. */
   *#settled(sender: number, { upTo, takenBack }: Settlement) {
     for (const [place, piece] of this.held) {
       const [from, seqno] = place.split('/').map(Number) as [number, number];
@@ -115,7 +115,7 @@ export class Custody {
       table.set(text, this.#values.copy(value));
       this.#scope.touchAt('table', text);
     }
-    // On the way they stood still.
+    // TTLs were paused in transit.
     for (const { pair, leftMs } of piece.ttls) ttls.give(textOfKey((piece.pairs[pair] as Pair).key), leftMs);
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The delegation map: the infinite map from keys to hosts as the finite list of the places where the host changes
- * (IronFleet, SOSP 2015, section 5.2.2). It is canonical: the first bound is the empty key, bounds ascend, and no two
- * neighbours name one host, so that equal maps have equal lists.
+ * The delegation map from keys to hosts, stored as the list of bounds at which the host changes (IronFleet, SOSP 2015,
+ * section 5.2.2). The first bound is the empty key, bounds ascend, and adjacent entries name different hosts, so equal
+ * maps have equal lists.
  */
 import { floorPosition, lowerBound } from './ordered-table.js';
 
@@ -26,7 +26,7 @@ export class DelegationMap {
     return this.#los.length;
   }
 
-  /** The list, the same one until the map changes. */
+  /** The entries, cached until the map changes. */
   entries(): readonly MapEntry[] {
     this.#entries ??= this.#los.map((lo, at) => ({ lo, host: this.#hosts[at] as number }));
     return this.#entries;
@@ -42,7 +42,7 @@ export class DelegationMap {
     return this.#los[position] as string;
   }
 
-  /** The first key above those of the entry; null where there is none. */
+  /** The entry's exclusive upper bound, or null for the last entry. */
   hiAt(position: number): string | null {
     return this.#los[position + 1] ?? null;
   }
@@ -53,8 +53,8 @@ export class DelegationMap {
   }
 
   /**
-   * Whether `host` owns every key of `[lo, hi)`, which is not empty; `hi` null is beyond every key. Neighbours are
-   * merged, so that one entry tells.
+   * Whether `host` owns all of the non-empty range `[lo, hi)`, unbounded if `hi` is null. Adjacent entries are merged,
+   * so a single entry must cover it.
    */
   ownsAll(host: number, lo: string, hi: string | null): boolean {
     const position = this.positionOf(lo);
@@ -63,7 +63,7 @@ export class DelegationMap {
     return end === null || (hi !== null && hi <= end);
   }
 
-  /** Whether `host` owns any key of `[lo, hi)`, which is not empty. Costs the entries that the range meets. */
+  /** Whether `host` owns any key of the non-empty range `[lo, hi)`. Linear in the number of overlapping entries. */
   ownsAny(host: number, lo: string, hi: string | null): boolean {
     const { length } = this.#los;
     for (let at = this.positionOf(lo); at < length && (hi === null || (this.#los[at] as string) < hi); at++) {
@@ -72,7 +72,7 @@ export class DelegationMap {
     return false;
   }
 
-  /** Gives `[lo, hi)` to `host`; `hi` null is beyond every key. An empty range changes nothing. */
+  /** Assigns `[lo, hi)`, unbounded if `hi` is null, to `host`. Ignores an empty range. */
   assign(lo: string, hi: string | null, host: number): void {
     if (hi !== null && lo >= hi) return;
     // Entries from `from` up to `to` are replaced. `to` is the first whose keys all stay as they are.
@@ -85,7 +85,7 @@ export class DelegationMap {
       hosts.push(host);
     }
     if (hi !== null && this.#los[to] !== hi) {
-      // The last entry that the range meets goes on above it.
+      // The last overlapping entry continues above `hi`.
       const rest = this.#hosts[to - 1] as number;
       if (rest !== host) {
         los.push(hi);

@@ -21,24 +21,24 @@ export interface Peer {
   readonly unacked: Body[];
   /** The sum of their sizes. */
   unackedBytes: number;
-  /** The stamp up to which the stream to it tells of sessions. */
+  /** The stamp up to which session updates were sent to it. */
   told: number;
-  /** The last bound of my sessions that was announced to it. */
+  /** The last bound on this host's sessions that was announced to it. */
   announced: number;
-  /** The last horizon of its own sessions of which it was warned. */
+  /** The last horizon for the peer's sessions that was announced to it. */
   warned: number;
-  /** The version of the list of hosts that it was told last; one more once this host has taken its leave. */
+  /** The last roster version sent to it, plus 1 once this host has sent `farewell`. */
   introduced: number;
-  /** The version that it told last. */
+  /** The last roster version received from it. */
   knows: number;
-  /** Delegates of which it was not told whose they are, ascending. */
+  /** The unsettled delegates sent to it, ascending. */
   pieces: readonly { readonly seqno: number; readonly takenBack: boolean }[];
   resendAtMs: number;
   waitMs: number;
   ackedAtCheck: number;
 }
 
-/** Bytes that count for a pair beside its key and value; for a session, and for each of its records. */
+/** The overhead counted per pair, per session and per record. */
 const pairOverheadBytes = 16;
 const sessionBytes = 16;
 const recordBytes = 16;
@@ -49,7 +49,7 @@ const pairsBytes = (pairs: readonly Pair[]): number =>
 const knowledgeBytes = (sessions: readonly Knowledge[]): number =>
   sessions.reduce((sum, { records }) => sum + sessionBytes + recordBytes * records.length, 0);
 
-/** The size of a body: about what it is on the wire, where an announcement is next to nothing. */
+/** A body's approximate size on the wire. Control messages count as 0. */
 const bodyBytes = (body: Body): number => {
   switch (body.tag) {
     case 'announce':
@@ -79,7 +79,7 @@ export class Deliveries {
     for (const index of cluster.hosts.keys()) if (index !== cluster.myIndex) this.peers.set(index, this.#stranger());
   }
 
-  /** Begins the streams to and from a host that was never met. */
+  /** Starts the streams to and from a new host. */
   open(index: number): void {
     this.peers.set(index, this.#stranger());
     this.#scope.touchAt('peers', index);
@@ -95,7 +95,7 @@ export class Deliveries {
     this.#scope.touchAt('peers', index);
   }
 
-  /** Whether the peer may be sent another body, however small: the flow control. */
+  /** Flow control: whether the peer may be sent another body, however small. */
   hasRoom(index: number): boolean {
     return this.peer(index).unacked.length < this.#cluster.parameters.deliveriesMax;
   }
@@ -105,16 +105,14 @@ export class Deliveries {
     return this.hasRoom(index) && this.peer(index).unackedBytes < this.#cluster.parameters.deliveryBytesMax;
   }
 
-  /** The peer at `index`, which is another host's. */
+  /** The peer at `index`. Throws if there is none. */
   peer(index: number): Peer {
     const peer = this.peers.get(index);
     if (peer === undefined) throw new Error(`host ${index} is not a peer`);
     return peer;
   }
 
-  /**
-   * Sends a body, which nobody changes from now on, to a peer, again and again until it is acked; returns its seqno.
-   */
+  /** Sends a body to a peer, and keeps it for retransmission until acked. Returns its seqno. Do not modify the body. */
   send(index: number, body: Body): number {
     const peer = this.peer(index);
     if (peer.unacked.length === 0) {
@@ -133,8 +131,8 @@ export class Deliveries {
   }
 
   /**
-   * Takes a body of a peer's stream: it is to be accepted now if it is the next one, and `isRight`, of which the next
-   * one alone is asked.
+   * Handles a `deliver`. Returns its body if that is next in the stream and valid. `isRight` is called only for the
+   * next body.
    */
   receive(
     index: number,
@@ -143,7 +141,7 @@ export class Deliveries {
     hasMemory: (arriving?: Body) => boolean = () => true,
   ): Body | undefined {
     const peer = this.peer(index);
-    // What is above came before what it rests on; it will come again.
+    // Drop a body that overtook its predecessor. The sender will retransmit it.
     if (seqno > peer.received + 1) return undefined;
     const isNext = seqno === peer.received + 1;
     if (isNext) {
@@ -157,7 +155,7 @@ export class Deliveries {
     return isNext ? body : undefined;
   }
 
-  /** A peer has accepted the stream up to `seqno`; says whether that was news. */
+  /** Handles a cumulative ack. Returns whether it acknowledged anything new. */
   acknowledge(index: number, seqno: number): boolean {
     const peer = this.peer(index);
     if (seqno <= peer.acked || seqno > peer.sent) return false;
@@ -170,10 +168,7 @@ export class Deliveries {
     return true;
   }
 
-  /**
-   * Action for each peer: send the oldest bodies again that wait too long. Progress since the last look counts as an
-   * answer.
-   */
+  /** Takes `resend` for each peer whose timer is due. If acks have advanced, it only restarts the timer. */
   resend(): void {
     const { resendMs, resendMsMax, resendMax } = this.#cluster.parameters;
     for (const [index, peer] of this.peers) {
@@ -199,10 +194,7 @@ export class Deliveries {
     return earliest;
   }
 
-  /**
-   * What is large may be under way for long, and is repeated by the transport: repeating it here meanwhile would be in
-   * vain.
-   */
+  /** Waits longer for large bodies. They take longer to arrive, and the transport already retransmits them. */
   #resendDueMs({ unacked, unackedBytes, resendAtMs }: Peer): number {
     if (unacked.length === 0) return Number.POSITIVE_INFINITY;
     return add(resendAtMs, Math.floor(unackedBytes / this.#cluster.parameters.deliveryBytesPerMs));

@@ -1,4 +1,4 @@
-/** What commands do to the table (README.md, "Commands"). */
+/** Executes single-key commands on the table (README.md, "Commands"). */
 import { decimalSum, integerSum } from '../../../src/key-value/numbers.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import { natMax } from '../../../src/spec/nat.js';
@@ -30,7 +30,7 @@ const absent: ReadOutcome = { tag: 'value', value: null };
 const noLength: ReadOutcome = { tag: 'length', length: null };
 const noTtl: ReadOutcome = { tag: 'ttl', present: false, endsInMs: null };
 
-/** What is longer is no number. */
+/** A longer value is not a valid number. */
 const numberBytesMax = 128;
 
 const minus = 0x2d;
@@ -39,10 +39,7 @@ const zero = 0x30;
 /** Digits of the largest safe integer. */
 const digitsMax = 16;
 
-/**
- * The integer that `bytes` write in the one way that is read: `0`, or an optional `-` and digits that do not start with
- * 0.
- */
+/** Parses a canonical integer: `0`, or an optional `-` and digits with no leading 0. */
 const integerOf = (bytes: Uint8Array): number | CommandError => {
   const start = bytes[0] === minus ? 1 : 0;
   const digits = bytes.length - start;
@@ -52,15 +49,15 @@ const integerOf = (bytes: Uint8Array): number | CommandError => {
   for (let i = start; i < bytes.length; i++) {
     const digit = (bytes[i] as number) - zero;
     if (digit < 0 || digit > 9) return 'NOT_AN_INTEGER';
-    // With more digits it is out of range anyway; but what follows may be no digit.
+    // A longer number is out of range, but keep scanning: a non-digit gives a different error.
     if (digits <= digitsMax) magnitude = magnitude * 10 + digit;
   }
-  // A magnitude of 16 digits may have been rounded, but never from above the safe integers into them.
+  // A 16-digit magnitude may be rounded, but rounding never makes an unsafe integer safe.
   if (digits > digitsMax || magnitude > natMax) return 'OUT_OF_RANGE';
   return start === 0 ? magnitude : -magnitude;
 };
 
-/** What commands change. */
+/** The state that commands modify. */
 export interface Contents {
   readonly table: OrderedTable;
   readonly ttls: Ttls;
@@ -85,7 +82,7 @@ export class Executor {
     this.#scope = scope;
   }
 
-  /** `key` is the text of the command's key, which is removed if it has ended. */
+  /** Executes a read. `key` is the command's key as text, and is removed first if it has expired. */
   read(command: KeyRead, key: string): ReadOutcome {
     this.#ttls.settle(key);
     const value = this.#table.get(key);
@@ -99,16 +96,16 @@ export class Executor {
     }
   }
 
-  /** As `read`; changes the table. */
+  /** Executes a write. `key` is treated as in `read`. */
   write(command: KeyWrite, key: string): WriteOutcome {
     this.#ttls.settle(key);
     const outcome = this.#written(command, key);
-    // What was given no time to live at all is gone before anybody sees it.
+    // A key that was given a TTL of 0 expires immediately.
     this.#ttls.settle(key);
     return outcome;
   }
 
-  /** Whether a key that has not ended holds this; null: nothing. */
+  /** Whether the key has this value, or is absent if `value` is null. The caller must remove an expired key first. */
   holds(key: string, value: Uint8Array | null): boolean {
     const current = this.#table.get(key);
     return value === null ? current === undefined : current !== undefined && equalBytes(current, value);
@@ -140,7 +137,7 @@ export class Executor {
       case 'append':
         return this.#overwrite(key, this.#table.get(key)?.length ?? 0, command.value);
       case 'overwrite':
-        // Nothing to write makes no key, and no gap.
+        // An empty overwrite neither creates the key nor pads it.
         if (command.value.length === 0) return { tag: 'number', number: this.#table.get(key)?.length ?? 0 };
         return this.#overwrite(key, command.at, command.value);
       case 'expire':
@@ -157,7 +154,7 @@ export class Executor {
     return when === 'always' || this.#table.has(key) === (when === 'present');
   }
 
-  /** Whether the key may have another TTL in place of what is left of its own; null: an endless one. */
+  /** Whether the condition `when` allows replacing the key's TTL with `ttlMs`. Null means no TTL. */
   #mayGive(key: string, ttlMs: number | null, when: TtlWhen): boolean {
     const left = this.#ttls.leftMs(key);
     if (when === 'always') return true;
@@ -195,7 +192,7 @@ export class Executor {
     const before = current === undefined ? '0' : current.length > numberBytesMax ? '' : textOfKey(current);
     const sum = kind === 'integer' ? integerSum(before, by) : decimalSum(before, by);
     if (typeof sum !== 'string') return failure(sum.error);
-    // No other host would take a piece with such a value.
+    // Other hosts would refuse a piece with an oversized value, so the key could never move.
     if (sum.length > this.#valueBytesMax) return failure('VALUE_TOO_LARGE');
     this.#set(key, this.#values.copy(Buffer.from(sum, 'latin1')));
     return { tag: 'sum', sum };

@@ -1,11 +1,11 @@
-/** How the leader of a replicated host finds the expired keys that nobody asks for. */
+/** Lets the leader of a replicated host find expired keys that no client accesses. */
 
 const sweepPeriodMs = 100;
 
-/** A sweep inspects and finds at most so many times the keys that one step of an unreplicated host inspects. */
+/** The most keys that a sweep inspects and finds, as multiples of `lookedAtMax`. */
 const sweepFactors = { inspected: 2048, found: 32 } as const;
 
-/** Goes round the keys that have a TTL. It removes none: the log does that, on every member. */
+/** Cycles through the keys that have a TTL. It removes none: log entries do that, on every member. */
 export class ExpirySweep {
   readonly #ends: ReadonlyMap<string, number>;
   readonly #lookedAtMax: number;

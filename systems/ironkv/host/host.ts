@@ -1,6 +1,6 @@
 /**
- * A host of IronKV as a machine runs it: imperative, over native state (IronFleet, SOSP 2015, section 5.2). It is
- * written from README.md alone; `refinement/host.ts` ties it to the protocol, step by step.
+ * IronKV's host code: the imperative implementation, on mutable state (IronFleet, SOSP 2015, section 5.2). It is
+ * written from README.md alone. `refinement/host.ts` relates it to the protocol on every step.
  */
 import type { Host } from '../../../src/host/host.js';
 import { type Quota, quotaVersion } from '../../../src/key-value/quota.js';
@@ -52,7 +52,7 @@ export type { Peer } from './deliveries.js';
 export type { Move, ShardOrder } from './mover.js';
 export type { SessionEntry } from './session-table.js';
 
-/** What a host was in a life before, as plain values. */
+/** A saved host state to resume from, as plain values. */
 export interface PastState extends KnownSessions {
   readonly roster: Roster;
   readonly table: Iterable<readonly [string, Uint8Array]>;
@@ -69,11 +69,11 @@ export interface PastState extends KnownSessions {
   readonly watched?: { readonly versions: Iterable<readonly [string, number]>; readonly issued: number };
 }
 
-/** The host of some keys. Others may look at its state, and must not change it. */
+/** An IronKV host. Other code may read its state, but must not modify it. */
 export class KvHost implements Host<KvMessage, KvAction> {
   /** The value of each key that this host owns and that is present, by key text. */
   readonly table: ReadonlyMap<string, Uint8Array> & Pick<OrderedTable, 'longest'>;
-  /** When keys end that do not live for ever, by key text. */
+  /** The expiry time of each key with a TTL, by key text. */
   readonly ends: ReadonlyMap<string, number>;
   /** The version of each watched key by key text, and how many versions were issued. */
   readonly versions: { readonly entries: ReadonlyMap<string, number>; readonly issued: number };
@@ -84,9 +84,9 @@ export class KvHost implements Host<KvMessage, KvAction> {
   readonly horizons: readonly number[];
   /** By opener's index. */
   readonly bounds: readonly number[];
-  /** By index, all hosts but this one. */
+  /** By index: every other host that has not left. */
   readonly peers: ReadonlyMap<number, Readonly<Peer>>;
-  /** Pieces that others handed over, and of which they have not said whose they are; by sender's index and seqno. */
+  /** Received pieces that are not yet settled, by sender's index and seqno. */
   readonly held: ReadonlyMap<string, Delegate>;
   readonly moves: readonly Readonly<Move>[];
   readonly shards: ReadonlyMap<EndPoint, ShardOrder>;
@@ -114,7 +114,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
   #expiredAsked = 0;
   #protocolVersion = 1;
 
-  /** The host at `me` as it starts: one that the configuration does not name waits until it may join. */
+  /** Creates the host at `me`. A host that is not among the initial hosts waits to be introduced. */
   constructor(configuration: Configuration, me: EndPoint) {
     const cluster = new Cluster(configuration, me);
     const scope = this.#scope;
@@ -152,7 +152,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.counters = this.#counters;
   }
 
-  /** Goes on with `held`, which is this host's own from now on; before its first step. */
+  /** Restores a saved state, and takes ownership of it. Call this before the first step. */
   resume(held: PastState): void {
     const { roster, table, ends, map, peers, moves, shards, held: pieces } = held;
     this.#cluster.roster = roster;
@@ -192,25 +192,25 @@ export class KvHost implements Host<KvMessage, KvAction> {
     return this.#memory.quota;
   }
 
-  /** All hosts that this one has heard of. */
+  /** All current and former hosts known to this host. */
   get roster(): Roster {
     return this.#cluster.roster;
   }
 
-  /** How many of them founded the cluster. */
+  /** The number of initial hosts. */
   readonly founders: number;
 
-  /** Its place among them; -1 until it has joined. */
+  /** This host's index in the roster, or -1 until it has joined. */
   get index(): number {
     return this.#cluster.myIndex;
   }
 
-  /** Whether it has left the cluster, and all others know: its process may end. */
+  /** Whether all peers have acknowledged this host's `farewell`, so that its process may exit. */
   get hasLeft(): boolean {
     return this.#members.hasLeft;
   }
 
-  /** Requests for keys of this host, and those under sessions that had expired; nothing rests on them. */
+  /** Metrics: the requests for this host's keys, and those refused because their session had expired. */
   get asked() {
     return { requests: this.#loads.total, expired: this.#expiredAsked };
   }
@@ -220,12 +220,12 @@ export class KvHost implements Host<KvMessage, KvAction> {
     return this.#sessions.stamp;
   }
 
-  /** The counts below were given out by this host, or skipped. */
+  /** The lowest session count that this host has not yet issued or skipped. */
   get opened(): number {
     return this.#sessions.opened;
   }
 
-  /** One macro step: take what came, forget what is too much, hand over a little, and send again what is due. */
+  /** One step: processes packets, expires keys and sessions, advances moves, and retransmits. */
   next(io: KvIo): void {
     const packets = this.#intake.take(io);
     this.#scope.begin(io, io.clock());
@@ -252,7 +252,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     if (this.#protocolVersion >= 2) this.#ttls.tick();
   }
 
-  /** For a replicated host, whose log decides which actions it takes: the parts that take them, in place of `next`. */
+  /** Exposes the components to a replicated host, which drives them from its log instead of calling `next`. */
   parts() {
     return {
       cluster: this.#cluster,
@@ -272,12 +272,12 @@ export class KvHost implements Host<KvMessage, KvAction> {
     };
   }
 
-  /** The earliest time to hand over the next piece, to send something again, or to look after TTLs. */
+  /** The earliest time at which a piece, a retransmission or TTL work is due. */
   wakeAtMs(): number {
     return Math.min(this.#mover.wakeAtMs(), this.#deliveries.wakeAtMs(), this.#ttls.wakeAtMs());
   }
 
-  /** Consumes one packet; what is out of place has no effect. */
+  /** Consumes one packet. Unexpected messages are ignored. */
   #process(source: EndPoint, message: Exclude<KvMessage, { tag: 'statusRequest' }>): void {
     switch (message.tag) {
       case 'request':
@@ -345,7 +345,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
       return;
     }
     if (!this.#deliveries.peers.has(sender)) {
-      // It has left, had said all, and asks until it knows that it was heard.
+      // The sender has left and has nothing new to send, but it retransmits until it gets an ack.
       if (message.tag === 'deliver') this.#scope.send(source, { tag: 'ack', seqno: message.seqno });
     } else if (message.tag === 'deliver') {
       const body = this.#deliveries.receive(sender, message, (next) => this.#isRight(sender, next), this.#hasMemory);
@@ -369,7 +369,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     } else if (ordered || !isRead(command)) {
       this.#onSessionRequest(client, request);
     } else {
-      // An unordered read leaves no record: whoever owns the key answers, and the session does not matter.
+      // An unordered read leaves no record, so the key's owner answers it regardless of the session.
       const key = textOfKey(command.key);
       if (this.#owns(client, request, key)) {
         this.#reply(client, request, this.#requests.read(command, key));
@@ -388,19 +388,19 @@ export class KvHost implements Host<KvMessage, KvAction> {
         this.#reply(client, request, outcome);
         return;
       }
-      // The client has settled it, and no longer listens: executing an old copy again would break exactly-once.
+      // A stale copy of a settled request. Its record may be gone, so executing it could repeat a write.
       if (seqno < entry.floor) return;
     }
     const key = textOfKey(command.key);
     if (!this.#owns(client, request, key)) return;
-    // Only the owner of the key may say so: only it knows every write to the key.
+    // Only the key's owner may report expiry. If another host did, the owner could still execute the request.
     if (this.#sessions.isExpired(session)) {
       this.#expiredAsked++;
       this.#refuse(client, request, 'SESSION_EXPIRED');
     } else if (entry === undefined && !this.#sessions.isAnnounced(session)) {
       this.#counters.requestsUnannounced++;
     } else if (until <= this.#scope.now) {
-      // A copy that was long on its way: whoever asked may count on it that nothing happens any more.
+      // A delayed copy. The client may have given up, and relies on it not executing afterwards.
       this.#tellLate(client, request);
     } else if (ordered && !isInTurn(request, entry?.next ?? 0)) {
       this.#refuse(client, request, 'OUT_OF_ORDER');
@@ -417,7 +417,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     }
   }
 
-  /** Whether this host owns the key; sends the client on where it does not. */
+  /** Whether this host owns the key. If not, redirects the client. */
   #owns(client: EndPoint, { session, seqno }: Message<'request'>, key: string): boolean {
     const position = this.#map.positionOf(key);
     const host = this.#map.hostAt(position);
@@ -452,7 +452,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#scope.send(client, { tag: 'refused', session, seqno, time: this.#scope.now, reason });
   }
 
-  /** No refusal that an operator should count: so clients learn the time. */
+  /** Not counted as a refusal, because clients routinely learn the host's time this way. */
   #tellLate(client: EndPoint, { session, seqno }: Message<'request'>): void {
     this.#scope.send(client, { tag: 'refused', session, seqno, time: this.#scope.now, reason: 'TOO_LATE' });
   }
@@ -552,9 +552,6 @@ export class KvHost implements Host<KvMessage, KvAction> {
   }
 }
 
-/**
- * Whether an ordered request comes after all that were executed, and after all that the client has not settled; or is
- * the last one, a read, again.
- */
+/** Whether all predecessors of an ordered request are settled or executed. The latest read may be retried. */
 const isInTurn = ({ seqno, floor, command }: Message<'request'>, next: number): boolean =>
   (seqno >= next && (seqno === floor || seqno === next)) || (isRead(command) && seqno + 1 === next);

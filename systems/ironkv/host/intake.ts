@@ -1,7 +1,4 @@
-/**
- * Which packets a step takes: so many, and so few where their values are long, that the step stays short (README.md,
- * "What the host adds").
- */
+/** Limits the packets of a step by count and by value size, to keep steps short (README.md, "What the host adds"). */
 import type { Packet } from '../../../src/spec/packet.js';
 import type { Command } from '../shared/commands.js';
 import { isTogether, textOfKey, versionsIn } from '../shared/commands.js';
@@ -10,18 +7,18 @@ import type { KvMessage } from '../shared/messages.js';
 import type { OrderedTable } from './ordered-table.js';
 import type { KvIo } from './step-scope.js';
 
-/** As how many packets a message counts: each part of a `together` is about as much work as one. */
+/** How many packets a message counts as. Each part of a `together` costs about as much as one packet. */
 const countOf = (message: KvMessage): number => {
   if (message.tag !== 'request' || !isTogether(message.command)) return 1;
   const { command } = message;
   return Math.max(versionsIn(command).length + command.expected.length + command.commands.length, 1);
 };
 
-/** Takes the packets of one step after the other. */
+/** Receives the packets for each step. */
 export class Intake {
   readonly #receiveMax: number;
   readonly #stepBytesMax: number;
-  /** Values of more bytes are long. As many short ones as there are packets in a step are never too much. */
+  /** Values above this size are long. A full step of short values cannot exceed `stepBytesMax`. */
   readonly #shortMax: number;
   readonly #table: OrderedTable;
   /** The longest value that a packet of the step carries. */
@@ -36,7 +33,7 @@ export class Intake {
     this.#table = table;
   }
 
-  /** The packets of a step that begins. */
+  /** Receives the packets for a new step. */
   take(io: KvIo): readonly Packet<KvMessage>[] {
     this.#carried = 0;
     this.#appended = 0;
@@ -86,7 +83,7 @@ export class Intake {
     }
   }
 
-  /** Bytes that the value at `key` may have when the step comes to read it. */
+  /** An upper bound on the value's size when the step reads it, or 0 if it is short. */
   #asked(key: Uint8Array): number {
     // The table is searched only if something in it may be long enough.
     const carried = this.#carried + this.#appended;

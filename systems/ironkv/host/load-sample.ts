@@ -1,15 +1,15 @@
 /**
- * The load that a host sees, from the number of requests in a period and a uniform sample of their keys (Vitter, Random
- * Sampling with a Reservoir, 1985). One sample serves all ranges, however they are cut and joined while they are moved.
- * Up to `sampleMax` requests in a period it is all of them, and the loads are exact; beyond that they are estimates.
+ * Measures a host's load from its request count per period and a uniform sample of the keys (Vitter, Random Sampling
+ * with a Reservoir, 1985). One sample serves all ranges, however moves split and merge them. Loads are exact up to
+ * `sampleMax` requests per period, and estimates beyond that.
  */
 import { defaultSizes } from '../shared/sizes.js';
 import { lowerBound } from './ordered-table.js';
 
-/** Parts into which a host's load is cut, about. */
+/** The approximate number of parts into which a host's load is cut. */
 const partsWanted = 16;
 
-/** Sampled requests that a part has at least, unless a busy key is next to it: of fewer nothing can be said. */
+/** The smallest target size of a part, in sampled requests. Fewer would be statistically meaningless. */
 const partKeysMin = 8;
 
 /** A key text above a range's lowest key, and how many of the range's requests were for keys below it. */
@@ -18,12 +18,10 @@ export interface TextCut {
   readonly below: number;
 }
 
-/** What was asked of a range in the last full period. */
+/** A range's load in the last full period. */
 export interface RangeLoad {
   readonly requests: number;
-  /**
-   * Ascending. Between two of them lies at most a sixteenth of the host's sample (or 8 requests), or one key with more.
-   */
+  /** Ascending. Each interval has at most 1/16 of the host's sample (or 8 requests), or a single hotter key. */
   readonly cuts: readonly TextCut[];
 }
 
@@ -40,7 +38,7 @@ export class LoadSample {
   /** Ascending once `#sorted`. */
   #lastKeys: string[] = [];
   #sorted = true;
-  // A host is a function of what it receives: its random numbers come from a seed.
+  // Seeded, because a host must be a deterministic function of its inputs.
   #random = 1;
 
   constructor(periodMs: number, { sampleMax }: { readonly sampleMax: number } = defaultSizes) {
@@ -74,7 +72,7 @@ export class LoadSample {
     if (at < this.#sampleMax) this.#keys[at] = key;
   }
 
-  /** The load of `[lo, hi)`; `hi` null is beyond every key. */
+  /** The load of `[lo, hi)`, unbounded if `hi` is null. */
   of(lo: string, hi: string | null): RangeLoad {
     if (!this.#sorted) this.#lastKeys.sort(compareTexts);
     this.#sorted = true;
@@ -88,9 +86,8 @@ export class LoadSample {
   }
 
   /**
-   * Where the sampled keys `[from, to)` are cut: positions, each that of the first of equals. A busy key is a part of
-   * its own. Two neighbouring parts have more than `part` together, so that all ranges of a host have at most twice
-   * `partsWanted` cuts.
+   * The positions at which to cut the sampled keys `[from, to)`, each the first occurrence of a key. A hot key gets its
+   * own part. Two adjacent parts together exceed `part`, so a host has at most `2 * partsWanted` cuts in total.
    */
   #cuts(from: number, to: number): readonly number[] {
     const keys = this.#lastKeys;
@@ -100,7 +97,7 @@ export class LoadSample {
     while (start + part < to) {
       const key = keys[start + part] as string;
       const before = lowerBound(keys, key);
-      // The lowest text above a key is the key and a zero byte.
+      // A key's immediate successor is the key followed by a zero byte.
       start = before > start ? before : lowerBound(keys, `${key}\0`);
       if (start >= to) break;
       cuts.push(start);

@@ -1,6 +1,6 @@
 /**
- * Hosts that join, and hosts that leave: whoever owns the lowest key keeps the list of all, and each host tells each
- * other which list it has (README.md, "member", "introduce", "farewell").
+ * Membership changes. The owner of the empty key maintains the roster, and every host sends its roster to all peers
+ * (README.md, "member", "introduce", "farewell").
  */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
@@ -22,7 +22,7 @@ import type { StepScope } from './step-scope.js';
 
 type Introduction = Extract<Body, { tag: 'introduce' }>;
 
-/** The list of hosts as this host keeps it, and its own way in and out. */
+/** Maintains this host's roster, and handles its own joining and leaving. */
 export class Members {
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
@@ -38,7 +38,7 @@ export class Members {
     this.#custody = custody;
   }
 
-  /** Whether this host has left, and all others know: it is of no use any more. */
+  /** Whether all peers have acknowledged this host's `farewell`, so that its process may exit. */
   get hasLeft(): boolean {
     const { peers } = this.#holdings.deliveries;
     const { version } = this.#cluster.roster;
@@ -49,7 +49,7 @@ export class Members {
     return true;
   }
 
-  /** Whether this host may open sessions: they must be announced to all, and go on when it has left. */
+  /** Whether this host may open sessions. They outlive it, so it must still be able to announce them. */
   get mayOpen(): boolean {
     const standing = this.#cluster.standingOf(this.#cluster.myIndex);
     if (standing !== 'leaving') return standing === 'member';
@@ -58,7 +58,7 @@ export class Members {
     return true;
   }
 
-  /** An administrator wants a host to join, or to leave. */
+  /** Handles an admin command to add or remove a host. */
   order(source: EndPoint, { host, key, change }: Message<'member'>): MemberVerdict {
     const { administrators, indexOf, myIndex } = this.#cluster;
     if (!administrators.has(source)) return 'NOT_ADMINISTRATOR';
@@ -74,7 +74,7 @@ export class Members {
     return standing === 'member' ? this.#leave(index) : progress;
   }
 
-  /** Action for each peer that does not know my list, and has room. */
+  /** Takes `introduce` for each peer that has not been sent the current roster, and has room. */
   introduce(): void {
     const { roster, myIndex } = this.#cluster;
     if (myIndex < 0) return;
@@ -87,7 +87,7 @@ export class Members {
     }
   }
 
-  /** Action for each peer, once this host is to leave and has nothing left: its last word. */
+  /** Takes `farewell` for each peer, once this host is leaving and has nothing left. */
   takeLeave(): void {
     if (this.#cluster.standingOf(this.#cluster.myIndex) !== 'leaving' || !this.#isFree()) return;
     const { map, deliveries, sessions } = this.#holdings;
@@ -102,26 +102,26 @@ export class Members {
     }
   }
 
-  /** Whether a peer may tell of so many openers: as many as there are hosts, or fewer where its list is older. */
+  /** Whether a peer's number of horizons is valid: one per host, or fewer if its roster is older. */
   isAsMany(sender: number, openers: number): boolean {
     const { hosts, roster } = this.#cluster;
     if (openers === hosts.length) return true;
     return openers < hosts.length && this.#holdings.deliveries.peer(sender).knows < roster.version;
   }
 
-  /** Whether a host that follows README.md may send this list to this one. */
+  /** Whether a correct host could send this introduction to this host. */
   isRightList({ roster: { hosts, version }, bounds }: Introduction): boolean {
     if (bounds.length !== hosts.length || new Set(hosts.map(({ address }) => address)).size < hosts.length)
       return false;
     const mine = this.#cluster.hosts;
-    // Who has left keeps its place.
+    // A roster never shrinks, because hosts that have left keep their indices.
     if (version > this.#cluster.roster.version && hosts.length < mine.length) return false;
     const common = Math.min(mine.length, hosts.length);
     for (let i = 0; i < common; i++) if (mine[i] !== hosts[i]?.address) return false;
     return hosts.some(({ address }) => address === this.#cluster.me);
   }
 
-  /** Whether the host at `sender` may take its leave so. */
+  /** Whether this is a valid `farewell` from the host at `sender`. */
   isRightFarewell(sender: number, { map }: Extract<Body, { tag: 'farewell' }>): boolean {
     if (this.#cluster.standingOf(sender) !== 'leaving') return false;
     let last: string | undefined;
@@ -134,7 +134,7 @@ export class Members {
     return last !== undefined;
   }
 
-  /** The host at `sender` told its list. */
+  /** Applies an `introduce` from the host at `sender`. */
   hear(sender: number, { roster, bounds }: Introduction): void {
     this.#hearList(sender, roster);
     this.#holdings.sessions.hearBounds(bounds);
@@ -148,7 +148,7 @@ export class Members {
     }
     if (roster.version <= this.#cluster.roster.version) return;
     const isNew = this.#cluster.myIndex < 0;
-    // A leaver says itself that it has left, since only then is it known where its keys are.
+    // Wait for the leaving host's own `farewell`, because only that says where its keys went.
     const isEarly = roster.hosts.some(
       ({ standing }, index) => standing === 'left' && (this.#cluster.standingOf(index) ?? 'left') !== 'left',
     );
@@ -156,7 +156,7 @@ export class Members {
     else if (!isEarly) this.#goBy(roster);
   }
 
-  /** This host has no place yet: one that is no founder may be the first to tell it of the others. */
+  /** Lets a joining host adopt its first roster from a host that is not among the initial ones. */
   meet(source: EndPoint, { seqno, body }: Message<'deliver'>): void {
     const { me } = this.#cluster;
     if (seqno !== 1 || body.tag !== 'introduce' || source === me || !this.#cluster.mayHaveJoined(source)) return;
@@ -172,7 +172,7 @@ export class Members {
     this.#scope.touch('map');
   }
 
-  /** The host at `sender` has left; `claims` say where the keys are that it was believed to have. */
+  /** Marks the host at `sender` as left, and reassigns its ranges according to the map in its `farewell`. */
   depart(sender: number, { map: claims }: Extract<Body, { tag: 'farewell' }>): void {
     const { map } = this.#holdings;
     const believed = map.entries().flatMap(({ lo, host }, at) => (host === sender ? [{ lo, hi: map.hiAt(at) }] : []));
@@ -212,7 +212,7 @@ export class Members {
     return 'changing';
   }
 
-  /** A change ends once all have said that they know it; that of a leaver once it has left. */
+  /** A change is in progress until all peers have confirmed the roster and no host is leaving. */
   #isUnderWay(): boolean {
     const { version, hosts } = this.#cluster.roster;
     return hosts.some(({ standing }) => standing === 'leaving') || !this.#allKnow(version);
@@ -223,7 +223,10 @@ export class Members {
     return true;
   }
 
-  /** Who knows that this host leaves gives it nothing more, and had told it before of all that it gave. */
+  /**
+   * Whether this host may leave. A peer that has confirmed the roster sends it no more pieces, and that peer's earlier
+   * pieces arrived before the confirmation.
+   */
   #isFree(): boolean {
     const { map } = this.#holdings;
     if (this.#mover.moves.length > 0 || map.length > wireMax.ranges) return false;
@@ -246,7 +249,7 @@ export class Members {
   }
 }
 
-/** The lower of two upper bounds; null is beyond every key. */
+/** The lower of two upper bounds; null means unbounded. */
 const lower = (a: string | null, b: string | null): string | null => {
   if (a === null || b === null) return a ?? b;
   return a < b ? a : b;

@@ -1,4 +1,4 @@
-/** Moves of ranges to other hosts, piece by piece, and the orders of administrators from which they come. */
+/** Handles admin commands to move ranges, and sends the ranges piece by piece. */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
 import { bytesOfKey, textOfKey } from '../shared/commands.js';
@@ -13,36 +13,36 @@ import { knowledgeOf, type SessionEntry, type SessionTable } from './session-tab
 import type { StepScope } from './step-scope.js';
 import type { Ttls } from './ttls.js';
 
-/** A range on its way to another host; bounds are key texts, null beyond every key. */
+/** An outgoing move. Bounds are key texts, and a null `hi` means unbounded. */
 export interface Move {
   readonly administrator: EndPoint;
   readonly seqno: number;
-  /** `[next, hi)` is not handed over yet. */
+  /** `[next, hi)` has yet to be sent. */
   next: string | null;
   readonly hi: string | null;
   /** The index of a host. */
   readonly recipient: number;
-  /** The seqno of the last piece; null until it was sent. */
+  /** Null until the last piece is sent, then that piece's seqno, and finally the seqno of its `settle`. */
   last: number | null;
 }
 
-/** An administrator's highest order, and what came of it. */
+/** An administrator's latest command and its verdict. */
 export interface ShardOrder {
   readonly seqno: number;
   readonly verdict: 'accepted' | ShardRefusal;
 }
 
-/** A move of which something is left: its `next` is a key. */
+/** A move that has keys left to send. */
 type OpenMove = Move & { next: string };
 
 const isOpen = (move: Move): move is OpenMove => move.last === null;
 
-/** Bytes that count for a pair beside its key and value. */
+/** The size counted per pair in addition to its key and value. */
 const pairOverheadBytes = 16;
 
 const boundOf = (text: string | null): Uint8Array | null => (text === null ? null : bytesOfKey(text));
 
-/** What the mover works on. */
+/** The host state that moves read and modify. */
 export interface Holdings {
   readonly table: OrderedTable;
   readonly ttls: Ttls;
@@ -59,9 +59,9 @@ export class Mover {
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
   readonly #holdings: Holdings;
-  /** Before this time no piece leaves. */
+  /** No piece is sent before this time. */
   #restsUntilMs = 0;
-  /** The recipient that had the last piece. */
+  /** The recipient of the last piece. */
   #lastServed = -1;
 
   constructor(cluster: Cluster, scope: StepScope, holdings: Holdings) {
@@ -70,12 +70,12 @@ export class Mover {
     this.#holdings = holdings;
   }
 
-  /** An order to move a range: the answer, none to an order that its giver has overtaken. */
+  /** Handles a command to move a range. Returns the verdict, or `undefined` if a later command has superseded it. */
   order(source: EndPoint, shard: Message<'shard'>): ShardVerdict | undefined {
     return this.#once(source, shard.seqno, () => this.#decide(source, shard));
   }
 
-  /** An order to take back what is moved to a host, which `takeBack` does; the answer as of `order`. */
+  /** Handles a command to cancel the moves to a host, by calling `takeBack`. Returns a verdict as `order` does. */
   orderBack(
     source: EndPoint,
     { seqno, recipient }: Message<'takeBack'>,
@@ -91,7 +91,7 @@ export class Mover {
     });
   }
 
-  /** Decides on a new order; one that was given before is answered as it stands now. */
+  /** Decides a new command. A repeated command gets its current verdict. */
   #once(source: EndPoint, seqno: number, decide: () => ShardVerdict): ShardVerdict | undefined {
     if (!this.#cluster.indexOf.has(source) && !this.#cluster.administrators.has(source)) return 'NOT_ADMINISTRATOR';
     const last = this.shards.get(source);
@@ -103,9 +103,8 @@ export class Mover {
   }
 
   /**
-   * Action, at most one: a piece, or what must be told before it, to the recipient whose turn it is, and then a rest.
-   * So a step delays other requests little, and moves take a bounded part of the time, on this host and on each
-   * recipient.
+   * Sends at most one `delegate` or `inform`, to the next recipient in turn, and then pauses. This keeps steps short,
+   * and bounds the share of time that moves take on this host and on each recipient.
    */
   handOver(): void {
     if (this.moves.length === 0 || this.#scope.now < this.#restsUntilMs) return;
@@ -134,24 +133,22 @@ export class Mover {
     this.#handOverPiece(position, move);
   }
 
-  /** When `handOver` next has something to do; `Infinity` where it waits for acks, or nothing is to be moved. */
+  /** When `handOver` is next due, or `Infinity` if there are no moves or all are waiting for acks. */
   wakeAtMs(): number {
     return this.moves.length > 0 && this.#nextPosition() !== undefined ? this.#restsUntilMs : Number.POSITIVE_INFINITY;
   }
 
-  /** The peer at `index` has accepted its stream up to `seqno`: moves to it whose last piece is among that are done. */
+  /** Completes the moves whose final `settle` is covered by a peer's ack of `seqno`. */
   acknowledged(index: number, seqno: number): void {
     const { pieces } = this.#holdings.deliveries.peer(index);
     this.#drop(({ recipient, last }) => {
       if (recipient !== index || last === null || last > seqno) return false;
-      // The recipient has the last piece, and does not know yet that it is its own.
+      // While the last piece is unsettled, the recipient does not own it yet.
       return !pieces.some((piece) => piece.seqno === last);
     });
   }
 
-  /**
-   * Moves to the peer at `index` whose last piece came, at `acked` or before, are done once it acknowledges `seqno`.
-   */
+  /** Makes the moves to a peer whose last piece is acked wait for the ack of the `settle` with `seqno`. */
   awaitSettlement(index: number, acked: number, seqno: number): void {
     for (const move of this.moves) {
       if (move.recipient !== index || move.last === null || move.last > acked) continue;
@@ -160,7 +157,7 @@ export class Mover {
     }
   }
 
-  /** The moves to the host at `index` are over: what is left of them stays here. */
+  /** Cancels the moves to the host at `index`. Their unsent keys stay here. */
   takenBack(index: number): void {
     this.#drop(({ recipient, administrator, seqno }) => {
       if (recipient !== index) return false;
@@ -169,7 +166,7 @@ export class Mover {
     });
   }
 
-  /** Moves end whose recipient is to leave, as far as they have come: it gets no more. */
+  /** Cancels the moves that still have keys to send to a host that is no longer a member. */
   cutMovesToLeavers(): void {
     this.#drop(({ last, recipient, administrator, seqno }) => {
       if (last !== null || this.#cluster.standingOf(recipient) === 'member') return false;
@@ -178,12 +175,12 @@ export class Mover {
     });
   }
 
-  /** The host at `index` has left: it had all that was moved to it. */
+  /** Drops the moves to a host that has left. It had received all their pieces. */
   forget(index: number): void {
     this.#drop(({ recipient }) => recipient === index);
   }
 
-  /** The moves as a status tells them. */
+  /** The moves, in the form of a status reply. */
   status(): MoveStatus[] {
     return this.moves.map(({ administrator, seqno, next, hi, recipient, last }) => ({
       administrator,
@@ -194,7 +191,7 @@ export class Mover {
     }));
   }
 
-  /** An order that was accepted cannot be carried out. */
+  /** Changes the verdict of an accepted command that can no longer complete. */
   #refuseLater(administrator: EndPoint, seqno: number, verdict: ShardRefusal): void {
     if (this.shards.get(administrator)?.seqno !== seqno) return;
     this.shards.set(administrator, { seqno, verdict });
@@ -217,7 +214,7 @@ export class Mover {
     this.shards.set(source, { seqno: shard.seqno, verdict });
     this.#scope.touchAt('shards', source);
     if (verdict !== 'accepted') return verdict;
-    // `UNKNOWN_HOST` is the verdict where there is no recipient.
+    // `recipient` is defined, or the verdict would be `UNKNOWN_HOST`.
     const move = {
       administrator: source,
       seqno: shard.seqno,
@@ -244,7 +241,7 @@ export class Mover {
     return this.moves.length >= movesMax ? 'TOO_MANY_MOVES' : 'accepted';
   }
 
-  /** The position of the oldest move to the recipient whose turn it is, of those with room: the next one by index. */
+  /** The position of the oldest move to the next ready recipient, in round-robin order by index. */
   #nextPosition(): number | undefined {
     let best: number | undefined;
     let bestTurn = Number.POSITIVE_INFINITY;
@@ -259,13 +256,14 @@ export class Mover {
   }
 
   /**
-   * Whether the peer may get a piece: with the lowest key it must know all hosts, and always whose sessions there are.
+   * Whether the peer may get a piece. It needs the roster first: it must know the sessions' openers, and the empty key
+   * makes it the keeper.
    */
   #isReady(recipient: number): boolean {
     const { deliveries } = this.#holdings;
     if (!deliveries.hasRoomForBytes(recipient)) return false;
     const { introduced, pieces, acked } = deliveries.peer(recipient);
-    // Pieces that have come are settled first, so that few are held anywhere.
+    // Settle acked pieces first, which limits how many pieces a recipient holds.
     return introduced >= this.#cluster.roster.version && pieces.every(({ seqno }) => seqno > acked);
   }
 
@@ -278,7 +276,7 @@ export class Mover {
     else this.#delegate(position, move, news);
   }
 
-  // More has changed than fits beside a piece.
+  // Sends session updates that would not fit in a delegate.
   #inform(position: number, { recipient }: OpenMove, news: readonly SessionEntry[]): void {
     const { sessions, deliveries } = this.#holdings;
     this.#scope.record({ action: 'inform', witness: position });
@@ -321,7 +319,7 @@ export class Mover {
     this.#scope.touch('moves');
   }
 
-  /** The pairs of the next piece, and the key that comes after them; `undefined` where the move has no more. */
+  /** The pairs of the next piece, and the key that follows them (`undefined` for the last piece). */
   #piece({ next, hi }: OpenMove): {
     readonly pairs: Pair[];
     readonly texts: string[];

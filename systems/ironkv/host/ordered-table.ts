@@ -1,22 +1,24 @@
 /**
- * The table of a host: values by key text, in order of keys. Keys and values lie in sorted chunks, the leaves of a
- * B-tree with one level above them (Bayer and McCreight, 1972), and nowhere else: a hash table beside them would stop
- * the host while it grows, for a fifth of a second at a million keys. Looking up costs two binary searches; a new or
- * deleted key moves at most one chunk, and seldom the list of chunks; a range costs what it yields.
+ * A host's table: values by key text, in key order. Entries are stored in sorted chunks, the leaves of a two-level
+ * B-tree (Bayer and McCreight, 1972). There is no hash index, because resizing one stalls the host for 200 ms at a
+ * million keys.
+ *
+ * A lookup takes two binary searches. An insertion or deletion shifts one chunk, and rarely the list of chunks. A scan
+ * is linear in its results.
  */
 
 import { entryBytes } from '../../../src/key-value/quota.js';
 import { defaultSizes, type Sizes } from '../shared/sizes.js';
 
 interface Chunk {
-  /** Ascending; never empty but in the only chunk of an empty table. */
+  /** Ascending. Only the single chunk of an empty table is empty. */
   readonly keys: string[];
   readonly values: Uint8Array[];
-  /** Of all keys and values in sum. */
+  /** The total size of the keys and values. */
   bytes: number;
 }
 
-/** Keys, and bytes of keys and values, of a range. */
+/** A range's number of keys, and the total size of its keys and values. */
 export interface Weight {
   readonly keys: number;
   readonly bytes: number;
@@ -34,7 +36,7 @@ export const lowerBound = (texts: readonly string[], text: string): number => {
   return low;
 };
 
-/** The last position of ascending `texts` whose text is at or below `text`; -1 where all are above. */
+/** The last position of ascending `texts` whose text is at or below `text`, or -1 if there is none. */
 export const floorPosition = (texts: readonly string[], text: string): number => {
   let low = 0;
   let high = texts.length;
@@ -46,13 +48,10 @@ export const floorPosition = (texts: readonly string[], text: string): number =>
   return low - 1;
 };
 
-/**
- * A mutable ordered map. It keeps the texts and the values that it is given: who sets a view keeps all that it is a
- * view of.
- */
+/** A mutable ordered map. It does not copy values, so storing a view keeps its whole buffer alive. */
 export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
   readonly #chunks: Chunk[] = [{ keys: [], values: [], bytes: 0 }];
-  /** A lower bound of each chunk's keys, above all keys of the chunk before: the first of all is the empty text. */
+  /** Each chunk's lower bound, which is above all keys of the previous chunk. The first is the empty string. */
   readonly #los: string[] = [''];
   readonly #sizes: Sizes;
   #size = 0;
@@ -67,12 +66,12 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     return this.#size;
   }
 
-  /** What the keys count toward the memory quota. */
+  /** The bytes that count toward the memory quota. */
   get usedBytes(): number {
     return this.#usedBytes;
   }
 
-  /** No value is longer. The longest value that there ever was. */
+  /** The length of the longest value ever stored, and thus an upper bound for the current values. */
   get longest(): number {
     return this.#longest;
   }
@@ -87,7 +86,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     return this.get(key) !== undefined;
   }
 
-  /** Sets the value at `key`. Where the key was present nothing moves. */
+  /** Sets the value at `key`. An existing key is updated in place. */
   set(key: string, value: Uint8Array): void {
     if (value.length > this.#longest) this.#longest = value.length;
     const c = floorPosition(this.#los, key);
@@ -105,7 +104,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     else insertAt(chunk, at, key, value);
   }
 
-  /** Says whether `key` was present. */
+  /** Returns whether `key` was present. */
   delete(key: string): boolean {
     const c = floorPosition(this.#los, key);
     const chunk = this.#chunks[c] as Chunk;
@@ -121,7 +120,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     return true;
   }
 
-  /** The entries from `lo` on, ascending. Not to be used any more once the table has changed. */
+  /** The entries from `lo` on, ascending. Any change to the table invalidates the iterator. */
   *from(lo: string): Generator<[string, Uint8Array], undefined> {
     let c = floorPosition(this.#los, lo);
     let at = lowerBound((this.#chunks[c] as Chunk).keys, lo);
@@ -133,10 +132,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     return undefined;
   }
 
-  /**
-   * The weight of the keys from `lo` up to `hi` (null: to the end). Costs the number of chunks in the range, and two
-   * chunks.
-   */
+  /** The weight of `[lo, hi)`, unbounded if `hi` is null. Scans only the two boundary chunks, and sums the rest. */
   weigh(lo: string, hi: string | null): Weight {
     const first = floorPosition(this.#los, lo);
     const last = hi === null ? this.#chunks.length - 1 : floorPosition(this.#los, hi);
@@ -177,7 +173,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
   #insertIntoFull(c: number, at: number, key: string, value: Uint8Array): void {
     const chunk = this.#chunks[c] as Chunk;
     const { chunkKeysMax } = this.#sizes;
-    // Keys that come in order fill chunks to the brim: what is put behind a full one starts a new one.
+    // Appending to a full chunk starts a new one, so that sequential inserts fill chunks completely.
     const cut = at === chunkKeysMax ? at : chunkKeysMax / 2;
     const upper: Chunk = { keys: chunk.keys.splice(cut), values: chunk.values.splice(cut), bytes: 0 };
     upper.bytes = bytesBetween(upper, 0, upper.keys.length);
@@ -193,7 +189,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     const next = this.#chunks[c + 1];
     if (next === undefined) return;
     const { length } = chunk.keys;
-    // An empty chunk goes whatever stands behind it; for others the sum must leave room for what comes.
+    // Always merge an empty chunk. Merge others only if the result leaves room for inserts.
     if (length > 0 && next.keys.length > 0 && length + next.keys.length > this.#sizes.chunkKeysMin) return;
     for (const key of next.keys) chunk.keys.push(key);
     for (const value of next.values) chunk.values.push(value);

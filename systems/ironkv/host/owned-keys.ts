@@ -1,4 +1,4 @@
-/** Commands on the keys that a host owns: of one, of several at one moment, and of a range. */
+/** Executes single-key commands, transactions and scans on the keys that a host owns. */
 
 import { outOfMemory } from '../../../src/key-value/quota.js';
 import {
@@ -20,7 +20,7 @@ import type { Contents, Executor } from './executor.js';
 import type { LoadSample } from './load-sample.js';
 import type { Memory } from './memory.js';
 
-/** Where keys are, who has them, and how much they are asked for. */
+/** The stored keys, with their ownership, load and memory quota. */
 export interface Keys extends Contents {
   readonly map: DelegationMap;
   readonly loads: LoadSample;
@@ -48,13 +48,13 @@ export class OwnedKeys {
     return command.tag === 'keys' ? this.#from(key, command.count) : this.#executor.read(command, key);
   }
 
-  /** As `read`; changes the table. */
+  /** Executes a write. `key` is as in `read`. */
   write(command: Write, key: string): WriteOutcome {
     if (isTogether(command)) return this.#together(command);
     return this.#keys.memory.allows([command]) ? this.#executor.write(command, key) : outOfMemory(command);
   }
 
-  /** The keys from one on, up to the end of the range that is the host's; those that ended are removed on the way. */
+  /** Lists up to `count` keys of the owned range, starting at `from`. Removes the expired keys that it passes. */
   #from(from: string, count: number): ReadOutcome {
     const { table, ttls, map } = this.#keys;
     const hi = map.hiAt(map.positionOf(from));
@@ -74,7 +74,7 @@ export class OwnedKeys {
     return { tag: 'keys', keys, next: next === null ? null : bytesOfKey(next) };
   }
 
-  /** All or nothing: nothing where a key is not the host's, or does not hold what is expected. */
+  /** Executes all commands, or none if a key is not owned, a condition fails, or the quota would be exceeded. */
   #together(command: Together): WriteOutcome {
     const { expected, commands } = command;
     const { ttls, versions, map, loads } = this.#keys;
@@ -88,7 +88,7 @@ export class OwnedKeys {
     if (done && !this.#keys.memory.allows(commands)) return outOfMemory(command);
     for (let i = 0; done && i < keys.length; i++) {
       if (i < commands.length) this.#executor.write(commands[i] as KeyWrite, keys[i] as string);
-      // The request itself stands for the first.
+      // The request itself was already counted once.
       if (i > 0) loads.count(keys[i] as string);
     }
     return { tag: 'done', done };

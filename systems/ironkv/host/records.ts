@@ -14,13 +14,13 @@ const positionOf = (records: readonly WriteRecord[], seqno: number): number => {
   return low;
 };
 
-/** The outcome of the write with `seqno`, `undefined` where there is no record of it. */
+/** The recorded outcome of the write with `seqno`, if any. */
 export const outcomeOf = (records: readonly WriteRecord[], seqno: number): WriteOutcome | undefined => {
   const record = records[positionOf(records, seqno)];
   return record?.seqno === seqno ? record.outcome : undefined;
 };
 
-/** Adds a record in its place; `false`, and nothing changes, where there is one with its seqno. */
+/** Inserts a record in order. Returns false, and changes nothing, if its seqno is already present. */
 export const addRecord = (records: WriteRecord[], record: WriteRecord): boolean => {
   const at = positionOf(records, record.seqno);
   if (at === records.length) records.push(record);

@@ -1,6 +1,4 @@
-/**
- * What a host knows of sessions: which writes were executed, by itself or by others, and what is told to peers of them.
- */
+/** A host's session data: the writes executed here or on other hosts, and the updates to send to peers. */
 import { successor } from '../../../src/spec/nat.js';
 import {
   hostsMax,
@@ -15,7 +13,7 @@ import type { Cluster } from './cluster.js';
 import { addRecord, dropBelow } from './records.js';
 import type { StepScope } from './step-scope.js';
 
-/** One session. `next` is one more than the highest seqno executed as ordered; 0: none. */
+/** One session. `next` is one more than the highest seqno executed as ordered, or 0 if there is none. */
 export interface SessionEntry {
   readonly session: Session;
   floor: number;
@@ -25,7 +23,7 @@ export interface SessionEntry {
   stamp: number;
 }
 
-/** What a host knows of sessions, as plain values. */
+/** A host's saved session data, as plain values. */
 export interface KnownSessions {
   /** By `textOfSession`, in any order. */
   readonly sessions: Iterable<readonly [string, SessionEntry]>;
@@ -35,25 +33,23 @@ export interface KnownSessions {
   readonly opened: number;
 }
 
-/** Of a session the host with this index gave the number. */
+/** The index of the host that issued the session's number. */
 const openerOf = ({ number }: Session): number => number % hostsMax;
 
 /** The sessions, the horizons and the stamp of a host. */
 export class SessionTable {
   /** By `textOfSession`. */
   readonly entries = new Map<string, SessionEntry>();
-  /** By opener's index: its sessions with a number below are expired. */
+  /** By opener's index: its sessions with a lower number are expired. */
   readonly horizons: number[];
-  /**
-   * By opener's index: its sessions with a count below are announced. A count is a number without the opener's index.
-   */
+  /** By opener's index: its sessions with a lower count (`number div 256`) are announced. */
   readonly bounds: number[];
   stamp = 0;
-  /** The counts below were given out, or had expired. */
+  /** The lowest session count that is not yet issued or skipped. */
   opened = 0;
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
-  // What was stored, in order of stamps. An item counts while its entry still has its stamp.
+  // The log of updates, in stamp order. An item is current while its entry still has that stamp.
   #logStamps: number[] = [];
   #logEntries: SessionEntry[] = [];
 
@@ -64,7 +60,7 @@ export class SessionTable {
     this.bounds = cluster.hosts.map(() => cluster.parameters.sessionsAnnounced);
   }
 
-  /** There are so many hosts now. What a new one opens is announced as everybody's first sessions are. */
+  /** Extends the tables to `hosts` hosts. A new host starts with the same bound as the initial hosts did. */
   admit(hosts: number): void {
     while (this.horizons.length < hosts) {
       this.horizons.push(0);
@@ -74,7 +70,7 @@ export class SessionTable {
     this.#scope.touch('bounds');
   }
 
-  /** Another host tells which sessions are announced: those of a host that has left as well. */
+  /** Raises the bounds to those in an `introduce`, which also cover hosts that have left. */
   hearBounds(bounds: readonly number[]): void {
     for (const [opener, bound] of bounds.entries()) {
       if (bound <= (this.bounds[opener] ?? Number.POSITIVE_INFINITY)) continue;
@@ -83,7 +79,7 @@ export class SessionTable {
     }
   }
 
-  /** Goes on with what was known in a life before; the entries are the table's own from now on. */
+  /** Restores saved session data, and takes ownership of the entries. */
   resume({ sessions, horizons, bounds, stamp, opened }: KnownSessions): void {
     this.horizons.splice(0, Infinity, ...horizons);
     this.bounds.splice(0, Infinity, ...bounds);
@@ -94,7 +90,7 @@ export class SessionTable {
     this.#logStamps = this.#logEntries.map((entry) => entry.stamp);
   }
 
-  /** A session that nobody has, and that is not expired; `undefined` once all numbers are used up. */
+  /** Issues an unused, unexpired session ID. Returns `undefined` once all numbers are exhausted. */
   open(nonce: number): Session | undefined {
     const { myIndex, parameters } = this.#cluster;
     const horizon = this.horizons[myIndex] as number;
@@ -102,7 +98,7 @@ export class SessionTable {
     if (count * hostsMax + myIndex < horizon) count++;
     if (count >= opensMax) return undefined;
     const left = (this.bounds[myIndex] as number) - count;
-    // Early, so that the announcement is at the peers before its sessions are used.
+    // Raise the bound early, so that peers receive the announcement before its sessions are used.
     if (left <= Math.floor(parameters.sessionsAnnounced / 2)) {
       this.bounds[myIndex] = count + parameters.sessionsAnnounced;
       this.#scope.touch('bounds');
@@ -112,13 +108,13 @@ export class SessionTable {
     return { number: count * hostsMax + myIndex, nonce };
   }
 
-  /** Whether the session may be used here: what its opener did not announce may be invented. */
+  /** Whether the session may be used here. A number that its opener has not announced may be forged. */
   isAnnounced({ number }: Session): boolean {
     const bound = this.bounds[number % hostsMax];
     return bound !== undefined && number < bound * hostsMax;
   }
 
-  /** The host at `index` announces its sessions up to `bound`, and says which of this host's are expired. */
+  /** Applies an `announce`: the bound of the host at `index`, and its horizon for this host's sessions. */
   hear(index: number, bound: number, horizon: number): void {
     const { myIndex } = this.#cluster;
     if (bound > (this.bounds[index] as number)) {
@@ -131,15 +127,15 @@ export class SessionTable {
     this.#dropExpired();
   }
 
-  /** Whether the session is forgotten with all that it might still ask for. */
+  /** Whether the session is below its opener's horizon, so that this host never executes its writes again. */
   isExpired(session: Session): boolean {
     const horizon = this.horizons[openerOf(session)];
     return horizon !== undefined && session.number < horizon;
   }
 
   /**
-   * Stores what an execution leaves behind: the client's floor, the next seqno in order (`undefined`: as it was), and
-   * the record of a write. `name` is the session's text, `known` its entry.
+   * Updates a session after an execution: its floor, its next ordered seqno (unchanged if `undefined`), and the record
+   * of a write. `name` is the session's text, and `known` is its current entry.
    */
   executed(
     name: string,
@@ -160,7 +156,7 @@ export class SessionTable {
     this.#store(name, entry);
   }
 
-  /** Learns what another host tells: what was executed anywhere was executed. */
+  /** Merges the horizons and sessions that a peer sent. */
   learn(horizons: readonly number[], sessions: readonly Knowledge[]): void {
     let grew = false;
     for (const [opener, mine] of this.horizons.entries()) {
@@ -190,7 +186,7 @@ export class SessionTable {
     return found;
   }
 
-  /** Action: let the oldest sessions of the opener with the most of them expire. */
+  /** The `expire` action: if there are too many sessions, expires the oldest of the opener that has the most. */
   expire(): boolean {
     if (this.entries.size <= this.#cluster.parameters.sessionsMax) return false;
     this.#scope.record(expireAction);
@@ -241,7 +237,7 @@ export class SessionTable {
     this.#logStamps = current.map((entry) => entry.stamp);
   }
 
-  // The lowest of several.
+  // The opener with the most sessions; on a tie, the lowest index.
   #openerOfMost(): number {
     const counts = this.horizons.map(() => 0);
     for (const { session } of this.entries.values()) {
@@ -272,7 +268,7 @@ const firstAbove = (ascending: readonly number[], bound: number): number => {
   return low;
 };
 
-/** What a message tells of an entry: a copy, since the entry goes on changing. */
+/** An entry's wire form. It is a copy, because the entry keeps changing. */
 export const knowledgeOf = ({ session, floor, next, records }: SessionEntry): Knowledge => ({
   session,
   floor,

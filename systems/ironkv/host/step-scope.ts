@@ -7,7 +7,7 @@ import type { KvAction } from './action.js';
 /** The IO of one step of a host. */
 export type KvIo = StepIo<KvMessage, KvAction>;
 
-/** What the parts of a host do with it. */
+/** The subset of the IO that a host's components use. */
 export type ScopeIo = Pick<KvIo, 'send' | 'record' | 'touch'>;
 
 /** The components that are compared as a whole. */
@@ -26,7 +26,7 @@ export type WholeComponent =
 /** The components that are compared by key. */
 export type TableComponent = 'table' | 'ends' | 'sessions' | 'peers' | 'peers.unacked' | 'held' | 'shards' | 'versions';
 
-/** One object for the TTL of a host, handed to all its parts; `begin` points it at the next step. */
+/** One instance lasts for a host's lifetime and is shared by its components. `begin` points it at the next step. */
 export class StepScope {
   /** The one clock reading of the step, in milliseconds. */
   now = 0;
@@ -42,17 +42,17 @@ export class StepScope {
     this.#touched.length = 0;
   }
 
-  /** Sends to any end point, its own included: such a packet comes back like any other. */
+  /** Sends to any address. A packet to this host itself arrives like any other. */
   send(target: EndPoint, message: KvMessage): void {
     this.#current().send(target, message);
   }
 
-  /** Ghost: what the host is about to do. */
+  /** Adds the action that the host is about to take to the ghost journal. */
   record(action: KvAction): void {
     this.#current().record(action);
   }
 
-  /** Declares a change of a component. Once a step is enough, and a step may hold hundreds. */
+  /** Declares that a component changed. A step may change it hundreds of times, so only the first is reported. */
   touch(component: WholeComponent): void {
     if (this.#touched.includes(component)) return;
     this.#touched.push(component);

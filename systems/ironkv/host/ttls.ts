@@ -1,4 +1,4 @@
-/** The keys that do not live for ever, and their removal (README.md, "Commands", "bury"). */
+/** Key TTLs, and the removal of expired keys (README.md, "Commands", "bury"). */
 import { clockLeapMsMin } from '../../../src/spec/clock-leap.js';
 import { add } from '../../../src/spec/nat.js';
 import { tickPeriodMs } from '../shared/configuration.js';
@@ -8,13 +8,13 @@ import type { KeyVersions } from './key-versions.js';
 import type { OrderedTable } from './ordered-table.js';
 import type { StepScope } from './step-scope.js';
 
-/** A sweep inspects and removes so many times the keys that an ordinary step inspects. */
+/** The most keys that a sweep inspects and removes, as multiples of `lookedAtMax`. */
 const sweepFactors = { inspected: 2048, removed: 32 } as const;
 
-/** Between two sweeps, unless the first one removed as many keys as it may. */
+/** The pause after a sweep, unless it reached its removal limit. */
 const sweepPeriodMs = 100;
 
-/** When keys end, by the host's clock. */
+/** The expiry times of a host's keys. */
 export class Ttls {
   /** By key text, on the clock of `time`. */
   readonly ends = new Map<string, number>();
@@ -26,7 +26,7 @@ export class Ttls {
   readonly #versions: KeyVersions;
   readonly #scope: StepScope;
   readonly #lookedAtMax: number;
-  /** Goes round all of them, whatever comes and goes meanwhile. */
+  /** Cycles through `ends`. A Map iterator stays valid across insertions and deletions. */
   #round = this.ends.entries();
   /** No key expires before this time. */
   #earliestMs = 0;
@@ -46,13 +46,13 @@ export class Ttls {
     return this.#scope.now - this.pausedMs;
   }
 
-  /** What is left of the key's TTL; null: no end. */
+  /** The key's remaining TTL, or null if it has none. */
   leftMs(key: string): number | null {
     const endsAtMs = this.ends.get(key);
     return endsAtMs === undefined ? null : Math.max(0, endsAtMs - this.time);
   }
 
-  /** From now on the key lives so long; null: for ever. */
+  /** Sets the key's TTL, or removes the TTL if `ttlMs` is null. */
   give(key: string, ttlMs: number | null): void {
     if (ttlMs !== null) this.#expireAt(key, add(this.time, ttlMs));
     else if (this.ends.size === 0 || !this.ends.delete(key)) return;
@@ -72,7 +72,7 @@ export class Ttls {
     this.#versions.changed(key);
   }
 
-  /** Removes the key if it has ended. */
+  /** Removes the key if it has expired. */
   settle(key: string): void {
     if (this.ends.size > 0 && this.isOver(key)) this.remove(key);
   }
@@ -81,10 +81,7 @@ export class Ttls {
     return (this.ends.get(key) ?? Number.POSITIVE_INFINITY) <= this.time;
   }
 
-  /**
-   * Action for a few keys, others in each step: those that ended are removed, so that what nobody asks for any more
-   * does not stay.
-   */
+  /** Inspects the next few keys and takes `bury` for the expired ones, so that unused keys are removed too. */
   bury(): void {
     this.#buryAmong(this.#lookedAtMax, Infinity);
   }
