@@ -119,6 +119,8 @@ describe('the simulator', () => {
     const proof = provedModule<TypesOf<typeof lock>>(counter, {
       invariant: 'TRUE',
       link: ({ start }) => {
+        // The campaign's self-tests come first, and are not part of its report.
+        [linked, total] = [0, 0];
         const module = start({ Starts: new Set([0]) });
         return ({ step }) => {
           total++;
