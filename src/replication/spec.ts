@@ -10,6 +10,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { O } from '../spec/prelude.js';
 import type { SentSet, Service } from '../spec/service.js';
 import { versionSource } from '../spec/version-source.js';
+import type { ServiceCommand } from './shared/application.js';
 import {
   type Configuration,
   firstLimits,
@@ -93,7 +94,13 @@ export type RsmStep =
   /** An administrator sets other bounds: of those who are served nobody is told, and what is live stays. */
   | { readonly tag: 'limit'; readonly limits: Limits }
   /** The application converts its state for a protocol version, gets a memory quota, or executes a command. */
-  | UpgradeRequest
+  | {
+      readonly tag: 'upgrade';
+      readonly version: number;
+      readonly quotaBytes?: number;
+      readonly command?: ServiceCommand['command'];
+      readonly values?: readonly number[];
+    }
   /** `instead`: the session that gives room to this one; null where there is some. */
   | {
       readonly tag: 'open';

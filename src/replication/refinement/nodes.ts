@@ -6,7 +6,6 @@ import type { ServiceAccess } from '../../refinement/service-control.js';
 import { defaultsIn, memberMistakes, type ParameterTable, parameterMistakes } from '../../spec/constants.js';
 import { E } from '../../spec/prelude.js';
 import { applicationApart, applications, etcdApplication } from '../applications.js';
-import type { ServiceRoles } from '../host/service-host.js';
 import { comingBack, isMember } from '../protocol/members.js';
 import { serviceOf } from '../service/application.js';
 import { controlOf, prepareFingerprints } from '../service/control.js';
@@ -113,12 +112,19 @@ const constantsOf = (
   return E.left([known, ...(E.isLeft(others) ? others.left : [])]);
 };
 
+/** The judge's code must not import the host's, so this repeats the fields that are read. */
+interface HostExecutor {
+  readonly application: AnyApplication;
+  readonly app: unknown;
+  readonly applicationTime: number;
+}
+
 const serviceAccess: ServiceAccess<ServiceTypes['state'], ServiceTypes['message']> = {
   since: managedVersion,
   inState: ({ constants, executor: { machine } }) =>
     controlOf(constants.configuration.app, machine.app, applicationTime(machine)),
   inHost: (host) => {
-    const { executor } = host as Partial<ServiceRoles>;
+    const { executor } = host as { readonly executor?: HostExecutor };
     return executor && controlOf(executor.application, executor.app, executor.applicationTime);
   },
 };

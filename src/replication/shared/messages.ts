@@ -4,6 +4,7 @@ import { codecOf } from '../../network/codec/message-codec.js';
 import type { IronSchemable, Schema } from '../../network/codec/schema.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { HKT } from '../../spec/prelude.js';
+import type { ServiceCommand } from './application.js';
 import type { Limits } from './configuration.js';
 import {
   type Awaited,
@@ -14,7 +15,6 @@ import {
   protocolVersion,
   replicasMax,
   replyFields,
-  type UpgradeRequest,
   upgradeSchema,
   wireMax,
 } from './requests.js';
@@ -107,7 +107,13 @@ export type ServiceMessage =
     }
   | { readonly tag: 'read'; readonly reader: number; readonly number: number; readonly value: Uint8Array }
   | { readonly tag: 'answer'; readonly reader: number; readonly number: number; readonly value: Uint8Array | null }
-  | UpgradeRequest;
+  | {
+      readonly tag: 'upgrade';
+      readonly version: number;
+      readonly quotaBytes?: number;
+      readonly command?: ServiceCommand['command'];
+      readonly values?: readonly number[];
+    };
 
 /** One message of a kind. */
 export type Message<T extends ServiceMessage['tag']> = Extract<ServiceMessage, { tag: T }>;
