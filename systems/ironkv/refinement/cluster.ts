@@ -13,7 +13,7 @@ import { inTransit } from './invariants/form.js';
 import { ironkvInvariants } from './invariants/invariants.js';
 import { specStepsOf } from './spec-steps.js';
 
-/** The hosts' tables, and the pairs on their way between them. */
+/** The union of the hosts' tables and the pairs in transit. */
 const tableOf = (cluster: KvCluster): KvSpec['table'] =>
   PersistentMap.empty<string, Uint8Array>().withMutations((draft) => {
     for (const { table } of cluster.hosts.values()) for (const [key, value] of table) draft.set(key, value);
@@ -22,7 +22,7 @@ const tableOf = (cluster: KvCluster): KvSpec['table'] =>
     }
   });
 
-/** The keys that do not live for ever, likewise. */
+/** The keys with a TTL, on hosts or in transit. */
 const mortalOf = (cluster: KvCluster): KvSpec['mortal'] =>
   PersistentMap.empty<string, true>().withMutations((draft) => {
     for (const { ends } of cluster.hosts.values()) for (const key of ends.keys()) draft.set(key, true);
@@ -40,7 +40,7 @@ const watchedOf = (cluster: KvCluster): Pick<KvSpec, 'watched'> => {
   return { watched: { current, highest: PersistentMap.of(highest) } };
 };
 
-/** What hosts have answered, by request, in the order of first sending. */
+/** The outcomes in the hosts' replies, by request, in the order first sent. */
 const outcomesOf = (cluster: KvCluster): KvSpec['outcomes'] => {
   const outcomes = new Map<string, Outcome[]>();
   for (const { source, message: m } of cluster.sent.tagged('reply')) {
@@ -61,7 +61,7 @@ const executedOf = ({ executions }: KvHistory): KvSpec['executed'] => {
   return PersistentMap.of(writes);
 };
 
-/** What is stated over a whole cluster. */
+/** The cluster's ghost history, invariants and refinement mapping. */
 export const ironkvCluster = (
   configuration: Configuration,
 ): ClusterModel<HostState, KvMessage, KvHistory, KvSpec, KvSpecStep> => ({

@@ -1,26 +1,26 @@
-/** What operators are told of a host of IronKV, whoever acts in it. */
+/** A host's health report, whether it runs the host code or the protocol. */
 
 import type { Quota } from '../../../src/key-value/quota.js';
 import type { NodeHealth } from '../../../src/refinement/health.js';
 import type { HostState } from '../protocol/protocol.js';
 import { type HostEntry, standings } from '../shared/messages.js';
 
-/** What a host's code and its protocol both know. */
+/** The inputs of a health report, from either the host code or the protocol. */
 export interface HealthParts {
-  /** This host's among `hosts`; -1 until it has joined. */
+  /** This host's index in `hosts`, or -1 until it has joined. */
   readonly index: number;
   readonly hosts: readonly HostEntry[];
-  /** Which host owns the keys from a boundary on. */
+  /** The entries of the delegation map. */
   readonly ranges: readonly { readonly host: number }[];
   readonly keys: number;
   readonly sessions: number;
   readonly moves: number;
   readonly quota?: Quota | undefined;
-  /** What the host code alone counts. */
+  /** Counters that only the host code keeps. */
   readonly asked?: { readonly requests: number; readonly expired: number };
 }
 
-/** How a host is. */
+/** Builds a host's health report. */
 export const healthFrom = ({ index, hosts, ranges, keys, sessions, moves, quota, asked }: HealthParts): NodeHealth => ({
   members: hosts.filter(({ standing }) => standing !== 'left').map(({ address }) => address),
   removed: hosts.filter(({ standing }) => standing === 'left').map(({ address }) => address),
@@ -42,7 +42,7 @@ export const healthFrom = ({ index, hosts, ranges, keys, sessions, moves, quota,
   },
 });
 
-/** How a host is, by its protocol. */
+/** A host's health report, from its protocol state. */
 export const hostHealth = ({ index, roster, map, table, sessions, moves, quota }: HostState): NodeHealth =>
   healthFrom({
     quota,

@@ -1,9 +1,8 @@
 /**
- * How a host's code meets its protocol: the abstraction function, in parts. The only file that knows both.
+ * The abstraction function from the host code's state to the protocol's, by component.
  *
- * A peer's unacked bodies may be many and large, and are a component of their own: `peers.unacked`, a table by
- * `unackedKey` (the peer's index, a slash, the seqno), so that a step is compared at the bodies that it appends and
- * drops. The component `peers` has the rest of a peer.
+ * A peer's unacked bodies can be many and large, so they are a separate component: `peers.unacked`, keyed by
+ * `unackedKey`. A step then compares only the bodies that it adds or drops. `peers` has a peer's other fields.
  */
 import type { MapValue } from '../../../src/protocol/maps/map-value.js';
 import { hostedBy, type KnownMembers, type SystemDefinition } from '../../../src/refinement/definition.js';
@@ -130,7 +129,7 @@ export const components: readonly Component<KvHost, HostState>[] = [
 
 export const createHost = (constants: Configuration, me: EndPoint): KvHost => new KvHost(constants, me);
 
-/** What a host counts, by name. */
+/** A host's counters, by name. */
 export const counters = ({ table, sessions, moves, counters: counted }: KvHost) => ({
   keys: table.size,
   sessions: sessions.size,
@@ -138,7 +137,7 @@ export const counters = ({ table, sessions, moves, counters: counted }: KvHost) 
   ...counted,
 });
 
-/** What operators are told of a host. */
+/** A host's health report, from the host code's state. */
 export const health = ({ asked, map, index, roster, table, sessions, moves, quota }: KvHost) =>
   healthFrom({
     quota,
@@ -146,7 +145,7 @@ export const health = ({ asked, map, index, roster, table, sessions, moves, quot
     ...{ keys: table.size, sessions: sessions.size, moves: moves.length, asked },
   });
 
-/** What a host knows of the others. */
+/** Reads the membership from the host code's state. */
 export const members: KnownMembers<KvHost> = {
   isIn: ({ index }) => index >= 0,
   hasLeft: (host) => host.hasLeft,

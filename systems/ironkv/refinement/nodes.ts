@@ -1,4 +1,4 @@
-/** The nodes of IronKV without host code: their protocol, and what is judged of them whoever acts by it. */
+/** The definition of an IronKV node without host code: its protocol, and the checks that every node runs. */
 
 import { quotaVersion } from '../../../src/key-value/quota.js';
 import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../../src/refinement/definition.js';
@@ -14,7 +14,7 @@ import type { KvTypes } from './types.js';
 
 const rule = 'the sequence numbers, session horizons and bounds of a host never decrease';
 
-/** Judged on every node, on every step. */
+/** Checked on every step of every node. */
 const stepInvariants: readonly StepInvariant<HostState>[] = [
   {
     name: rule,
@@ -48,7 +48,7 @@ const stepInvariants: readonly StepInvariant<HostState>[] = [
   },
 ];
 
-/** The constants of a cluster: defaults, and what its configuration says. `Left`: one sentence for each mistake. */
+/** Builds a cluster's constants from its configuration and the defaults. `Left` has one sentence per error. */
 export const ironkvConstants = (cluster: ClusterDescription): E.Either<readonly string[], Configuration> => {
   const hosts = foundersOf(cluster.nodes).map((n) => n.address);
   const joined = cluster.nodes.filter((n) => n.joined === true).map((n) => n.address);
@@ -58,14 +58,14 @@ export const ironkvConstants = (cluster: ClusterDescription): E.Either<readonly 
 
 const known = new WeakMap<readonly HostEntry[], readonly HostEntry[]>();
 
-/** Those that joined after `founders` had begun, for each list once. */
+/** The hosts that joined after the first `founders`, cached per roster. */
 export const newcomersIn = ({ hosts }: Roster, founders: number): readonly HostEntry[] => {
   const newcomers = known.get(hosts) ?? hosts.slice(founders);
   known.set(hosts, newcomers);
   return newcomers;
 };
 
-/** What a node of IronKV is, whoever runs it. */
+/** The definition of an IronKV node, independent of host code. */
 export const ironkvNodes: NodeDefinition<KvTypes> = {
   protocol: ironkvProtocol,
   codec: kvCodec,
@@ -83,7 +83,7 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
   varying: ['protocolVersion', 'seenMs', 'pausedMs', 'watched', 'quota'],
   versions: {
     current: protocolVersion,
-    // What later versions add to the state is absent until the switch, so there is nothing to migrate or revert.
+    // The fields of later versions are absent until the switch, so there is nothing to migrate or revert.
     earlier: { 1: {}, 2: {} },
     inGroups: { startVersion: 2, clockChange: { action: 'tick', since: 3 } },
     switchover: {

@@ -1,7 +1,6 @@
 /**
- * The inverse of the abstraction function: host code goes on where the protocol of a host that comes back stands. What
- * the state does not hold begins anew: the sample of loads, what was counted for operators, and whose turn it is to get
- * a piece of a move.
+ * The inverse of the abstraction function: rebuilds the host code's state from the protocol's after a restart. The load
+ * sample, the counters and the round-robin position of moves are not protocol state, so they start over.
  */
 import type { KvHost, Peer, SessionEntry } from '../host/host.js';
 import { type HostState, unackedKey, versionOf, watchedIn } from '../protocol/protocol.js';
@@ -20,7 +19,7 @@ const peersOf = ({ peers, unacked }: HostState): (readonly [number, Peer])[] =>
 const sessionsOf = ({ sessions }: HostState): (readonly [string, SessionEntry])[] =>
   [...sessions].map(([name, entry]) => [name, { ...entry, records: [...entry.records] }]);
 
-/** `host` took no step yet, and owns what is in `s`. */
+/** Loads `s` into a host that has not taken a step yet. The host takes ownership of the contents of `s`. */
 export const restore = (host: KvHost, s: HostState): void => {
   const { roster, held, table, ends, map, horizons, bounds, counts, moves, shards } = s;
   host.resume({

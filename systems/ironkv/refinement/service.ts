@@ -1,4 +1,4 @@
-/** What the spec says of a request that one host executed: once, and with the outcome that its keys' values give. */
+/** Checks each request that a host executes against the spec: it executes once, with the right outcome. */
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import type { ServiceCheck } from '../../../src/refinement/host/host-refinement.js';
 import { equalValues } from '../../../src/refinement/values/index.js';
@@ -13,7 +13,7 @@ import { replyIn } from './history/history.js';
 import { specStepsOf } from './spec-steps.js';
 import type { KvTypes } from './types.js';
 
-/** The service before the request, with its keys and its session's record of it alone. */
+/** The spec state before a request, restricted to the request's keys and its write record. */
 const serviceBefore = (
   { table, ends, sessions, constants, watched, index }: HostState,
   { session, seqno, command }: Message<'request'>,
@@ -41,7 +41,7 @@ const serviceBefore = (
   };
 };
 
-/** Judges the requests that a host executes. */
+/** Checks the requests that a host executes. */
 export const requestService = (c: Configuration): ServiceCheck<KvTypes> => {
   const service = kvService(c);
   return ({ before, step, after, sends }) => {

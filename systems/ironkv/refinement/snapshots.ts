@@ -1,6 +1,6 @@
 /**
- * How a new cluster begins from snapshots of an old one's hosts (docs/guides/backup-and-restore.md). Ranges may have
- * moved between the snapshots, so each range is taken from the newest copy of it.
+ * Restores a new cluster from snapshots of an old cluster's hosts (docs/guides/backup-and-restore.md). Ranges may have
+ * moved between the snapshots, so each range is taken from its newest copy.
  */
 
 import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
@@ -24,10 +24,10 @@ import { hasLeaped } from '../protocol/ticks.js';
 import { layoutOf, type OldShards } from './placement.js';
 import { keysOf, type Segment, segmentsOf } from './range-copies.js';
 
-/** Hosts go by their own indices: these follow the order in which they joined, and not that of any file. */
+/** The saved states. Hosts are identified by roster index, which follows join order, not the configuration's order. */
 type Then = readonly HostState[];
 
-/** What a new cluster takes over. `ends` are remaining TTLs. */
+/** The data that a new cluster inherits. `ends` are remaining TTLs. */
 export interface Carried extends OldShards, Pick<HostState, 'ends'> {
   /** The new owners; by default the first host. */
   readonly map?: DelegationMap;
@@ -45,8 +45,8 @@ const hostsOf = (then: Then, { nodes }: WrittenCluster) => {
 };
 
 /**
- * Whether the hosts of which there are snapshots gave the key away to one that is lost. A host knows to whom it handed
- * a key, and no more: that one may have handed it on.
+ * Whether the key's redirect chain leads from every saved host to a lost one. A host knows only the next hop, which may
+ * have moved the key again.
  */
 const wentToLost = (then: Then, lost: ReadonlySet<number>, key: string): boolean =>
   then.every((from) => {
@@ -54,7 +54,7 @@ const wentToLost = (then: Then, lost: ReadonlySet<number>, key: string): boolean
     let at = from.index;
     while (!lost.has(at)) {
       const node = then.find(({ index }) => index === at);
-      // Nobody knows where it went, or it went round: it was on its way between two that were saved.
+      // The chain breaks off or loops, as it does if the key moved between two snapshots.
       if (node === undefined || seen.has(at)) return false;
       seen.add(at);
       at = ownerOf(node.map, key);
@@ -65,7 +65,7 @@ const wentToLost = (then: Then, lost: ReadonlySet<number>, key: string): boolean
 const shownRange = ({ lo, hi }: KeyRange): string =>
   hi === null ? `from ${JSON.stringify(lo)} on` : `from ${JSON.stringify(lo)} up to ${JSON.stringify(hi)}`;
 
-/** What the new cluster's limits do not allow, so that it could never be moved; `undefined` where all is allowed. */
+/** An error for the first key or value above the new cluster's limits, if any. Such a key could never be moved. */
 const oversize = (then: Carried, { constants }: HostState): string | undefined => {
   const { keyBytesMax, valueBytesMax } = constants.configuration.parameters;
   for (const [key, { length }] of then.table) {
@@ -131,7 +131,7 @@ const joinedRanges = (segments: readonly Segment[]): readonly StaleRange[] => {
   return ranges;
 };
 
-/** What the stale segments lack, apart from the latest writes of incomplete hosts, which their groups report. */
+/** Describes the data that stale segments lack. Groups report the latest writes of incomplete hosts themselves. */
 const lacksOf = (stale: readonly Segment[], owners: readonly string[]): string => {
   const shown = (segments: readonly Segment[]): string => joinedRanges(segments).map(shownRange).join(', and ');
   const missing = shown(stale.filter(({ copies }) => copies.length === 0));

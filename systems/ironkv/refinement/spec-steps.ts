@@ -1,4 +1,4 @@
-/** Which steps of the service a step of a host refines: keys that end, and the execution of a request. */
+/** Maps a host's step to spec steps: key expiries, dropped versions, and the execution of a request. */
 
 import { isOutOfMemory } from '../../../src/key-value/quota.js';
 import { partsOf, textOfKey } from '../shared/commands.js';
@@ -6,10 +6,10 @@ import type { Message } from '../shared/messages.js';
 import type { ExecuteRequest, KvSpecStep } from '../spec.js';
 import { executedIn, type KvChange, replyIn } from './history/history.js';
 
-/** What is read off a change. */
+/** The fields of a change that the mapping uses. */
 type Changed = Pick<KvChange, 'before' | 'after' | 'consumed' | 'sends'>;
 
-/** The keys that the request concerns; of `keys` those that it looked at. */
+/** The keys that the request touches. For `keys`, those that it scanned. */
 const concerned = ({ before }: Changed, { packet, next }: ExecuteRequest): readonly string[] => {
   const { command } = packet.message;
   if (command.tag !== 'keys') return [...new Set(partsOf(command).map(({ key }) => textOfKey(key)))];
@@ -21,7 +21,7 @@ const concerned = ({ before }: Changed, { packet, next }: ExecuteRequest): reado
   return keys;
 };
 
-/** What a host executes, with the keys that had ended by then; the keys that it concerns. */
+/** The spec steps of an executed request (its keys' expiries, then the execution), and the keys that it touches. */
 const ofRequest = (change: Changed, packet: ExecuteRequest['packet'], reply: Message<'reply'>) => {
   const { outcome } = reply;
   const time = reply.time - (change.before?.pausedMs ?? 0);
@@ -34,7 +34,7 @@ const ofRequest = (change: Changed, packet: ExecuteRequest['packet'], reply: Mes
   for (const key of keys) {
     const endsAtMs = change.before?.ends.get(key);
     if (endsAtMs === undefined) continue;
-    // Where the keys live apart nothing is looked at.
+    // A request that fails with `KEYS_APART` removes no expired keys.
     if (endsAtMs <= time && !apart) ended.push({ ended: key });
     else left.set(key, Math.max(1, endsAtMs - time));
   }
@@ -45,14 +45,14 @@ const ofRequest = (change: Changed, packet: ExecuteRequest['packet'], reply: Mes
   };
 };
 
-/** The steps, and the keys that a request concerns. */
+/** The spec steps of a change, and the keys that it touches. */
 export const specStepsOf = (
   change: Changed,
 ): { readonly keys: readonly string[]; readonly steps: readonly KvSpecStep[] } => {
   const packet = executedIn(change);
   const reply = replyIn(change);
   if (packet !== undefined && reply !== undefined) return ofRequest(change, packet, reply);
-  // Without a new reply it was a read that was executed before, at the same time: the spec knows all of it.
+  // A request without a new reply repeats a read at the same clock reading, which the spec already covers.
   const { before, after, consumed } = change;
   if (before === undefined || after === undefined || consumed !== undefined) return { keys: [], steps: [] };
   const keys = before.map === after.map ? after.ends.diff(before.ends).filter((key) => !after.ends.has(key)) : [];

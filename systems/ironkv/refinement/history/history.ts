@@ -1,7 +1,7 @@
 /**
- * Ghost history of an IronKV cluster: what was executed, sent by single delivery, opened and ordered. Read off the
- * packets and the changes; it shares no code with the protocol. Its values are immutable, so that a copy of the history
- * is a shallow one.
+ * The ghost history of an IronKV cluster: executions, stream bodies, opened sessions and admin commands. It is derived
+ * from packets and state changes, and shares no code with the protocol. Its values are immutable, so a shallow copy is
+ * enough.
  */
 
 import { outOfMemory } from '../../../../src/key-value/quota.js';
@@ -17,7 +17,7 @@ import { type Body, type KvMessage, type Message, type Roster, textOfSession } f
 import { executedOn, growthOf, isWrite } from '../../spec.js';
 import { type Order, orderDefect, withExecuted } from './order.js';
 
-/** A write that was executed; `session` as text, `key` as text. */
+/** An executed write. `session` and `key` are in text form. */
 export interface Execution {
   readonly session: string;
   readonly number: number;
@@ -26,21 +26,21 @@ export interface Execution {
   readonly outcome: WriteOutcome;
 }
 
-/** What was executed and sent so far. Mutable: `remember` extends it. */
+/** Everything executed and sent so far. `remember` extends it in place. */
 export interface KvHistory {
   /** The newest list of hosts that any host has. */
   roster: Roster;
-  /** The index of each of them. */
+  /** The index of each host in `roster`. */
   places: PersistentMap<EndPoint, number>;
-  /** Two lists of one version. */
+  /** Two different rosters with the same version. */
   rosterConflict: Evidence | null;
   /** The lists of hosts by version. */
   rosters: PersistentMap<number, Roster>;
-  /** Executed writes by session and seqno: one, unless its client broke the rules. */
+  /** Executed writes by session and seqno. Each list has one element, unless a faulty client reused the seqno. */
   executions: PersistentMap<string, PersistentMap<number, readonly Execution[]>>;
   /** The same by key and `executionName`. */
   executionsOf: PersistentMap<string, PersistentMap<string, Execution>>;
-  /** What was executed as ordered, by session. */
+  /** The ordered executions, by session. */
   orders: PersistentMap<string, Order>;
   /** An ordered request that was executed out of order. */
   orderConflict: Evidence | null;
@@ -50,17 +50,17 @@ export interface KvHistory {
   takenBack: PersistentMap<string, true>;
   /** Two bodies under one seqno. */
   bodyConflict: Evidence | null;
-  /** The highest time that each host has told. */
+  /** The highest time that each host has reported. */
   times: PersistentMap<EndPoint, number>;
-  /** A request that a host executed after its `until`, by what it had told. */
+  /** A request that a host executed although it had reported a time at or past the request's `until`. */
   lateConflict: Evidence | null;
   /** The highest floor of the requests of each session. */
   floors: PersistentMap<string, number>;
   /** The numbers that each host gave to sessions, by host and number. */
   opened: PersistentMap<string, true>;
-  /** A number given twice. */
+  /** A session number that was issued twice. */
   openedConflict: Evidence | null;
-  /** The orders sent, by `shardKey`. */
+  /** The admin commands sent, by `shardKey`. */
   shards: PersistentMap<string, readonly (Message<'shard'> | Message<'takeBack'>)[]>;
 }
 
@@ -70,13 +70,13 @@ export type KvCluster = Cluster<HostState, KvMessage, KvHistory>;
 /** A change of such a cluster. */
 export type KvChange = Change<HostState, KvMessage>;
 
-/** The place of a body in the stream from one host to another, by their indices. */
+/** Identifies a body by the indices of its sender and receiver, and its seqno. */
 export const bodyKey = (from: number, to: number, seqno: number): string => `${from}>${to}#${seqno}`;
 
 /** Names an execution among those of its key. */
 export const executionName = ({ session, seqno }: Execution): string => `${session}#${seqno}`;
 
-/** Who ordered what of whom. */
+/** Identifies an admin command by its sender, target and seqno. */
 export const shardKey = (source: string, target: string, seqno: number): string => `${source}>${target}#${seqno}`;
 
 const withNewest = (roster: Roster) => ({ roster, places: placesIn(roster) });
@@ -84,14 +84,14 @@ const withNewest = (roster: Roster) => ({ roster, places: placesIn(roster) });
 const placesIn = ({ hosts }: Roster): PersistentMap<EndPoint, number> =>
   PersistentMap.of(hosts.map(({ address }, index): [EndPoint, number] => [address, index]));
 
-/** The newest of the lists that these hosts have, and that of the cluster's founding. */
+/** The newest roster in `states`, or else the initial one. */
 const newestRoster = ({ hosts }: Configuration, states: Iterable<HostState>): Roster => {
   let newest: Roster = { version: 0, hosts: hosts.map((address) => ({ address, key: '', standing: 'member' })) };
   for (const { roster } of states) if (roster.version > newest.version) newest = roster;
   return newest;
 };
 
-/** The history of a cluster that has done nothing, or of which nothing is known before these states. */
+/** The history of a new cluster, or of a cluster whose past before `states` is unknown. */
 export const emptyHistory = (configuration: Configuration, states: Iterable<HostState> = []): KvHistory => ({
   ...withNewest(newestRoster(configuration, states)),
   rosters: PersistentMap.empty(),
@@ -112,8 +112,8 @@ export const emptyHistory = (configuration: Configuration, states: Iterable<Host
 });
 
 /**
- * The request that a change executes: what changes the table or what is known of sessions is an execution, and so is
- * what is answered and is not a write whose record stands.
+ * The request that a change executes, if any. A request counts as executed if it changes the table or the sessions, or
+ * if it gets a reply that does not come from an existing write record.
  */
 export const executedIn = ({
   before,
@@ -130,7 +130,7 @@ export const executedIn = ({
   return isWrite(command) && records.some((r) => r.seqno === seqno) ? undefined : packet;
 };
 
-/** The order by which a change lets one more host in. */
+/** The admin command with which a change adds a host, if any. */
 export const joiningIn = ({ before, after, consumed }: KvChange): Packet<Message<'member'>> | undefined => {
   if (before === undefined || after === undefined || consumed?.message.tag !== 'member') return undefined;
   return after.roster.hosts.length > before.roster.hosts.length ? (consumed as Packet<Message<'member'>>) : undefined;
@@ -142,11 +142,11 @@ const appended = <K extends string | number, V>(
   value: V,
 ): PersistentMap<K, readonly V[]> => lists.set(key, [...(lists.get(key) ?? []), value]);
 
-/** The reply in a change, as a host sends one for each request that it executes. */
+/** The reply in a change. A host sends one for each request that it executes. */
 export const replyIn = ({ sends }: Pick<KvChange, 'sends'>): Message<'reply'> | undefined =>
   sends.map(({ message }) => message).find((m): m is Message<'reply'> => m.tag === 'reply');
 
-/** What the spec says that a write tells; of keys that live apart it is what the owner of the first one says. */
+/** A write's outcome according to the spec, or `KEYS_APART` if the host does not own all its keys. */
 const outcomeOf = (before: HostState, { command }: Message<'request'>, change: KvChange): WriteOutcome => {
   const { map, constants, table, ends, quota } = before;
   const isMine = (key: string): boolean => map.findLast(({ lo }) => lo <= key)?.host === before.index;
@@ -189,7 +189,7 @@ const rememberOrder = (h: KvHistory, { index }: HostState, { message: m }: Packe
   h.orders = h.orders.set(session, withExecuted(order, index, m));
 };
 
-/** What a host tells of its time, and whether that fits what it executes. */
+/** Records the time that a host reports, and checks the executed request's deadline against it. */
 const rememberTime = (
   h: KvHistory,
   { index, constants: { me } }: HostState,
@@ -199,13 +199,13 @@ const rememberTime = (
   let time = h.times.get(me) ?? -1;
   for (const { message: m } of sends) if ('time' in m && m.time > time) time = m.time;
   if (time > (h.times.get(me) ?? -1)) h.times = h.times.set(me, time);
-  // An unordered read leaves nothing behind, whenever it is executed.
+  // An unordered read has no effect, so it has no deadline.
   if (executed === undefined || (!executed.ordered && !isWrite(executed.command)) || time < executed.until) return;
   const { session, seqno, until } = executed;
   h.lateConflict ??= { host: index, session, seqno, until, time };
 };
 
-/** Lists are made one after the other: who has one of a version has the same as everybody who has. */
+/** Rosters change one at a time, so all rosters with the same version must be equal. */
 const rememberRoster = (h: KvHistory, { roster }: HostState): void => {
   const known = h.rosters.get(roster.version);
   if (known === roster) return;

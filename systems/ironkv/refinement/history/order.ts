@@ -8,18 +8,18 @@ import { textOfKey } from '../../shared/commands.js';
 import type { Message } from '../../shared/messages.js';
 import { isWrite } from '../../spec.js';
 
-/** What was executed as ordered of one session, wherever in the cluster; reads are among it. Immutable. */
+/** One session's ordered executions on all hosts, including reads. Immutable. */
 export interface Order {
   readonly seqnos: PersistentMap<number, true>;
   /** The highest of them. */
   readonly highest: number;
-  /** The highest floor that one of them had: the client said that it had settled all below. */
+  /** The highest floor among them. The client had settled all lower seqnos. */
   readonly floor: number;
   /** The highest seqno at each host and on each key, by `placesOf`. */
   readonly places: PersistentMap<string, number>;
 }
 
-/** Where a request is executed: at a host, by its index, and on a key. */
+/** The two scopes in which a request is ordered: its host and its key. */
 const placesOf = (host: number, { command }: Message<'request'>): readonly string[] => [
   `host ${host}`,
   `key ${textOfKey(command.key)}`,
@@ -27,22 +27,22 @@ const placesOf = (host: number, { command }: Message<'request'>): readonly strin
 
 const none: Order = { seqnos: PersistentMap.empty(), highest: -1, floor: 0, places: PersistentMap.empty() };
 
-/** What is wrong with an execution of `m` as ordered at a host, after those in `order`. */
+/** The order violation, if any, when `host` executes `m` after the executions in `order`. */
 export const orderDefect = (order: Order | undefined, host: number, m: Message<'request'>): Evidence => {
   if (order === undefined) return undefined;
   const { session, seqno } = m;
   const first = !order.seqnos.has(seqno);
-  // What the client settled without an answer it gave up: of that, no order is promised.
+  // An unexecuted request below the floor was abandoned, so its order is not guaranteed.
   if (first && seqno < order.highest && seqno >= order.floor) return { session, seqno, after: order.highest };
   for (const place of placesOf(host, m)) {
     const last = order.places.get(place) ?? -1;
-    // The last one again must be a read: asked again, it is answered as of now.
+    // Only the latest request may execute again, and only if it is a read.
     if (seqno < last || (seqno === last && isWrite(m.command))) return { session, seqno, after: last, place };
   }
   return undefined;
 };
 
-/** With one execution more. */
+/** Adds an execution. */
 export const withExecuted = (order: Order = none, host: number, m: Message<'request'>): Order => ({
   seqnos: order.seqnos.set(m.seqno, true),
   highest: Math.max(order.highest, m.seqno),
@@ -52,7 +52,7 @@ export const withExecuted = (order: Order = none, host: number, m: Message<'requ
   }),
 });
 
-/** Without what lies below the floor, of which the client expects nothing any more; the highest seqno stays. */
+/** Drops the entries below the floor, which the client has settled. `highest` is kept. */
 export const withoutSettled = (order: Order): Order => ({
   ...order,
   seqnos: order.seqnos.withMutations((draft) => {

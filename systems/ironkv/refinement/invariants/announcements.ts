@@ -1,7 +1,4 @@
-/**
- * No session is used, and none expires, that its opener has not announced (README.md, "A session is announced before it
- * is used").
- */
+/** Only announced sessions are used or expired (README.md, "A session is announced before it is used"). */
 import type { Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import type { HostState } from '../../protocol/protocol.js';
 import { hostsMax } from '../../shared/messages.js';
@@ -20,8 +17,8 @@ import {
 } from './form.js';
 
 /**
- * The bound that a host has for its own sessions; none is announced of an opener that is no host. One that has not
- * heard yet that it is one will begin with what the configuration announces.
+ * An opener's bound for its own sessions. A nonexistent opener has announced nothing. A host that has not yet learned
+ * that it joined will start with the configured bound.
  */
 const ownBound = (cluster: KvCluster, opener: number): number => {
   const state = statesOf(cluster)[opener];
@@ -62,7 +59,7 @@ function* stateDefects(cluster: KvCluster, state: HostState, sessions: Iterable<
   if (opened > bound) yield { place, opened, bound };
 }
 
-// By change: bounds of openers grow, so that what held when it was stored or sent holds for ever.
+// Checking only the changes is enough: bounds only grow, so a session that was announced stays announced.
 export const sessionsAreAnnounced: Invariant = invariant(
   'SessionsAreAnnounced',
   'README.md, "A session is announced before it is used"',
@@ -76,10 +73,10 @@ export const sessionsAreAnnounced: Invariant = invariant(
   },
 );
 
-/** What one host has announced to another, and what that one has heard or will hear. */
+/** Checks one host's announcements to another against those that have arrived or are in flight. */
 const announcementDefect = (cluster: KvCluster, opener: HostState, to: HostState): Evidence => {
   const [from, index] = [indexOf(cluster, opener), indexOf(cluster, to)];
-  // Who has left opens no more.
+  // A host that has left opens no more sessions.
   if (isGoneFor(to, from)) return undefined;
   const own = ownBound(cluster, from);
   const heard = to.bounds[from] ?? firstBound(to);

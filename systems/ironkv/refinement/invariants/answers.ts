@@ -1,4 +1,6 @@
-/** What a host answers where it executes nothing (README.md, "request"). Shares no code with the protocol. */
+/**
+ * Invariants on refusals, redirects and request limits (README.md, "request"). They share no code with the protocol.
+ */
 import type { Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import type { HostState } from '../../protocol/protocol.js';
 import { textOfKey } from '../../shared/commands.js';
@@ -29,7 +31,7 @@ const reasons: Readonly<Record<Refusal, (m: Request, s: HostState, time: number)
     ordered && seqno !== (sessions.get(textOfSession(session))?.next ?? 0),
 };
 
-/** The answers of a kind that a step gives to the request that it takes. */
+/** The responses of one kind that a step sends to the request that it consumes. */
 function* answersOf<T extends 'refused' | 'redirect' | 'reply'>({ consumed, sends }: HostChange, tag: T) {
   if (consumed?.message.tag !== 'request') return;
   for (const { message } of sends) if (message.tag === tag) yield [consumed.message, message as Message<T>] as const;
@@ -45,7 +47,7 @@ export const refusalsAreTrue: Invariant = invariant(
   },
 );
 
-/** What no host executes, whoever asks, and whatever code finds out how long something is. */
+/** The limits that every executed request must respect. Lengths are measured here, independently of `longestIn`. */
 const misfits = ['KEY_TOO_LONG', 'VALUE_TOO_LARGE', 'OUT_OF_WINDOW'] as const;
 
 export const answeredRequestsFit: Invariant = invariant(

@@ -1,13 +1,13 @@
 /**
- * What each table of a host may hold, by the parameters: a table that only grows is a bug that no other invariant sees
- * (README.md, "A host's state"). Keys and ranges are the clients' and the administrators' own.
+ * The size limits that the parameters imply for a host's tables (README.md, "A host's state"). No other invariant
+ * detects a table that only grows. Keys and ranges are exempt, because clients and administrators control them.
  */
 import type { Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import { receiveMax as receivedByProtocol } from '../../../../src/refinement/run/protocol-runner.js';
 import type { HostState } from '../../protocol/protocol.js';
 import { type Invariant, invariant, statesOf } from './form.js';
 
-/** A table, how much it holds, and the most that it may hold. */
+/** A table's name, size and limit. */
 type Bound = readonly [table: string, holds: number, most: number];
 
 const boundsOf = (s: HostState): readonly Bound[] => {
@@ -20,7 +20,7 @@ const boundsOf = (s: HostState): readonly Bound[] => {
     ['held', s.held.size, s.peers.size * deliveriesMax],
     ['moves', s.moves.length, movesMax],
     ['shards', s.shards.size, administrators.length + hosts],
-    // One step, of host code or of the protocol alone, may tell of many before any expire.
+    // A single step, with or without host code, may add many sessions before any expire.
     ['sessions', s.sessions.size, sessionsMax + Math.max(receiveMax, receivedByProtocol) * sessionsPerMessageMax],
     ['horizons', s.horizons.length, hosts],
     ['bounds', s.bounds.length, hosts],
@@ -32,7 +32,7 @@ const excessIn = (s: HostState): Evidence => {
   for (const [table, holds, most] of boundsOf(s)) if (holds > most) return { host: s.index, table, holds, most };
   for (const [peer, { pieces, waitMs }] of s.peers) {
     if (pieces.length > deliveriesMax) return { host: s.index, peer, pieces: pieces.length, most: deliveriesMax };
-    // A wait that only doubles makes a short fault a long one.
+    // Unbounded backoff would turn a short fault into a long outage.
     if (waitMs > Math.max(resendMs, resendMsMax)) return { host: s.index, peer, waitMs, most: resendMsMax };
   }
   return undefined;

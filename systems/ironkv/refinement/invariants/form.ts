@@ -1,4 +1,4 @@
-/** How IronKV's invariants are stated, and what several of them look at. Shares no code with the protocol. */
+/** Helpers for stating IronKV's invariants. They share no code with the protocol. */
 
 import type { ClusterInvariant, Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import type { Check } from '../../../../src/spec/check.js';
@@ -20,13 +20,13 @@ export interface HostChange extends KvChange {
   readonly after: HostState;
 }
 
-/** The first evidence. */
+/** The first violation, if any. */
 export const firstOf = (evidence: Iterable<Evidence>): Evidence => {
   for (const e of evidence) if (e !== undefined) return e;
   return undefined;
 };
 
-/** An invariant whose form by change looks at steps of hosts only. */
+/** Builds an invariant from a full check, and an incremental check that runs only on host steps. */
 export const invariant = (
   name: string,
   source: string,
@@ -40,7 +40,7 @@ export const invariant = (
     source,
     check: (cluster) => verdict(firstOf(everywhere(cluster))),
     checkChange: (cluster, { before, after, ...rest }) =>
-      // Of who has not joined nothing is claimed.
+      // The invariants do not cover hosts that have not joined.
       before === undefined || after === undefined || !cluster.history.places.has(after.constants.me)
         ? holds
         : verdict(firstOf(changed(cluster, { before, after, ...rest }))),
@@ -53,18 +53,18 @@ export const configurationOf = (cluster: KvCluster): Configuration => {
   throw new Error('a cluster has hosts');
 };
 
-/** The hosts' states by index; those that have left had them once. */
+/** The hosts' states by index, including hosts that have left. */
 export const statesOf = (cluster: KvCluster): readonly HostState[] =>
   cluster.history.roster.hosts.map(({ address }) => cluster.hosts.get(address) as HostState);
 
-/** The index of a host, which it may not have heard of itself. */
+/** A host's index in the newest roster, which the host itself may not have received yet. */
 export const indexOf = (cluster: KvCluster, { constants }: HostState): number =>
   cluster.history.places.get(constants.me) ?? -1;
 
-/** Whether the host with this index has left, as far as `state` knows: then it has nothing to do with it any more. */
+/** Whether the roster in `state` shows this host as left, so that its streams are closed. */
 export const isGoneFor = ({ roster }: HostState, index: number): boolean => roster.hosts[index]?.standing === 'left';
 
-/** The index of the host that sends a packet, `undefined` for strangers, about whom nothing is claimed. */
+/** The index of a packet's sender, or `undefined` if it is not a host. The invariants ignore such senders. */
 export const senderOf = (packet: Packet<unknown>, cluster: KvCluster): number | undefined =>
   cluster.history.places.get(packet.source);
 
@@ -97,7 +97,7 @@ export function* inFlightBetween(
   recipient: HostState,
 ): IterableIterator<InFlight> {
   const [from, to] = [indexOf(cluster, sender), indexOf(cluster, recipient)];
-  // It accepted all that mattered, and then the farewell.
+  // The recipient has accepted the `farewell`, and thus every body before it.
   if (isGoneFor(recipient, from)) return;
   const received = recipient.peers.get(from)?.received ?? 0;
   yield* bodiesBetween(cluster, from, to, received, sender.peers.get(to)?.sent ?? 0);
@@ -110,9 +110,7 @@ export function* inFlight(cluster: KvCluster): IterableIterator<InFlight> {
     for (const recipient of states) if (sender !== recipient) yield* inFlightBetween(cluster, sender, recipient);
 }
 
-/**
- * A piece of a move that nobody claims: it was sent, not taken back, and its recipient does not know that it has it.
- */
+/** A piece without an owner: it was sent, was not taken back, and is not yet settled at its recipient. */
 export interface InTransit extends InFlight {
   readonly body: Delegate;
 }
@@ -120,7 +118,7 @@ export interface InTransit extends InFlight {
 const isInTransit = (cluster: KvCluster, flight: InFlight): flight is InTransit =>
   flight.body.tag === 'delegate' && !cluster.history.takenBack.has(bodyKey(flight.from, flight.to, flight.seqno));
 
-/** The pieces that a host holds for others. */
+/** The unsettled pieces that a host holds. */
 function* heldBy({ held }: HostState, to: number): IterableIterator<InFlight> {
   for (const [key, body] of held) {
     const { peer: from, seqno } = placeOf(key);
@@ -128,14 +126,14 @@ function* heldBy({ held }: HostState, to: number): IterableIterator<InFlight> {
   }
 }
 
-/** The pieces of moves that are nobody's at the moment. */
+/** All pieces that currently have no owner. */
 export function* inTransit(cluster: KvCluster): IterableIterator<InTransit> {
   for (const flight of inFlight(cluster)) if (isInTransit(cluster, flight)) yield flight;
   for (const [to, state] of statesOf(cluster).entries())
     for (const flight of heldBy(state, to)) if (isInTransit(cluster, flight)) yield flight;
 }
 
-/** The pieces that a step makes a host's own: what it held, and what it takes back. */
+/** The pieces that a host takes in during a step, because they were settled or taken back. */
 export function* newlyOwned(cluster: KvCluster, change: HostChange): IterableIterator<Delegate> {
   const { before, after } = change;
   for (const flight of before.held === after.held ? [] : heldBy(before, indexOf(cluster, after)))
@@ -162,20 +160,20 @@ export function* newlyAccepted(cluster: KvCluster, { before, after }: HostChange
   }
 }
 
-/** What a body tells of sessions. */
+/** The session data in a body. */
 export const toldIn = (body: Body): readonly Knowledge[] => ('sessions' in body ? body.sessions : []);
 
 /** Whether a session with this number is expired by these horizons. */
 export const expiredBy = (horizons: readonly number[], number: number): boolean =>
   number < (horizons[number % hostsMax] ?? 0);
 
-/** A range of keys as texts; a `hi` of null is beyond every key. */
+/** A range of key texts, unbounded if `hi` is null. */
 export interface Range {
   readonly lo: string;
   readonly hi: string | null;
 }
 
-/** The range that a delegate gives away; none for other bodies. */
+/** A delegate's range; `undefined` for other bodies. */
 export const rangeOf = (body: Body): Range | undefined =>
   body.tag === 'delegate' ? { lo: textOfKey(body.lo), hi: body.hi === null ? null : textOfKey(body.hi) } : undefined;
 
@@ -189,14 +187,14 @@ export const ownRanges = ({ map, index }: HostState): readonly Range[] => {
   return ranges;
 };
 
-/** Whether a host's own map gives the key to it; by the last entry at or below, whatever else is wrong with the map. */
+/** Whether a host's own map assigns it the key. A linear scan, so that it also works on a malformed map. */
 export const owns = ({ map, index }: HostState, key: string): boolean => {
   let owner: number | undefined;
   for (const { lo, host } of map) if (lo <= key) owner = host;
   return owner === index;
 };
 
-/** Ranges in ascending order; those that touch are put together. `undefined` where two have a key in common. */
+/** Sorts ranges and merges adjacent ones. Returns `undefined` if two overlap. */
 export const united = (ranges: readonly Range[]): readonly Range[] | undefined => {
   const sorted = [...ranges].sort((a, b) => (a.lo < b.lo ? -1 : a.lo > b.lo ? 1 : 0));
   const result: Range[] = [];

@@ -36,7 +36,7 @@ import {
 } from './streams.js';
 import { versionsAreOwned } from './versions.js';
 
-/** In the order in which they are judged. */
+/** The invariants, in the order in which they are checked. */
 export const ironkvInvariants: readonly Invariant[] = [
   knowledgeGrows,
   rostersAgree,

@@ -1,4 +1,4 @@
-/** What hosts know of sessions and of executed writes (README.md, "A write is executed once"). */
+/** Invariants on the hosts' knowledge of sessions and executed writes (README.md, "A write is executed once"). */
 import { type Evidence, ofHistory } from '../../../../src/refinement/cluster/cluster.js';
 import { equalValues } from '../../../../src/refinement/values/index.js';
 import type { HostState, SessionEntry } from '../../protocol/protocol.js';
@@ -25,7 +25,7 @@ import {
   toldIn,
 } from './form.js';
 
-/** Whether what is told of a session says that the write was executed. */
+/** Whether the session data covers this write, by its floor or by a record. */
 const tells = ({ floor, records }: Omit<Knowledge, 'session' | 'next'>, seqno: number): boolean =>
   floor > seqno || records.some((r) => r.seqno === seqno);
 
@@ -34,7 +34,7 @@ const knownBy = ({ sessions, horizons }: HostState, { session, number, seqno }: 
   return expiredBy(horizons, number) || (entry !== undefined && tells(entry, seqno));
 };
 
-// What an announcement says of horizons each later delegate says too.
+// Whether a body covers this write. Announced horizons are ignored, because every later delegate repeats them.
 const toldBy = (body: Body, { session, number, seqno }: Execution): boolean =>
   ('horizons' in body && expiredBy(body.horizons, number)) ||
   toldIn(body).some((k) => textOfSession(k.session) === session && tells(k, seqno));
@@ -50,7 +50,7 @@ const knownOnArrival = (cluster: KvCluster, { from, to, seqno }: InFlight, execu
 
 const unknownTo = (place: string, { session, seqno, key }: Execution): Evidence => ({ place, session, seqno, key });
 
-/** What is wrong with an execution wherever its key is claimed. */
+/** Checks that an executed write is known to its key's owner, or will be if the key is in transit. */
 const executionDefect = (cluster: KvCluster, execution: Execution): Evidence => {
   for (const state of statesOf(cluster)) {
     if (owns(state, execution.key) && !knownBy(state, execution)) return unknownTo(`host ${state.index}`, execution);
@@ -71,7 +71,7 @@ function* executionsOfSession({ history }: KvCluster, session: string): Iterable
   for (const executions of history.executions.get(session)?.values() ?? []) yield* executions;
 }
 
-/** Whether who knows `is` of a session knows each of its writes that `was` tells. Records ascend. */
+/** Whether the entry `is` covers every write that `was` covers. Records ascend. */
 const tellsAll = (is: SessionEntry, was: SessionEntry): boolean => {
   let at = 0;
   const isTold = (seqno: number): boolean => {
@@ -81,7 +81,7 @@ const tellsAll = (is: SessionEntry, was: SessionEntry): boolean => {
   return is.floor >= was.floor && was.records.every(({ seqno }) => seqno < is.floor || isTold(seqno));
 };
 
-/** The executed writes of which the host that stepped might know less than before. */
+/** The executed writes that the host may have stopped knowing in this step. */
 function* perhapsForgotten(cluster: KvCluster, { before, after }: HostChange): Iterable<Execution> {
   for (const session of after.sessions.diff(before.sessions)) {
     const [was, is] = [before.sessions.get(session), after.sessions.get(session)];
@@ -99,7 +99,7 @@ export const executedIsKnown: Invariant = invariant(
   },
   function* (cluster, change) {
     for (const e of perhapsForgotten(cluster, change)) yield executionDefect(cluster, e);
-    // What this step executed, and perhaps stored nothing of.
+    // The step may have executed a write without recording it.
     const { consumed } = change;
     if (consumed?.message.tag === 'request') {
       const { session, seqno } = consumed.message;
@@ -120,7 +120,7 @@ const recordDefect = ({ history }: KvCluster, { session, records }: Knowledge, w
   for (const record of records) {
     const { seqno, outcome } = record;
     while ((was?.records[at]?.seqno ?? seqno) < seqno) at++;
-    // It was judged when it came to be.
+    // An unchanged record was checked when it was added.
     if (was?.records[at] === record) continue;
     const true_ = executions?.get(seqno)?.some((e) => equalValues(e.outcome, outcome));
     if (true_ !== true) return { session, seqno, outcome };
@@ -141,9 +141,7 @@ function* changedSessions({ before, after }: HostChange): Iterable<SessionEntry>
   }
 }
 
-/**
- * Of all that hosts know and tell of a session; `defect` may take for granted what was true of the entry `was` before.
- */
+/** An invariant on all session data, stored or sent. `defect` may assume that the previous entry, `was`, passed. */
 export const ofAllKnowledge = (
   name: string,
   source: string,
@@ -219,12 +217,12 @@ export const stampsAreUnique: Invariant = invariant(
     const fresh =
       new Set(changed).size === changed.length &&
       changed.every((stamp) => stamp > before.counts.stamp && stamp <= after.counts.stamp);
-    // Stamps that were never given are unique; of others all must be looked at.
+    // Fresh stamps cannot collide with older ones. Any other change needs a full check.
     if (!fresh || before.peers !== after.peers) yield stampsDefect(after);
   },
 );
 
-/** What a host will know of a session once it has accepted all that is in flight to it from another. */
+/** A host's data for a session once it has accepted everything in flight from another host. */
 const knownInTheEnd = (cluster: KvCluster, from: HostState, to: HostState, session: string) => {
   const mine = to.sessions.get(session);
   let [floor, next] = [mine?.floor ?? 0, mine?.next ?? 0];
@@ -254,7 +252,7 @@ const toldDefect = (cluster: KvCluster, teller: HostState, to: HostState, entry:
   };
 };
 
-/** What the host that stepped has told others. */
+/** Checks the session updates that the stepping host has sent. */
 function* toldByStep(cluster: KvCluster, change: HostChange): Iterable<Evidence> {
   const { before, after } = change;
   const changed = [...changedSessions(change)];
@@ -268,7 +266,7 @@ function* toldByStep(cluster: KvCluster, change: HostChange): Iterable<Evidence>
   }
 }
 
-/** What others have told the host that stepped. */
+/** Checks the session updates that other hosts have sent to the stepping host. */
 function* toldToStep(cluster: KvCluster, change: HostChange): Iterable<Evidence> {
   const { before, after } = change;
   const sessions = new Set<string>(after.sessions.diff(before.sessions));

@@ -1,4 +1,4 @@
-/** Which hosts there are (README.md, "There is one list of hosts", "A leaving host takes nothing along"). */
+/** Membership invariants (README.md, "There is one list of hosts", "A leaving host takes nothing along"). */
 import { type Evidence, ofHistory } from '../../../../src/refinement/cluster/cluster.js';
 import type { HostState } from '../../protocol/protocol.js';
 import type { KvMessage } from '../../shared/messages.js';
@@ -17,7 +17,7 @@ const leaverDefect = (cluster: KvCluster, leaver: HostState): Evidence => {
   if (gone === undefined) return undefined;
   const [own] = ownRanges(leaver);
   if (own !== undefined) return { left: index, for: gone.index, owns: own };
-  // What it gave away before may still be settled where its farewell has not come.
+  // Its pieces may still be unsettled at hosts that have not received its `farewell`.
   const hasCome = (to: number): boolean => isGoneFor(statesOf(cluster)[to] as HostState, index);
   for (const { from, to, seqno } of inTransit(cluster))
     if (to === index || (from === index && hasCome(to))) return { left: index, from, to, seqno };
@@ -29,7 +29,7 @@ export const whoLeftHasNothing: Invariant = invariant(
   'README.md, "A leaving host takes nothing along"',
   (cluster) => statesOf(cluster).map((state) => leaverDefect(cluster, state)),
   function* (cluster, { before, after }) {
-    // Somebody heard a farewell, or who had left was given something.
+    // Check only if a roster changed, or the map of a host that has left did.
     if (before.roster === after.roster && (before.map === after.map || !isGone(cluster, after))) return;
     for (const state of statesOf(cluster)) yield leaverDefect(cluster, state);
   },

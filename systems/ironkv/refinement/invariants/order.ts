@@ -1,4 +1,4 @@
-/** In which order the requests of a session are executed, and until when (README.md, "Why this is safe"). */
+/** Invariants on request order and deadlines (README.md, "Why this is safe"). */
 import { ofHistory } from '../../../../src/refinement/cluster/cluster.js';
 import type { HostState } from '../../protocol/protocol.js';
 import { type KvMessage, textOfSession } from '../../shared/messages.js';

@@ -1,6 +1,6 @@
 /**
- * What administrators are told of their orders, and what a host tells of its keys (README.md, "shard", "member",
- * "statusRequest"). Shares no code with the protocol.
+ * Invariants on admin replies and load reports (README.md, "shard", "member", "answerStatus"). They share no code with
+ * the protocol.
  */
 import type { Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
@@ -16,7 +16,7 @@ const rangeIn = ({ lo, hi }: { readonly lo: Uint8Array; readonly hi: Uint8Array 
 
 const entryOf = ({ roster }: HostState, address: EndPoint) => roster.hosts.find((host) => host.address === address);
 
-/** Whether nothing of the range lies in `others`. */
+/** Whether the range is disjoint from `others`. */
 const isApart = (range: Range, others: readonly Range[]): boolean => {
   const [left, ...more] = without([range], others);
   return more.length === 0 && left?.lo === range.lo && left.hi === range.hi;
@@ -24,7 +24,7 @@ const isApart = (range: Range, others: readonly Range[]): boolean => {
 
 const keyMost = ({ constants }: HostState): number => constants.configuration.parameters.keyBytesMax;
 
-/** Whether each answer to a new order is true of it; what only an older one can be told is true of none. */
+/** Whether each verdict is true of a new, authorized command. Verdicts that only a retry can get are never true. */
 const orders: Readonly<Record<ShardVerdict, (m: Message<'shard'>, s: HostState) => boolean>> = {
   moving: () => true,
   done: () => false,
@@ -43,7 +43,7 @@ const orders: Readonly<Record<ShardVerdict, (m: Message<'shard'>, s: HostState) 
   TOO_MANY_MOVES: (_, { moves, constants }) => moves.length >= constants.configuration.parameters.movesMax,
 };
 
-/** What an order is answered that came before; `undefined`: nothing, for it was overtaken. */
+/** The expected verdict for a repeated command, or `undefined` if it was superseded and gets no reply. */
 const toldAgain = (s: HostState, source: EndPoint, seqno: number): ShardVerdict | undefined => {
   const last = s.shards.get(source);
   if (last?.seqno !== seqno) return undefined;
@@ -70,13 +70,13 @@ const wrongOrder = ({ consumed, before, after, sends }: HostChange): Evidence =>
   return undefined;
 };
 
-/** Whether somebody has not heard of the last change, or has not left yet. */
+/** Whether a host is still leaving, or a peer has not confirmed the roster. */
 const isChanging = ({ roster: { hosts, version }, peers }: HostState): boolean =>
   hosts.some(({ standing }) => standing === 'leaving') || [...peers.values()].some(({ knows }) => knows !== version);
 
 const membersIn = ({ roster }: HostState): number => roster.hosts.filter((host) => host.standing === 'member').length;
 
-/** Whether each answer is true of the order, for the host in the state `s`. */
+/** Whether each verdict is true of a membership command, for the host in the state `s`. */
 const changes: Readonly<Record<MemberVerdict, (m: Message<'member'>, s: HostState, after: HostState) => boolean>> = {
   changing: (_, __, after) => isChanging(after),
   done: ({ host, change }, s) => !isChanging(s) && (entryOf(s, host)?.standing === 'member') === (change === 'join'),
@@ -114,7 +114,7 @@ export const ordersAreAnsweredTruly: Invariant = invariant(
   },
 );
 
-/** Of a protocol that acts without host code, which counts nothing. */
+/** A node without host code reports all zeros. */
 const isUncounted = ({ requests, keys, bytes, cuts }: Load): boolean => requests + keys + bytes + cuts.length === 0;
 
 const wrongLoad = ({ table }: HostState, range: Range, { requests, keys, bytes, cuts }: Load): Evidence => {

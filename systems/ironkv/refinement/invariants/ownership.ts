@@ -1,4 +1,4 @@
-/** Who holds which keys (README.md, "Why this is safe"; IronFleet's SHT proof, delegation files). */
+/** Ownership invariants (README.md, "Why this is safe"; IronFleet's SHT proof, delegation files). */
 
 import { type Evidence, everyPacket } from '../../../../src/refinement/cluster/cluster.js';
 import { showValue } from '../../../../src/refinement/values/index.js';
@@ -32,7 +32,7 @@ const whole: readonly Range[] = [{ lo: '', hi: null }];
 const sameRanges = (a: readonly Range[], b: readonly Range[]): boolean =>
   a.length === b.length && a.every(({ lo, hi }, i) => lo === b[i]?.lo && hi === b[i]?.hi);
 
-/** What is wrong with claims that should cover exactly `expected`. */
+/** Checks that the claims cover exactly `expected`, without overlap. */
 const claimsDiffer = (claims: readonly Range[], expected: readonly Range[]): Evidence => {
   const covered = united(claims);
   if (covered === undefined) return { claimed: 'twice', claims: showValue(claims) };
@@ -42,10 +42,7 @@ const claimsDiffer = (claims: readonly Range[], expected: readonly Range[]): Evi
 
 const present = <T>(values: Iterable<T | undefined>): T[] => [...values].filter((v): v is T => v !== undefined);
 
-/**
- * The keys that change hands in a step: what the host gave up and what it took must be what it sent, and what nobody
- * had.
- */
+/** A step conserves ranges: the host loses exactly the pieces that it sends, and gains those that it takes in. */
 const claimsOfStep = (cluster: KvCluster, change: HostChange): Evidence => {
   const sent = present([...newlySent(cluster, change)].map(({ body }) => rangeOf(body)));
   const gained = present([...newlyOwned(cluster, change)].map(rangeOf));
@@ -65,7 +62,7 @@ export const eachKeyClaimedInExactlyOnePlace: Invariant = invariant(
   },
 );
 
-/** A piece that is its recipient's while its sender may take it back. */
+/** Finds a piece that its recipient has stopped holding although its sender has not settled it. */
 const pieceDefect = (cluster: KvCluster, sender: HostState): Evidence => {
   const from = indexOf(cluster, sender);
   for (const [to, { pieces }] of sender.peers) {
@@ -120,7 +117,7 @@ const storedDefect = (state: HostState, key: string): Evidence => {
   return owns(state, key) && within ? undefined : { host: state.index, key, owned: owns(state, key), within };
 };
 
-/** The table's keys come in order, each of them found. */
+/** Checks that the table iterates in ascending order, and that a lookup finds each key. */
 const orderDefect = (state: HostState): Evidence => {
   const ordered = [...state.table.keys()];
   const ascending = ordered.every((key, i) => i === 0 || (ordered[i - 1] as string) < key);
@@ -141,7 +138,7 @@ export const storedKeysAreOwned: Invariant = invariant(
   function* (_, { before, after }) {
     for (const key of after.table.diff(before.table)) yield storedDefect(after, key);
     if (before.map === after.map) return;
-    // What the host no longer owns: the keys there that it kept.
+    // The host must keep no keys in the ranges that it gave up.
     for (const lost of without(ownRanges(before), ownRanges(after))) {
       for (const key of after.table.keysFrom(lost.lo)) {
         if (!inRange(key, lost)) break;

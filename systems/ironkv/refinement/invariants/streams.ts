@@ -1,4 +1,4 @@
-/** Single delivery (README.md, "A host's state"; IronFleet's SHT proof, SingleDelivery files). */
+/** Invariants of the reliable streams (README.md, "A host's state"; IronFleet's SHT proof, SingleDelivery files). */
 import { type Evidence, everyPacket, everyStep, ofHistory } from '../../../../src/refinement/cluster/cluster.js';
 import { equalValues } from '../../../../src/refinement/values/index.js';
 import { type HostState, type Peer, placeOf, unackedKey } from '../../protocol/protocol.js';
@@ -64,7 +64,7 @@ const bytesDefect = (state: HostState, to: number, { acked, sent, unackedBytes }
   }
   const sum = sizes.reduce((total, size) => total + size, 0);
   const last = sizes.findLast((size) => size > 0);
-  // Whatever has a size was sent while what was unacked left room for it.
+  // The last non-empty body was sent while the unacked bytes were below the limit.
   return unackedBytes === sum && (last === undefined || sum - last < deliveryBytesMax)
     ? undefined
     : { host: state.index, to, unackedBytes, sum, last, deliveryBytesMax };
@@ -93,7 +93,7 @@ export const seqnosAreUnique: Invariant = ofHistory<HostState, KvMessage, KvHist
   (cluster) => cluster.history.bodyConflict ?? undefined,
 );
 
-/** What one host says of its stream to another, against what that one says. */
+/** Checks that both ends of a stream agree: `acked <= received <= sent`. */
 const agreementDefect = (cluster: KvCluster, sender: HostState, recipient: HostState): Evidence => {
   const [from, to] = [indexOf(cluster, sender), indexOf(cluster, recipient)];
   if (isGoneFor(sender, to) || isGoneFor(recipient, from)) return undefined;
