@@ -1,6 +1,6 @@
 /**
- * `ironkeel bench judge`, for IronKV: what the judge of a host costs in a step with one Set, at several sizes of table.
- * One process, no sockets: a host with its judge, and requests made by hand.
+ * IronKV's part of `ironkeel bench judge`: the cost of checking a step with one Set, at several table sizes. It feeds
+ * synthetic requests to a host and its judge in one process, without sockets.
  */
 
 import { PhasedStepIo } from '../../../src/host/step/phased-step-io.js';
@@ -21,10 +21,10 @@ export interface KvJudgeRow {
   readonly keys: number;
   readonly keysAtEnd: number;
   readonly steps: number;
-  /** Judging alone, of the steps. */
+  /** The judge's median time per step. */
   readonly microsPerSet: number;
   readonly microsPerSetP99: number;
-  /** The host's own step, median, for comparison. */
+  /** The host code's median time per step, for comparison. */
   readonly hostMicrosPerSet: number;
 }
 
@@ -56,12 +56,12 @@ class JudgedHost {
     this.#io = new PhasedStepIo({ ...parts, nowMs: () => this.#step });
   }
 
-  /** Keys of the host's table. */
+  /** The number of keys in the host's table. */
   get keys(): number {
     return this.#host.table.size;
   }
 
-  /** Asks for one Set; all before it are settled. */
+  /** Queues one Set, with a floor that settles all earlier ones. */
   set(key: number): void {
     const seqno = this.#seqno++;
     const command = { tag: 'set', key: Buffer.from(`key-${key}`), value: this.#value, when: 'always' } as const;
@@ -70,7 +70,7 @@ class JudgedHost {
     this.#inbox.push({ packet: { source: client, target: me, message }, bytes: kvCodec.encode(message) });
   }
 
-  /** One step, judged. */
+  /** Runs and checks one step. */
   step(): void {
     const begun = performance.now();
     this.#host.next(this.#io.begin(++this.#step));
@@ -102,7 +102,7 @@ export const measureKvJudge = (keys: number, steps: number = measuredSteps): KvJ
   const judge: number[] = [];
   const host: number[] = [];
   for (let i = 0; i < warmUpSteps + steps; i++) {
-    // A stride, so that the keys are spread as requests are.
+    // The stride scatters the keys over the table, as real requests would.
     node.set((i * 7919) % keys);
     node.step();
     if (i < warmUpSteps) continue;

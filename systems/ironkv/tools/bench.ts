@@ -13,7 +13,7 @@ import { addressingOf } from '../client/groups.js';
 import type { Command } from '../shared/commands.js';
 import { openAdministrator } from './client.js';
 
-/** In the order of their numbers. */
+/** Zero-padded, so that keys sort in numeric order. */
 const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(9, '0')}`);
 
 const preload = async (options: kv.ClientOptions, value: Uint8Array, records: number): Promise<void> => {
@@ -47,7 +47,7 @@ const requestsOf = (value: Uint8Array): StoreRequests<Command, kv.Settlement> =>
   };
   return {
     read: (n) => reads(n, 1),
-    // As YCSB asks Redis: for the keys, then for one value after the other.
+    // Like YCSB on Redis: list the keys, then read their values one by one.
     scan: (first, count) => ({
       asked: { tag: 'keys', key: keyOf(first), count },
       accept: (told) => told.tag === 'outcome' && told.outcome.tag === 'keys' && told.outcome.keys.length === count,
@@ -75,7 +75,7 @@ export const startBench = async ({ config, socket }: ToolContext, settings: Load
   });
 };
 
-/** A read finds a whole value, and a write takes place. */
+/** Whether a read returned a full-length value, or a write succeeded. */
 const isExpected =
   (valueBytes: number) =>
   (settlement: kv.Settlement): boolean => {

@@ -6,7 +6,7 @@ import type { AdministratorOptions } from '../client/administrator.js';
 import { addressingOf } from '../client/groups.js';
 import { defaultParameters } from '../shared/configuration.js';
 
-/** How a client or administrator of the cluster of IronKV in `config` reaches it. */
+/** The options for a client or administrator of the cluster in `config`. */
 export const clientOptionsFor = (config: ClusterConfig): AdministratorOptions => ({
   ...clientSocketFor(config),
   ...addressingOf(config),

@@ -1,4 +1,4 @@
-/** IronKV's store and its administrative operations of `ironkeel client`. */
+/** IronKV's key-value and admin operations for `ironkeel client`. */
 import { type EndPoint, parseEndPoint } from '../../../src/spec/endpoint.js';
 import { groupsOf, type NodeGroup } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -50,7 +50,7 @@ const groupNamed = (groups: readonly NodeGroup<ClusterConfig['nodes'][number]>[]
   );
 };
 
-/** The host that a word names: by its id in the file, or by its address, which the file need not have. */
+/** Resolves a host by its configured ID, or by its address, which need not be in the configuration. */
 const hostNamed = ({ nodes }: ClusterConfig, word: string): EndPoint => {
   const groups = groupsOf(nodes);
   if (groups.length > 0) return groupNamed(groups, word);

@@ -1,4 +1,4 @@
-/** What replicated IronKV adds to the command line: IronKV's own tools, which take each group for a host. */
+/** The command-line tools of replicated IronKV. They are IronKV's own, and treat each group as a host. */
 import type { BenchTool } from '../../../src/system/tools/bench.js';
 
 export { commands, operations, shards, status, store } from './tools.js';

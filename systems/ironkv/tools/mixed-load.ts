@@ -1,29 +1,29 @@
-/** Clients of IronKV that increment keys and change notes until they are told to stop, and what they were told. */
+/** A recorded workload: IronKV clients increment counters and modify shared note keys until they are stopped. */
 
 import { opened, RecordedLoad } from '../../../src/harness/recorded-load.js';
 import { E } from '../../../src/spec/prelude.js';
 import * as kv from '../client/client.js';
 import { RecordedKvStore } from '../client/recorded.js';
 
-/** How many of them there are. */
+/** The number of clients. */
 export const kvClients = 4;
-/** Requests of a client under way. */
+/** The requests in flight per client. */
 const lanes = 8;
-/** How many keys they count in. */
+/** The number of counter keys. */
 export const keysCount = 2000;
 const timeoutMs = 5000;
-/** All keys are read at once, and wait for each other. */
+/** Longer, because all keys are read at once and the reads queue up. */
 const readTimeoutMs = 30_000;
 
-/** The `n`th of these keys, in their order. */
+/** The `n`th counter key, in key order. */
 export const keyOf = (n: number): string => `key-${String(n).padStart(6, '0')}`;
 /** A key or value in UTF-8. */
 export const bytesOf = (text: string): Uint8Array => Buffer.from(text);
 
-/** Notes that everybody changes in every way; half of their keys lie below those that are counted, half above. */
+/** Keys that all clients modify with many kinds of commands. Half sort below the counters, and half above. */
 const noteKeys = Array.from({ length: 16 }, (_, i) => bytesOf(`${i % 2 === 0 ? 'a' : 'z'}-note-${i}`));
 
-/** The `n`th request that a client makes of a note. */
+/** A client's `n`th request on a note key. */
 const changeNote = (store: RecordedKvStore, n: number): Promise<E.Either<kv.RequestError, unknown>> => {
   const key = noteKeys[(n * 5) % noteKeys.length] as Uint8Array;
   const options = { timeoutMs };
@@ -39,7 +39,7 @@ const changeNote = (store: RecordedKvStore, n: number): Promise<E.Either<kv.Requ
     () => store.delete(key, options),
     () => store.compareAndSet(key, null, value, options),
     () => store.set(key, value, options),
-    // Both keys live on one host, or did.
+    // Both keys are in the same half, so they normally have the same owner.
     () =>
       store.setAll(
         [
@@ -52,7 +52,7 @@ const changeNote = (store: RecordedKvStore, n: number): Promise<E.Either<kv.Requ
   return (requests[n % requests.length] as (typeof requests)[number])();
 };
 
-/** Clients that increment keys in turn, a few at a time, and change notes, until they are told to stop. */
+/** Clients that increment counters, a few at a time, and modify notes until they are stopped. */
 export class KvLoad extends RecordedLoad {
   start(options: kv.ClientOptions): void {
     this.run(kvClients, async (i) => {

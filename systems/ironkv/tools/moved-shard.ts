@@ -1,6 +1,6 @@
 /**
- * The demo's part on IronKV: three hosts under load, half of the keys moved to another host, and every acknowledged
- * request found again.
+ * The IronKV part of the demo: runs three hosts under load, moves half of the keys to another host, and verifies that
+ * no acknowledged write was lost.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { exitCodes } from '../../../src/system/tools/outcome.js';
 import * as kv from '../client/client.js';
 import { bytesOf, KvLoad, keyOf, keysCount, kvClients } from './mixed-load.js';
 
-/** What came of it. */
+/** The demo's results. */
 export interface MovedShard {
   readonly requestsAnswered: number;
   readonly outcomesUnknown: number;
@@ -24,34 +24,28 @@ export interface MovedShard {
   readonly gapMs: number;
   readonly lost: number;
   readonly contradictions: number;
-  /**
-   * Whether everything that clients were told fits one order of their requests; `unknown` where that took too long to
-   * find out.
-   */
+  /** Whether the clients' history is linearizable; `unknown` if the check took too long. */
   readonly history: HistoryVerdict['answer'];
   readonly steps: number;
   readonly stepsChecked: number;
   readonly violations: number;
-  /** Hosts that did not end cleanly. */
+  /** The number of hosts that did not exit cleanly. */
   readonly failed: number;
 }
 
 const hosts = 3;
 const moveTimeoutMs = 20_000;
 
-/** How the part on IronKV is run. */
+/** The options of the IronKV demo. */
 export interface MovedShardOptions {
   readonly seconds: number;
-  /** The folder, not there yet, of the hosts' journals and the clients' history, if they write any. */
+  /** A directory to create for the hosts' journals and the clients' history, if they are wanted. */
   readonly journal: string | undefined;
   readonly say: (line: string) => void;
   readonly judge: (history: History, model: 'table') => HistoryVerdict['answer'];
 }
 
-/**
- * Runs the load for about so long, with the move in the middle. Throws where a process does not start or the move does
- * not end.
- */
+/** Runs the load for about `seconds`, with the move halfway. Throws if a process fails to start or the move fails. */
 export const demoMovedShard = async ({ seconds, journal, say, judge }: MovedShardOptions): Promise<MovedShard> => {
   if (journal !== undefined) mkdirSync(journal);
   const cluster = await ProcessCluster.start({

@@ -1,4 +1,4 @@
-/** The ranges of a cluster of IronKV and their load, for people and programs. */
+/** Formats a cluster's ranges and their load, as tables and as JSON. */
 
 import { groupNameOf } from '../../../src/spec/groups.js';
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
@@ -9,43 +9,43 @@ import * as kv from '../client/client.js';
 /** A range, with the id of its host. */
 export interface ShownRange {
   readonly lo: string;
-  /** Null: beyond every key. */
+  /** Null means unbounded. */
   readonly hi: string | null;
   readonly host: string;
-  /** Of the last full period. */
+  /** The requests in the last full period. */
   readonly requests: number;
   readonly keys: number;
   readonly bytes: number;
-  /** Of `cuts` the one that is nearest to halving the load. */
+  /** The cut that comes closest to halving the load. */
   readonly split: string | null;
-  /** Keys at which it can be cut, each with the requests below it. */
+  /** Possible split points, each with the number of requests below it. */
   readonly cuts: readonly { readonly key: string; readonly below: number }[];
 }
 
-/** A move under way. */
+/** A move in progress. */
 export interface ShownMove {
   readonly from: string;
   readonly to: string;
-  /** The lowest key not handed over; null once all are. */
+  /** The lowest key not yet sent, or null once all are sent. */
   readonly next: string | null;
   readonly hi: string | null;
-  /** Where it does not, what was handed over waits for it. */
+  /** If false, the pieces already sent to the recipient are unavailable. */
   readonly recipientAnswers: boolean;
 }
 
-/** What the hosts say of themselves. */
+/** The ranges and moves that the hosts report. */
 export interface ShownRanges {
   readonly ranges: readonly ShownRange[];
   readonly moves: readonly ShownMove[];
 }
 
-/** A bound as text; null: beyond every key. */
+/** A bound as text; null means unbounded. */
 export const boundText = (key: Uint8Array | null): string | null => (key === null ? null : keyText(key));
 
 /** The id of the host with this index. */
 export const hostId = ({ nodes }: ClusterConfig, host: number): string => nodes[host]?.id ?? String(host);
 
-/** The cluster with all hosts that statuses tell of, in their order: those that joined may not be in the file. */
+/** The configuration with one node per status, in order. It adds joined hosts that the file does not list. */
 export const withHosts = (config: ClusterConfig, statuses: readonly kv.HostStatus[]): ClusterConfig => ({
   ...config,
   nodes: statuses.map(
@@ -82,7 +82,7 @@ export const shownBounds = (lo: string, hi: string | null): readonly [string, st
   hi === null ? '(end)' : hi,
 ];
 
-/** As tables. */
+/** Formats the ranges and moves as tables. */
 export const shownKvRanges = ({ ranges, moves }: ShownRanges): string => {
   const rows = ranges.map(({ lo, hi, host, requests, keys, bytes, split, cuts }) => [
     ...shownBounds(lo, hi),

@@ -33,20 +33,20 @@ const flags = {
   },
 } as const;
 
-/** A host that is asked may be busy: that is why it is asked. */
+/** Generous, because a cluster that needs rebalancing has busy hosts. */
 const answerTimeoutMs = 3000;
 
-/** The load of the ranges of the hosts that answered every time; the indices of these. */
+/** The hosts that answered every poll, by index, and the load on their ranges. */
 interface Watched {
-  /** With all hosts, in the order of their numbers. */
+  /** The configuration with all hosts, in index order. */
   readonly config: ClusterConfig;
   readonly ranges: readonly kv.RangeLoad[];
   readonly answering: readonly number[];
-  /** Members that did not. */
+  /** The members that missed a poll. */
   readonly silent: readonly number[];
 }
 
-/** Watches for some periods. `Left`: why nothing can be said. */
+/** Measures the load over `periods` periods. `Left` explains why there is no usable measurement. */
 const watch = async (file: ClusterConfig, periods: number): Promise<E.Either<string, Watched>> => {
   let config = { ...file, nodes: hostsOf(file.nodes) };
   let members: readonly number[] = [];
@@ -55,7 +55,7 @@ const watch = async (file: ClusterConfig, periods: number): Promise<E.Either<str
   const silent = new Set<number>();
   let moving = 'ranges are being moved';
   for (let period = 0; period < periods; period++) {
-    // The load that a host tells is that of the last full period.
+    // A host reports the load of its last full period.
     await sleep(periodMs);
     const hosts = config.nodes.map(({ address }) => address);
     const statuses = await kv.askStatus({ ...clientOptionsFor(file), hosts }, answerTimeoutMs);
@@ -63,7 +63,7 @@ const watch = async (file: ClusterConfig, periods: number): Promise<E.Either<str
     config = withHosts(file, statuses.right);
     members = statuses.right.flatMap(({ standing }, host) => (standing === 'member' ? [host] : []));
     for (const host of kv.silentHosts(statuses.right)) silent.add(host);
-    // While ranges are on their way, their load is counted at both ends.
+    // The load of a moving range is counted at both ends.
     const moves = kv.movesUnderWay(statuses.right);
     if (moves.length === 0) observations.push(kv.ownedRanges(statuses.right));
     else {
@@ -97,7 +97,7 @@ const shownProposals = (proposals: readonly ShownProposal[]): string =>
     proposals.map(({ lo, hi, from, to, requests }) => [...shownBounds(lo, hi), from, to, String(requests)]),
   );
 
-/** Makes the moves, one after the other; how many were made, and why not all. */
+/** Makes the moves in sequence. Returns how many completed, and the error that stopped the rest. */
 const applied = async (
   administrator: kv.Administrator,
   config: ClusterConfig,
@@ -122,7 +122,7 @@ const loadsOf = (config: ClusterConfig, ranges: readonly kv.RangeLoad[]) =>
     return { id, ranges: own.length, requests: sum((r) => r.requests), keys: sum((r) => r.keys) };
   });
 
-/** Watches and plans; makes the moves where there is an administrator. */
+/** Measures and plans. Also makes the moves if `administrator` is given. */
 const planAndMove = async (
   { config: file, flags: { periods, timeout }, print, warn }: CommandContext<typeof flags>,
   administrator: kv.Administrator | undefined,
@@ -136,7 +136,7 @@ const planAndMove = async (
     };
   const { config, ranges, answering } = watched.right;
   const silent = watched.right.silent.map((host) => hostId(config, host));
-  // What others have to do can be shared among them all the same: whoever is silent neither gives nor gets anything.
+  // The other hosts can still be balanced. Silent hosts neither give nor receive ranges.
   if (silent.length > 0) warn(`the plan leaves out ${silent.join(', ')}, which did not answer.`);
   const hosts = loadsOf(config, ranges).filter((_, host) => answering.includes(host));
   const plan = kv.planMoves(ranges, answering);
@@ -155,7 +155,7 @@ const planAndMove = async (
   return result.why === undefined ? { fields } : { exitCode: exitCodes.inconclusive, text: result.why, fields };
 };
 
-/** The command. */
+/** The `rebalance` subcommand. */
 export const rebalance = defineCommand({
   description: 'Balance the load of an IronKV cluster. Measures the load on each key range, and proposes moves.',
   examples: [
@@ -165,7 +165,7 @@ export const rebalance = defineCommand({
   ],
   flags,
   run: async (context) => {
-    // Watching takes long, so a caller that cannot order moves is refused first.
+    // Measuring is slow, so fail first if the caller cannot send admin commands.
     const administrator = context.flags.apply ? await openAdministrator(context.config) : undefined;
     try {
       return await planAndMove(context, administrator);

@@ -11,7 +11,7 @@ import { bytesOf, KvLoad, keyOf, keysCount } from './mixed-load.js';
 /** How long the unauthorized sender tries. */
 const strangerMs = 200;
 
-/** Orders the move from an address that is not an administrator's. */
+/** Requests the move from an unauthorized address. */
 const orderWithoutRight = async (
   options: kv.ClientOptions,
   order: Parameters<kv.Administrator['shard']>[0],
@@ -42,7 +42,7 @@ export const startService = async ({ config }: ToolContext): Promise<RunningServ
       const recipient = replicas[++moves % replicas.length] as EndPoint;
       const order = { lo: bytesOf(keyOf(keysCount / 2)), hi: null, recipient };
       await orderWithoutRight(options, order);
-      // A move that is not done in time goes on.
+      // A move that times out continues in the background.
       await administrator.right.shard(order, serviceTimeoutMs);
     },
     stop: async () => {

@@ -1,7 +1,4 @@
-/**
- * What `ironkeel status` says of IronKV: its ranges, and whether each key is served by exactly one host. A majority
- * means nothing here.
- */
+/** `ironkeel status` for IronKV: its ranges, and whether exactly one host serves each key. There is no quorum. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { groupsOf } from '../../../src/spec/groups.js';
@@ -16,10 +13,10 @@ import * as kv from '../client/client.js';
 import { clientOptionsFor } from './client-options.js';
 import { boundText, hostId, kvRanges, shownBounds, shownKvRanges, withHosts } from './ranges.js';
 
-/** Answers are not of one moment: what looks wrong is looked at again after so long. */
+/** Hosts reply at different times, so an apparent problem is checked again after this delay. */
 const secondLookMs = 500;
 
-/** Ranges that a sentence names. */
+/** The maximum number of ranges to name in a message. */
 const namedMax = 3;
 
 interface ShownKeys {
@@ -29,7 +26,7 @@ interface ShownKeys {
 
 const shownKeys = ({ lo, hi }: kv.KeyRange): ShownKeys => ({ lo: boundText(lo) ?? '', hi: boundText(hi) });
 
-/** A host in one line, from all pages of its answer. */
+/** A host's one-line summary, from all pages of its status. */
 const fieldsOf = ({ keys, sessions, moves, ranges, counters }: kv.HostAnswer): StatusFields => ({
   ...{ keys, sessions, moves: moves.length, rangesOwned: ranges.filter(({ load }) => load !== null).length },
   ...counters,
@@ -67,7 +64,7 @@ const problemsOf = (
   ];
 };
 
-/** Of moves under way to hosts that have refused pieces: these are sent again, and served by nobody meanwhile. */
+/** Warns of moves to hosts that have refused pieces. Such pieces are unavailable while they are retransmitted. */
 const refusalProblems = (config: ClusterConfig, statuses: readonly kv.HostStatus[]): readonly string[] =>
   [...new Set(kv.movesUnderWay(statuses).map(({ recipient }) => recipient))]
     .filter((host) => (statuses[host]?.answer?.counters.delegatesRefused ?? 0) > 0)
@@ -86,8 +83,8 @@ const look = async (config: ClusterConfig, timeoutMs: number): Promise<readonly 
 };
 
 /**
- * Looks once, and again where something seems to be wrong; what both looks show. Throws a `UsageError` where no socket
- * can be opened.
+ * Polls the hosts, and polls again if ownership looks wrong. Reports the ownership problems that both rounds show.
+ * Throws a `UsageError` if no socket can be opened.
  */
 export const kvStatus = async (file: ClusterConfig, timeoutMs: number): Promise<ClusterStatus> => {
   const looks = [await look(file, timeoutMs)];

@@ -1,4 +1,4 @@
-/** What IronKV adds to the command line. Loads are imported when they start, so that `client` stays quick. */
+/** IronKV's command-line tools. Load generators are imported on demand, so that `client` starts quickly. */
 import type { BenchTool } from '../../../src/system/tools/bench.js';
 import type { StatusTool } from '../../../src/system/tools/cluster-status.js';
 import type { ServiceTool } from '../../../src/system/tools/service.js';
