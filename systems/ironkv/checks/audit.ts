@@ -1,4 +1,4 @@
-/** IronKV's journals under audit: what may be forgotten while they are read. */
+/** Audits IronKV's journals, and prunes the history as they are read. */
 
 import type { AuditedSystem, Retained } from '../../../src/checks/audit/index.js';
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
@@ -18,10 +18,10 @@ const streamOf = (key: string): { readonly from: number; readonly to: number; re
   return { from, to, seqno };
 };
 
-/** What hosts, and the bodies that are not settled, still say of sessions and ranges. */
+/** The sessions, records and ranges that hosts or unsettled bodies still reference. */
 class Spoken {
   readonly #hosts: readonly HostState[];
-  /** Told of sessions by bodies: the seqnos of their records. */
+  /** The seqnos of the records in bodies, by session. */
   readonly #told = new Map<string, Set<number>>();
   /** The ranges in flight. */
   readonly #ranges: Range[] = [];
@@ -43,18 +43,18 @@ class Spoken {
     }
   }
 
-  /** Whether anybody stores the session, or is told of it. */
+  /** Whether any host or body has the session. */
   ofSession(session: string): boolean {
     return this.#told.has(session) || this.#hosts.some(({ sessions }) => sessions.has(session));
   }
 
-  /** Whether anybody has, or is told, the record of a write. */
+  /** Whether any host or body has the record of this write. */
   ofRecord(session: string, seqno: number): boolean {
     if (this.#told.get(session)?.has(seqno) === true) return true;
     return this.#hosts.some(({ sessions }) => sessions.get(session)?.records.some((r) => r.seqno === seqno) === true);
   }
 
-  /** Whether a key is claimed by no host, but by a delegate in flight. */
+  /** Whether the key is in a delegate that is in flight or held. */
   ofKey(key: string): boolean {
     return this.#ranges.some((range) => inRange(key, range));
   }
@@ -73,10 +73,7 @@ const forgetBodies = (history: KvHistory, hosts: readonly HostState[]): void => 
   });
 };
 
-/**
- * Floors and order of sessions of which nobody knows, numbers below their opener's count, and orders that a later one
- * overtook.
- */
+/** Drops the floors and order of unreferenced sessions, the issued session numbers, and superseded admin commands. */
 const forgetOrders = (history: KvHistory, hosts: readonly HostState[], spoken: Spoken): void => {
   history.floors = history.floors.withMutations((draft) => {
     for (const session of history.floors.keys()) if (!spoken.ofSession(session)) draft.delete(session);
@@ -98,9 +95,9 @@ const forgetOrders = (history: KvHistory, hosts: readonly HostState[], spoken: S
 };
 
 /**
- * An executed write of which nobody has the record any more is known to the host that owns its key by the session's
- * floor or end. That stays so wherever the key goes, since floors and ends are told before it, which invariants state
- * of the hosts alone.
+ * The executions that can be dropped. Once no record of a write remains, its key's owner knows it by the session's
+ * floor or expiry. Later owners will too, because floors and horizons arrive no later than the key, and the invariants
+ * check that without the execution.
  */
 const settledIn = (history: KvHistory, spoken: Spoken): readonly Execution[] => {
   const settled: Execution[] = [];
@@ -124,7 +121,7 @@ const forgetExecutions = (history: KvHistory, settled: readonly Execution[]): vo
   }
 };
 
-/** The service without settled writes, and without the outcomes that no record repeats. */
+/** The spec state without settled writes, and without outcomes that have no record. */
 const specWithout = (spec: KvSpec, settled: readonly Execution[], spoken: Spoken): KvSpec => ({
   ...spec,
   executed: spec.executed.withMutations((draft) => {
@@ -138,10 +135,7 @@ const specWithout = (spec: KvSpec, settled: readonly Execution[], spoken: Spoken
   }),
 });
 
-/**
- * Forgets what no running host can speak of again. What stays follows what hosts hold: the table, sessions, bodies on
- * their way.
- */
+/** Drops everything that no host can refer to again. The rest is proportional to the hosts' own state. */
 const forget = ({ history, spec, hosts, keepFromOutside }: KvRetained): KvSpec => {
   const states = history.roster.hosts.map(({ address }) => hosts.get(address) as HostState);
   forgetBodies(history, states);
@@ -149,15 +143,12 @@ const forget = ({ history, spec, hosts, keepFromOutside }: KvRetained): KvSpec =
   forgetOrders(history, states, spoken);
   const settled = settledIn(history, spoken);
   forgetExecutions(history, settled);
-  // A request is looked up when it is executed, right after it is received; and what is received again was sent again.
+  // No client packet is needed later: a request executes as it is received, and a duplicate counts as a new send.
   keepFromOutside(() => false);
   return specWithout(spec, settled, spoken);
 };
 
-/**
- * Counts requests: a read may be executed again when it is asked again, and counts once where its copies are not far
- * apart.
- */
+/** Counts distinct requests. A retried read may execute again, and counts once if its copies are close together. */
 class Requests {
   #reads = new Set<string>();
   #readsBefore = new Set<string>();
@@ -180,7 +171,7 @@ class Requests {
   }
 }
 
-/** What `ironkeel audit` runs on journals of IronKV; of one audit. */
+/** IronKV's part of `ironkeel audit`. The result is stateful, so create one per audit. */
 export const ironkvAudit = (): AuditedSystem<KvTypes> => {
   const requests = new Requests();
   return {

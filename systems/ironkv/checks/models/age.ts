@@ -1,8 +1,7 @@
 /**
- * The age of requests as a model for the explorer (README.md, "An abandoned request never executes late"): a
- * key that moves from one host to another, and a client that hears the hosts' times, sends a write r to both, again and
- * again, and gives up. Later somebody asks another write, w: r must never take effect after it. All clocks run equally
- * fast; answers and copies take their time, and so does the key.
+ * A model of request deadlines (README.md, "An abandoned request never executes late"). A key moves between two hosts.
+ * A client learns their times, repeatedly sends a write r to both, and gives up. Another write, w, follows, and r must
+ * never take effect after it. All clocks run at the same rate. Replies, requests and the key can all be delayed.
  */
 import { type ActionModel, always, sometimes } from '../../../../src/checks/explorer/index.js';
 
@@ -10,23 +9,23 @@ import { type ActionModel, always, sometimes } from '../../../../src/checks/expl
 export interface AgeState {
   /** The client's clock. */
   readonly now: number;
-  /** What a host's clock is ahead of it, and what the client takes that to be; null where it heard nothing. */
+  /** How far each host's clock is ahead of the client's. `heard` is the client's estimate, or null without one. */
   readonly ahead: readonly number[];
   readonly heard: readonly (number | null)[];
-  /** Who has the key; null while it is on its way. */
+  /** The key's owner, or null while it is in transit. */
   readonly owner: number | null;
-  /** When r is given up; null until it is asked. */
+  /** When the client gives up on r, or null until r is issued. */
   readonly givenUpAt: number | null;
-  /** Of the copies of r that the host was sent: the latest `until`. */
+  /** The latest `until` among the copies of r sent to each host. */
   readonly copies: readonly (number | null)[];
   /** The writes executed. */
   readonly log: string;
 }
 
-/** What may happen next. */
+/** The model's actions. */
 export type AgeAction =
   | { readonly tag: 'tick' | 'ask' | 'write' | 'move' | 'accept' }
-  /** An answer comes that was so long on its way. */
+  /** A reply arrives after a delay of `ms`. */
   | { readonly tag: 'hear'; readonly host: number; readonly ms: number }
   | { readonly tag: 'send' | 'execute'; readonly host: number };
 
@@ -86,7 +85,7 @@ const initial = (ahead: readonly number[]): AgeState => ({
   ...{ now: 0, ahead, heard: [null, null], owner: 0, givenUpAt: null, copies: [null, null], log: '' },
 });
 
-/** `timeout`: after which the client gives up; `end`: how long it is looked at. Either host's clock may be ahead. */
+/** The client gives up after `timeout`, and the model runs until time `end`. Either host's clock may be ahead. */
 export const ageModel = (timeout: number, end: number): ActionModel<AgeState, AgeAction> => ({
   name: `a write to a key that moves, given up after ${timeout} of ${end} ms`,
   init: () => [initial([0, 0]), initial([2, 0]), initial([0, 2])],

@@ -1,7 +1,4 @@
-/**
- * A small cluster of IronKV's real host code, for the explorer: every order in which its packets may arrive, each step
- * judged.
- */
+/** A small cluster of the real host code for the model checker, which checks every step in every delivery order. */
 import {
   type HostedState,
   type HostedStep,
@@ -19,7 +16,7 @@ type Hosts = Reading<KvTypes>;
 const owners = ({ hosts }: Hosts, key: string): number =>
   [...hosts.values()].filter(({ map, index }) => ownerOf(map, key) === index).length;
 
-/** The sums that were told for a write: one, if it was executed once. */
+/** The number of distinct outcomes in the replies to a write. It is 1 if the write executed once. */
 const sumsOf = ({ sent }: Hosts, seqno: number): number => {
   const sums = sent.flatMap(({ message: m }) =>
     m.tag === 'reply' && m.seqno === seqno ? [JSON.stringify(m.outcome)] : [],
@@ -28,9 +25,9 @@ const sumsOf = ({ sent }: Hosts, seqno: number): number => {
 };
 
 /**
- * Two hosts, a session of `count` writes, each sent to both hosts, all keys moved to the second host and back, and at
- * most `stepsMax` steps of each host. The clock stands still, and whatever may be sent again is sent again in each
- * step. `definition` has the host code.
+ * Two hosts, and a session of `count` writes that are each sent to both. All keys move to the second host and back.
+ * Each host takes at most `stepsMax` steps. The clock is frozen, and retransmission is due in every step. `definition`
+ * supplies the host code.
  */
 export const ironkvHosts = (
   count: number,

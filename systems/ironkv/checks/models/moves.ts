@@ -1,11 +1,10 @@
 /**
- * IronKV as a model for the explorer: two hosts, two keys, all of them moved to the second host and back in pieces of
- * one key, while a session's writes arrive at either host, in any order, any number of times.
+ * A model of moves, with two hosts and two keys. The keys move to the second host and back, one per piece. Meanwhile a
+ * session's writes arrive at either host, in any order and any number of times.
  *
- * The reduction: the clock always reads 0, and `resend` is left out. It sends only what is in the set of packets for
- * ever, and changes only the timers that guard itself; so each behavior without it shows the same keys, sessions and
- * answers. Sessions are few enough to never expire; nobody opens one, so that nothing is to be announced; and no read
- * is ordered, as each repetition of one would have a stamp of its own.
+ * To reduce the state space, the clock always reads 0 and `resend` is omitted. That action only sends packets that stay
+ * in the network anyway, and only changes its own timers, so it affects no keys, sessions or replies. No session
+ * expires or is opened, so there are no announcements. No read is ordered, because each retry would get a new stamp.
  */
 
 import { type ActionModel, leadsTo, sometimes } from '../../../../src/checks/explorer/index.js';
@@ -27,10 +26,10 @@ export const modelHosts = [1, 2].map((i) => endPoint(`10.0.0.${i}:7000`)) as [En
 const administrator = endPoint('10.0.1.1:9000');
 const client = endPoint('10.0.2.1:9000');
 
-/** Who gives the orders that are to be refused, each host its own, so that none overtakes another. */
+/** The senders of the invalid admin commands, one per command so that none supersedes another. */
 const others = [3, 4, 5].map((i) => endPoint(`10.0.1.${i}:9000`)) as [EndPoint, EndPoint, EndPoint];
 
-/** Their cluster: pieces of one key, one at a time, that may be sent again at any time. */
+/** The models' cluster: one key per piece, one unacked body at a time, and no retransmission delay. */
 export const modelCluster: Configuration = {
   hosts: modelHosts,
   administrators: [administrator, ...others],
@@ -46,7 +45,7 @@ export const modelCluster: Configuration = {
   },
 };
 
-/** An order to move every key. */
+/** An admin command to move every key. */
 export const moveAll = (seqno: number, from: EndPoint, recipient: EndPoint): Packet<KvMessage> => ({
   source: administrator,
   target: from,
@@ -58,10 +57,7 @@ const orderOf = (source: EndPoint, from: EndPoint, recipient: EndPoint): Packet<
   source,
 });
 
-/**
- * Orders that are to be refused: of who has no right to give any; to the owner itself; to who is no host; of what is
- * not owned.
- */
+/** Invalid commands: from an unauthorized sender, to the owner itself, to a non-host, and for an unowned range. */
 const refusable: readonly Packet<KvMessage>[] = [
   orderOf(client, modelHosts[0], modelHosts[1]),
   orderOf(others[0], modelHosts[0], modelHosts[0]),
@@ -69,7 +65,7 @@ const refusable: readonly Packet<KvMessage>[] = [
   orderOf(others[2], modelHosts[1], modelHosts[0]),
 ];
 
-/** A delegate that nobody who is a host sent: everything, with a value of its own. */
+/** A forged delegate from a non-host. It covers all keys, and has a value that no client wrote. */
 const forged: Packet<KvMessage> = {
   source: client,
   target: modelHosts[1],
@@ -84,8 +80,8 @@ const forged: Packet<KvMessage> = {
 };
 
 /**
- * The write with this seqno; each asks that the one before the last is settled. Increments, so that one executed twice
- * shows; the third deletes.
+ * The write with this seqno, sent to both hosts. Its floor settles all but its immediate predecessor. Writes are
+ * increments, so that a double execution shows; the third is a delete.
  */
 export const writes = (seqno: number): readonly Packet<KvMessage>[] => {
   const key = bytesOfKey(seqno % 2 === 0 ? 'a' : 'b');
@@ -96,14 +92,14 @@ export const writes = (seqno: number): readonly Packet<KvMessage>[] => {
   return modelHosts.map((target) => ({ source: client, target, message }));
 };
 
-/** How a host takes a packet: for each kind there is one way. */
+/** The steps that consume a packet. Each kind has exactly one action. */
 export const taking = (s: HostState, packet: Packet<KvMessage>, nowMs = 0): readonly KvStep[] =>
   ironkvProtocol
     .namesFor(packet)
     .slice(0, 1)
     .flatMap((name) => ironkvProtocol.stepsFor(name, s, packet, nowMs));
 
-/** What a host may do. */
+/** A host's candidate steps. */
 export const enabledSteps = (
   s: HostState,
   { inbox }: { readonly inbox: readonly Packet<KvMessage>[] },
@@ -120,14 +116,14 @@ const isMoving = (state: KvState): boolean => statesIn(state).some(({ moves }) =
 const isBack = (state: KvState): boolean =>
   !isMoving(state) && statesIn(state).every(({ map, shards }) => shards.has(administrator) && ownerOf(map, 'a') === 0);
 
-/** The history of a cluster to which all this was sent before it began. */
+/** The initial history of a cluster whose network already contains these packets. */
 export const historyOf = (sends: readonly Packet<KvMessage>[]): KvHistory => {
   const history = emptyHistory(modelCluster);
   remember(history, { host: undefined, before: undefined, after: undefined, consumed: undefined, sends });
   return history;
 };
 
-/** A session of `count` writes; and the first so many of the orders that are to be refused. */
+/** The model with a session of `count` writes, and the first `refused` invalid admin commands. */
 export const ironkvExploration = (count: number, refused = 0): ActionModel<KvState, HostStep<KvStep>> => {
   const clientPackets = [
     moveAll(1, modelHosts[0], modelHosts[1]),

@@ -1,11 +1,9 @@
 /**
- * IronKV's sessions as a model for the explorer: two hosts that remember one session each, two sessions of the first
- * host, of which the second is to be announced, an ordered session whose requests arrive at either host in any order,
- * any number of times, and keys that move between them. As in `moves.ts` the clock always reads 0, and `resend`
- * is left out.
+ * A model of sessions. Two hosts keep one session each, and keys move between them. The first host opens two sessions,
+ * and the second session needs an announcement. An ordered session's requests arrive at either host, in any order and
+ * any number of times. As in `moves.ts`, the clock always reads 0 and `resend` is omitted.
  *
- * Each time that an ordered read is executed again its session gets another stamp: stamps are bounded, and what lies
- * beyond is cut.
+ * Each retry of an ordered read gives its session a new stamp, so states beyond a stamp bound are pruned.
  */
 
 import { type ActionModel, leadsTo, sometimes } from '../../../../src/checks/explorer/index.js';
@@ -37,9 +35,8 @@ const cluster: Configuration = {
 };
 
 /**
- * The requests of the older session, in order: on a key that stays, and on keys that move. Nobody writes what is read:
- * to a read that had two answers the service has both in the order in which they were first sent, which a set of
- * packets does not tell.
+ * The older session's requests, in order: on a key that stays, then on keys that move. The key that is read is never
+ * written. The spec lists a read's different outcomes in the order sent, which a set of packets cannot show.
  */
 const commands: readonly Command[] = [
   { tag: 'increment', key: bytesOfKey('a'), by: 1 },
@@ -56,7 +53,7 @@ const moveOf = (seqno: number, from: number): Packet<KvMessage> => ({
   message: { tag: 'shard', seqno, lo: bytesOfKey('b'), hi: null, recipient: from === 0 ? second : first },
 });
 
-/** What the younger session asks, once it is opened. */
+/** The packets that open and use the younger session. */
 const ofTheYounger: readonly Packet<KvMessage>[] = [
   { source: client, target: first, message: { tag: 'open', nonce: 0 } },
   ...toBoth({
@@ -85,7 +82,7 @@ const packetsOf = (requests: number, moves: number, sessions: number): readonly 
 
 const enabledSteps = (s: HostState, { inbox }: { readonly inbox: readonly Packet<KvMessage>[] }): readonly KvStep[] => [
   ...inbox
-    // For the sessions behind these two nobody asks anything.
+    // No request uses a third session, so do not open one.
     .filter(({ message }) => message.tag !== 'open' || s.counts.opened < 2)
     .flatMap((packet) => taking(s, packet)),
   ...s.moves.map((_, witness): KvStep => ({ tag: 'delegate', witness, timeMs: 0 })),
@@ -115,7 +112,7 @@ const isHeard = (state: SessionsState): boolean => {
 const executedAt = ({ history }: SessionsState, host: number): boolean =>
   history.orders.get(textOfSession(older))?.places.has(`host ${host}`) === true;
 
-/** Of the younger session, before which the older one expires. */
+/** Properties that need the younger session, which makes the older one expire. */
 const ofSessions = [
   sometimes<SessionsState>('a session expired', (state) =>
     statesIn(state).some(({ horizons }) => horizons.some((h) => h > 0)),
@@ -133,10 +130,7 @@ const atBoth = sometimes<SessionsState>(
   (state) => executedAt(state, 0) && executedAt(state, 1),
 );
 
-/**
- * So many ordered requests of one session, so many moves of a range, and one session or two, of which the second writes
- * once.
- */
+/** The model with these numbers of ordered requests, moves and sessions. A second session writes once. */
 export const ironkvSessions = (
   requests: number,
   moves: number,

@@ -1,4 +1,4 @@
-/** Wrong ways to give requests an age, planted in its model, for the explorer (`models/age.ts`). */
+/** Deadline bugs, planted in `models/age.ts` for the model checker. */
 import type { ExplorationPlant, Patch } from '../../../../src/checks/plants/plant.js';
 
 const patch = (find: string, replace: string): Patch => ({

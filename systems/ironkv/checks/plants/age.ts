@@ -1,21 +1,21 @@
-/** Bugs of the age of requests (README.md, "An abandoned request never executes late"). */
+/** Bugs in request deadlines (README.md, "An abandoned request never executes late"). */
 import { control, hostFile, hunt, type KvHunt, type KvPlant, protocol } from './places.js';
 
-/** Clients that soon give up, and use few keys over a slow network. */
+/** Clients with short timeouts and few keys, on a slow network. */
 const lateHunt: KvHunt = {
   ...hunt,
   nodes: 2,
   // A history can only tell that a request is too old if all clocks run at the same rate.
   faults: ['delay'],
   strengthFactors: { delay: 3 },
-  // A session that expires takes its late requests with it.
+  // Session expiry would refuse the late requests and hide the bug.
   parameters: { sessionsMax: 64 },
   systemOptions: {
     machines: 3,
     gatewayShare: 0,
     keys: ['a', 'b', 'c'],
     habits: { timeoutMs: 20, unknownMax: 40, ordered: false, users: 1 },
-    // A session's next request raises its floor above the late one, so sessions must ask seldom.
+    // A session's next request raises its floor above the late one, so requests must be infrequent.
     thinkMsMax: { oneOf: [150] },
   },
 };
@@ -52,7 +52,7 @@ export const agePlants: readonly KvPlant[] = [
   },
 ];
 
-/** The clusters of the bugs above, unharmed. */
+/** Controls: the same clusters as above, without a bug. */
 export const ageControls: readonly KvPlant[] = [
   {
     id: 'KC7',

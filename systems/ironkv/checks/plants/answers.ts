@@ -1,4 +1,4 @@
-/** Bugs of what a host answers where it executes nothing. */
+/** Bugs in refusals, redirects, limits, admin replies and load reports. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, hostFile, protocol } from './places.js';
 

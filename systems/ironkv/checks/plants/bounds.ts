@@ -1,4 +1,4 @@
-/** Bugs of what is bounded or shared, which no comparison of host and protocol shows: both do the same. */
+/** Bugs in size bounds and shared code. Host and protocol behave alike, so comparing them finds nothing. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, protocol } from './places.js';
 
@@ -9,13 +9,13 @@ export const boundPlants: readonly Plant[] = [
     title: 'long keys with a common prefix collide',
     seenIn: 'no known case; a risk when all layers share the key encoding',
     planted: 'the key encoding, which everything but the client history shares',
-    // The invariant on orders reads keys for itself too, and reports first.
+    // The invariant on admin replies also compares raw keys, and reports first.
     checks: ['LIN', 'INV'],
     patches: [
       {
         file: 'src/key-value/commands.js',
         find: 'shortTexts[length]',
-        // Of what begins with a letter: numbers are read by the same code, and would part host and protocol.
+        // Only text that starts with a letter: numbers use this code too, and host and protocol would diverge.
         replace: 'shortTexts[bytes[from] >= 65 ? Math.min(length, 2) : length]',
       },
     ],

@@ -1,7 +1,4 @@
-/**
- * Bugs that only the semantics of the judge invite, and faults of the checks themselves: what a check misses must be
- * noticed.
- */
+/** Bugs that target the judge's semantics, and faults in the checks themselves. A broken check must be noticed. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, hostFile, hunt, live } from './places.js';
 
@@ -73,7 +70,7 @@ const hostFaults: readonly Plant[] = [
   },
 ];
 
-/** A judge that makes its state of the host's after every step, but for the table, which is too large to be copied. */
+/** Makes the judge copy the host's state after every step, except for the table, which is too large. */
 const copyOfTheHost = `const after = ((s, h) => ({
     ...s,
     map: h.map.entries(),

@@ -1,15 +1,12 @@
-/**
- * Bugs of the client, which the simulation drives: no host does anything wrong, and only what clients saw, or did not
- * get, tells.
- */
+/** Bugs in the client. The hosts are correct, so only client histories and liveness checks can find them. */
 import { control, defaults, hunt, type KvHunt, type KvPlant } from './places.js';
 
 const core = 'systems/ironkv/client/core.js';
 const sessionWindow = 'src/client/session-window.js';
 
 /**
- * Clusters with nothing but gateways, between ranges that move all the time: connections that last, with many requests
- * under way, and hosts that forget no session.
+ * Clusters whose clients are all gateways, with constant moves, long-lived connections, many requests in flight, and
+ * enough room that sessions do not expire.
  */
 const gateways = {
   ...hunt,
@@ -122,7 +119,7 @@ export const clientPlants: readonly KvPlant[] = [
         replace: 'pending.maybeUnheard = host !== reliableHost;',
       },
     ],
-    // What is outstanding when the faults heal shows it: many short runs see more of that.
+    // The bug shows in requests that are pending when the faults heal, so many short runs find it sooner.
     hunt: { ...gateways, runs: 600, steps: 300, systemOptions: { ...gateways.systemOptions, ...getsAndSets } },
   },
   {
@@ -142,7 +139,7 @@ export const clientPlants: readonly KvPlant[] = [
   },
 ];
 
-/** The clusters of the bugs above, unharmed. */
+/** Controls: the same clusters as above, without a bug. */
 export const clientControls: readonly KvPlant[] = [
   {
     id: 'KC5',

@@ -1,4 +1,4 @@
-/** Bugs of single commands, which only some values show. */
+/** Bugs in individual commands that show only with certain values. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host } from './places.js';
 

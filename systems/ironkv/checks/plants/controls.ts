@@ -2,7 +2,7 @@
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { control, host, hostFile, protocol } from './places.js';
 
-/** Small, since each must stay green over all its runs. */
+/** The list is short, because every control has to complete all its runs. */
 export const controlPlants: readonly Plant[] = [
   {
     id: 'KC1',

@@ -1,4 +1,4 @@
-/** Bugs of single delivery, and of who may use it. */
+/** Bugs in the reliable streams, and in sender authorization. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { crashes, leavesEarly } from '../../../../src/checks/plants/storage.js';
 import { amongHosts, defaults, host, hostFile, hunt, live, protocol } from './places.js';

@@ -1,6 +1,6 @@
 /**
- * Known bugs of sharded stores, planted in IronKV's protocol alone, for the explorer: each with the smallest bounds
- * that show it. The judge of a node is of no help against them, since the protocol is what it judges by.
+ * Known bugs of sharded stores, planted only in IronKV's protocol for the model checker, each with the smallest bounds
+ * that show it. Host refinement cannot find them, because the protocol is its reference.
  */
 import type { ExplorationPlant } from '../../../../src/checks/plants/plant.js';
 import { invariantsFile, protocol } from './places.js';
@@ -141,7 +141,7 @@ const ofRanges: readonly ExplorationPlant[] = [
         find: '...withoutPairs(s, texts),',
         replace: '...withoutPairs(s, texts), kept: [...(s.kept ?? []), ...pairs],',
       },
-      // A write makes the new state field by field.
+      // A write copies the state field by field, and would drop `kept`.
       { file: protocol('sessions'), find: 'shards: s.shards,', replace: 'shards: s.shards, kept: s.kept,' },
       {
         file: protocol('pieces'),
@@ -209,8 +209,5 @@ const ofRanges: readonly ExplorationPlant[] = [
   },
 ];
 
-/**
- * In the order of topics. K3 is not among them: what is lost is in the set of packets, and may arrive at any later
- * time.
- */
+/** Grouped by topic. K3 is omitted: in the model, a sent packet can always arrive later without retransmission. */
 export const ironkvExplorationPlants: readonly ExplorationPlant[] = [...ofDeliveries, ...ofOrders, ...ofRanges];

@@ -5,7 +5,7 @@ import { host, hostFile, hunt, type KvHunt, type KvPlant, protocol } from './pla
 const inTurnOf = (isRead: string): string =>
   `(seqno >= next && (seqno === floor || seqno === next)) || (${isRead} && seqno + 1 === next)`;
 
-/** Rule 10 with `rule` in place of it, in protocol and host; `next` never goes back. */
+/** Replaces rule 10 with `rule` in protocol and host, and keeps `next` from decreasing. */
 const withRule = (rule: (isRead: string) => string): KvPlant['patches'] => [
   { file: protocol('requests'), find: inTurnOf('isRead(command)'), replace: rule('isRead(command)') },
   { file: hostFile, find: inTurnOf('isRead(command)'), replace: rule('isRead(command)') },
@@ -21,15 +21,12 @@ const withRule = (rule: (isRead: string) => string): KvPlant['patches'] => [
   },
 ];
 
-/** The rule of the protocol as K19 has it, for the explorer too. */
+/** K19's patches to the protocol, which the model checker uses too. */
 export const looseOrder: readonly Patch[] = withRule(() => 'seqno - floor <= 3').filter(
   ({ file }) => file === protocol('requests'),
 );
 
-/**
- * Clusters in which somebody breaks the rules in ordered sessions: nobody else goes on behind a read that may come
- * again.
- */
+/** Clusters with a faulty ordered client. A correct client sends nothing behind a read that it may retry. */
 const misused = {
   parameters: { sessionWindowMax: 4 },
   systemOptions: { misuser: { ordered: true, requestsMax: 300 } },

@@ -1,4 +1,4 @@
-/** Where plants are planted, and how long they are looked for. */
+/** The files that plants patch, and the simulation budgets for finding them. */
 import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
 import type { Parameters } from '../../shared/configuration.js';
 import type { KvSteering } from '../simulation/steering.js';
@@ -8,16 +8,16 @@ export type KvHunt = Hunt<Parameters, KvSteering>;
 /** A plant with such a hunt. */
 export type KvPlant = Plant<KvHunt>;
 
-/** A file of the host's parts. */
+/** The path of a host module. */
 export const host = (part: string): string => `systems/ironkv/host/${part}.js`;
-/** A file of the protocol's parts. */
+/** The path of a protocol module. */
 export const protocol = (part: string): string => `systems/ironkv/protocol/${part}.js`;
 
 export const hostFile = 'systems/ironkv/host/host.js';
 export const specFile = 'systems/ironkv/spec.js';
 export const invariantsFile = 'systems/ironkv/refinement/invariants/invariants.js';
 
-/** Hosts that crash end the demand for progress, and are no fault that IronKV survives. */
+/** Omits crashes: IronKV does not survive the loss of a host, so a crash would disable the liveness check. */
 const lastingFaults: readonly string[] = [
   'loss',
   'duplicate',
@@ -33,15 +33,13 @@ const lastingFaults: readonly string[] = [
   'stranger',
 ];
 
-/** What plain `simulate` does. */
+/** The defaults of `simulate`. */
 export const defaults: KvHunt = { runs: 2000, steps: 1000, mixed: true };
 /** Full runs with only network and clock faults. */
 export const hunt: KvHunt = { runs: 150, steps: 800, faults: lastingFaults };
-/**
- * For bugs of the host over packets of other hosts: strangers are away, who would be blamed for what they did not do.
- */
+/** For bugs in handling other hosts' packets. It omits unauthorized senders, which would be blamed wrongly. */
 export const amongHosts: KvHunt = { ...hunt, faults: lastingFaults.filter((name) => name !== 'stranger') };
-/** For bugs that stop progress: short safety phases, since what counts comes after the faults heal. */
+/** For liveness bugs. The fault phase is short, because these show after the faults heal. */
 export const live: KvHunt = { ...hunt, steps: 400 };
-/** Controls must stay green over this much. */
+/** The runs that a control must pass. */
 export const control: KvHunt = { runs: 20, steps: 600, faults: lastingFaults };

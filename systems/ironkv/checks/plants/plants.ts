@@ -1,7 +1,7 @@
 /**
- * Known bugs of sharded stores, planted in IronKV one at a time, controls, and faults of the checks. RC and SEC bugs
- * are in the host alone, and its judge must stop it; INV, REF, LIN and LIVE bugs are in protocol and host alike, so
- * that the host refinement stays silent, or in the client, which it does not judge.
+ * IronKV's plants: known bugs of sharded stores, controls, and faults in the checks. RC and SEC bugs are only in the
+ * host code, and the judge must catch them. INV, REF, LIN and LIVE bugs are mostly in both protocol and host, or in the
+ * client, so that host refinement cannot detect them.
  */
 import type { ExplorationPlant, Plant } from '../../../../src/checks/plants/plant.js';
 import { ageControls, agePlants } from './age.js';
@@ -49,7 +49,7 @@ export const plants: readonly Plant[] = [
   ...checkPlants,
 ];
 
-/** Those for the explorer, by model. */
+/** The plants for the model checker, by model. */
 export const explorationPlants: Readonly<Record<string, readonly ExplorationPlant[]>> = {
   ironkv: ironkvExplorationPlants,
   'ironkv-sessions': ironkvSessionPlants,

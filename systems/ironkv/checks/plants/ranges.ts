@@ -1,7 +1,7 @@
-/** Bugs of ranges on the move. */
+/** Bugs in range moves. */
 import { host, hunt, type KvPlant, live, protocol, specFile } from './places.js';
 
-/** As the protocol: what is to go to nobody waits for ever. */
+/** Makes a move to a non-peer wait forever, as it does in the protocol, instead of throwing. */
 const peersAlone = {
   file: host('deliveries'),
   find: 'return this.peer(index).unacked.length <',
@@ -79,7 +79,7 @@ const ownership: readonly KvPlant[] = [
       },
       peersAlone,
     ],
-    // A differential test may send such an order first. The patched protocol then throws, which counts as RC.
+    // A differential test may send such a command first. The patched protocol then throws, which counts as RC.
     hunt: { ...hunt, withoutChecks: ['detours'] },
   },
   {
@@ -153,7 +153,7 @@ const contents: readonly KvPlant[] = [
           return withPairs({ ...withTtls(s, piece, now), map: given(s.map, range, s.index) }, pairs);
         };`,
       },
-      // A write makes the new state field by field.
+      // A write copies the state field by field, and would drop `kept`.
       { file: protocol('sessions'), find: 'shards: s.shards,', replace: 'shards: s.shards, kept: s.kept,' },
       {
         file: host('mover'),
@@ -238,5 +238,5 @@ const contents: readonly KvPlant[] = [
   },
 ];
 
-/** In the order of topics. */
+/** Grouped by topic. */
 export const rangePlants: readonly KvPlant[] = [...ownership, ...contents];

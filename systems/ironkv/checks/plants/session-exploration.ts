@@ -1,7 +1,4 @@
-/**
- * Bugs of sessions and of order within them, planted in IronKV's protocol alone, for the explorer of
- * `models/sessions.ts`.
- */
+/** Session and ordering bugs, planted only in IronKV's protocol, for the model in `models/sessions.ts`. */
 import type { ExplorationPlant } from '../../../../src/checks/plants/plant.js';
 import { looseOrder } from './order.js';
 import { protocol } from './places.js';

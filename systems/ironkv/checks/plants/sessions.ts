@@ -1,9 +1,9 @@
-/** Bugs of sessions: used without being announced, opened expired. */
+/** Session bugs: using unannounced sessions, and opening expired ones. */
 import { control, defaults, host, hostFile, hunt, type KvHunt, type KvPlant, live, protocol } from './places.js';
 
 /**
- * Clusters that are attacked without a pause, with blocks that nobody uses up and hosts that remember two sessions.
- * Commands are writes within the limits, since others are answered whatever their session.
+ * Clusters that always have a session forger, with very large announced blocks and room for two sessions per host. All
+ * commands are valid writes, because other requests may be answered regardless of their session.
  */
 const attacked = {
   nodes: 2,
@@ -87,7 +87,7 @@ export const sessionPlants: readonly KvPlant[] = [
   },
 ];
 
-/** The clusters of the bugs above, unharmed. */
+/** Controls: the same clusters as above, without a bug. */
 export const sessionControls: readonly KvPlant[] = [
   {
     id: 'KC4',

@@ -1,4 +1,4 @@
-/** Bugs of host code that only show where something has grown to a size: simulations draw these sizes small. */
+/** Bugs in host code that show only past a size threshold. Simulations pick small thresholds. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, hunt } from './places.js';
 

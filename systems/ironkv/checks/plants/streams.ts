@@ -1,4 +1,4 @@
-/** Bugs in the upkeep of the streams between hosts: what is counted, and what is sent again when. */
+/** Bugs in the accounting and retransmission of the streams between hosts. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, protocol } from './places.js';
 

@@ -1,4 +1,4 @@
-/** Bugs of keys that end, and of several commands at one moment. */
+/** Bugs in TTLs and transactions. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, hunt, protocol, specFile } from './places.js';
 

@@ -1,7 +1,7 @@
 /** Bugs of key versions, and of the switch to the protocol version that has them. */
 import { amongHosts, defaults, host, hostFile, hunt, type KvPlant, protocol } from './places.js';
 
-/** Few keys, so that clients meet on them. */
+/** Few keys, so that clients contend for them. */
 const fewKeys = { ...amongHosts, systemOptions: { keys: ['a', 'b', 'c'] } };
 
 export const versionPlants: readonly KvPlant[] = [

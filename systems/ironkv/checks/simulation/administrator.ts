@@ -1,6 +1,4 @@
-/**
- * An administrator of IronKV under simulation: moves ranges as long as the run lasts (README.md, "An administrator").
- */
+/** A simulated administrator that moves ranges throughout a run (README.md, "An administrator"). */
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../../src/checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
@@ -12,11 +10,11 @@ import type { KvMessage, Message } from '../../shared/messages.js';
 export interface AdministratorHabits {
   readonly bind: EndPoint;
   readonly hosts: readonly EndPoint[];
-  /** Where it cuts, ascending. */
+  /** Its split points, ascending. */
   readonly bounds: readonly string[];
-  /** The time between two orders, at most. */
+  /** The longest pause between two commands. */
   readonly pauseMsMax: number;
-  /** Tries after which it goes on with another order. */
+  /** The number of attempts after which it abandons a command. */
   readonly triesMax: number;
 }
 
@@ -32,10 +30,10 @@ interface Order {
   tries: number;
 }
 
-/** Orders that make no sense, as a part of all. */
+/** The share of commands that are random, and usually invalid. */
 const senselessShare = 0.1;
 
-/** Moves that are taken back while they are under way, as a part of all. */
+/** The chance, at each retry, that it takes back a move in progress. */
 const takenBackShare = 0.15;
 
 export class SimulatedAdministrator implements ClientProgram<KvMessage> {
@@ -59,7 +57,7 @@ export class SimulatedAdministrator implements ClientProgram<KvMessage> {
     io.after(io.random.between(0, this.#habits.pauseMsMax), () => this.#look(io));
   }
 
-  /** No more orders after the one under way, which is not given up. */
+  /** Finishes the current command, and starts no more. */
   comeToRest(): void {
     this.#resting = true;
   }
@@ -68,7 +66,7 @@ export class SimulatedAdministrator implements ClientProgram<KvMessage> {
     return this.#resting && this.#order === undefined;
   }
 
-  /** In words, for evidence. */
+  /** Describes the pending command, for violation reports. */
   toString(): string {
     const { target, message } = this.#order ?? {};
     return `administrator ${this.#io?.me}, whose command ${message?.seqno} to ${target} is not done`;
@@ -90,7 +88,7 @@ export class SimulatedAdministrator implements ClientProgram<KvMessage> {
     this.#owned = [...this.#owned.filter((o) => o.host !== host), ...owned];
   }
 
-  /** Asks everyone who owns what, then orders a move. */
+  /** Asks all hosts for their ranges, then requests a move. */
   #look(io: ClientIo<KvMessage>): void {
     if (this.#resting || this.#order !== undefined) return;
     const from = bytesOfKey(io.random.chance(0.8) ? '' : io.random.pick(this.#habits.bounds));

@@ -1,7 +1,4 @@
-/**
- * A client machine of IronKV under simulation: one end point, several sessions, each with the real client's core and
- * several users.
- */
+/** A simulated client machine: one address and several sessions, each with a real client core and several users. */
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import { SimulatedUsers, type UserHabits, type UsersParts } from '../../../../src/checks/simulator/simulated-users.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
@@ -14,26 +11,26 @@ import type { Command } from '../../shared/commands.js';
 import { type KvMessage, wireMax } from '../../shared/messages.js';
 import { type KvClientHistory, Sequence } from './history.js';
 
-/** How the users of one session behave. More of them than `window` queue up. */
+/** How the users of one session behave. Requests beyond `window` queue up. */
 export interface SessionHabits extends UserHabits {
   readonly ordered: boolean;
-  /** At most the cluster's. */
+  /** At most the cluster's `sessionWindowMax`. */
   readonly window: number;
   readonly retryMs: number;
   readonly retryMsMax: number;
   readonly renewMs: number;
 }
 
-/** What machines of a run are made of. */
+/** The dependencies of a run's client machines. */
 export interface MachineParts {
   readonly hosts: readonly EndPoint[];
   readonly nextCommand: (random: Random) => Command;
   readonly history: KvClientHistory;
-  /** For a machine like a gateway: the host in whose process it is. */
+  /** For a gateway: the host whose process it shares. */
   readonly beside?: EndPoint;
 }
 
-/** The users of a session for each of `habits`. The sessions share what they know of ranges and clocks. */
+/** The users of one session for each of `habits`. The sessions share their range cache and clock estimates. */
 export const usersOf = (
   parts: MachineParts,
   habits: readonly SessionHabits[],

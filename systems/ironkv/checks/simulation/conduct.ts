@@ -1,6 +1,6 @@
 /**
- * What a host of IronKV counts, which loads it tells, and the pace of its moves (README.md, "What the host adds"):
- * reckoned anew from the steps of its protocol.
+ * Host obligations: checks a host's counters, load reports and move rate (README.md, "What the host adds") by
+ * recomputing them from its protocol steps.
  */
 import type { Conduct, PassedStep } from '../../../../src/checks/simulator/conduct.js';
 import type { Transition } from '../../../../src/refinement/host/transition.js';
@@ -43,14 +43,14 @@ const counterOf = ({ before: s, after, step, sends }: Transition<KvTypes>): Coun
     return isRefused && s.shards.get(source)?.seqno !== m.seqno ? 'shardsRefused' : undefined;
   }
   if (['open', 'takeBack', 'member', 'statusRequest', 'upgrade'].includes(m.tag)) return undefined;
-  // Who brings a new host in is no stranger to it.
+  // Use the new roster: the host that introduces a joining host is not an unauthorized sender.
   const sender = after.roster.hosts.findIndex(({ address }) => address === source);
   if (sender < 0) return 'strangers';
   if (m.tag !== 'deliver' || answer !== undefined) return undefined;
   return sender === s.index || s.peers.get(sender)?.received === m.seqno - 1 ? 'delegatesRefused' : undefined;
 };
 
-/** Whether a request is load: in form, for a key of this host, and neither settled nor answered from its record. */
+/** Whether a request counts as load: it is valid, its key is owned, and it is neither settled nor recorded. */
 const isLoad = (s: HostState, { session, seqno, command }: Message<'request'>, answer?: KvMessage): boolean => {
   const known = s.sessions.get(textOfSession(session));
   if (answer === undefined) return known === undefined;
@@ -58,7 +58,7 @@ const isLoad = (s: HostState, { session, seqno, command }: Message<'request'>, a
   return answer.tag === 'reply' && !(isWrite(command) && known?.records.some((r) => r.seqno === seqno) === true);
 };
 
-/** The keys that a request which is load counts for: its own, and the further ones of a `together` that took place. */
+/** The keys that a request adds load to: its routing key, and the other keys of a successful `together`. */
 const loadedKeys = ({ command }: Message<'request'>, answer?: KvMessage): readonly string[] => {
   const isDone = answer?.tag === 'reply' && answer.outcome.tag === 'done' && answer.outcome.done;
   const further =
@@ -66,7 +66,7 @@ const loadedKeys = ({ command }: Message<'request'>, answer?: KvMessage): readon
   return [command, ...further].map(({ key }) => textOfKey(key));
 };
 
-/** What is wrong with the load of a range. `asked`: the keys of the host's last period; `isExact`: it kept all. */
+/** Checks a range's reported load against the keys `asked` in the last period. `isExact`: all were sampled. */
 const loadDefect = ({ lo, hi, load }: RangeStatus, asked: readonly string[], isExact: boolean): string | undefined => {
   if (load === null) return undefined;
   const ends = [...load.cuts, { key: hi, below: load.requests }];
@@ -95,7 +95,7 @@ const canSendPiece = (s: HostState, nowMs: number): boolean =>
     }),
   );
 
-/** What is reckoned of one process. */
+/** The expected counters, loads and timers of one process. */
 class Books {
   readonly #counts = new Map<string, number>();
   /** The keys that were asked for, by period. */
@@ -153,7 +153,7 @@ class Books {
   }
 }
 
-/** What the host code of IronKV owes beyond its protocol. */
+/** The obligations of IronKV's host code beyond its protocol. */
 export const ironkvConduct: Conduct<KvTypes> = () => {
   const books = new Books();
   return (step) => books.judge(step);

@@ -1,4 +1,4 @@
-/** What a host of IronKV is handed beside a run: packets and pieces that are nearly right, pauses, and bursts. */
+/** Inputs for differential tests of an IronKV host: mutated packets and pieces, pauses, and bursts. */
 import type { Detours, Fork, Leg } from '../../../../src/checks/simulator/detours.js';
 import { ironkvDefinition, type KvTypes } from '../../refinement/host.js';
 import { bytesOfKey } from '../../shared/commands.js';
@@ -8,19 +8,19 @@ import type { Body, KvMessage } from '../../shared/messages.js';
 type At = Fork<KvTypes>;
 type Legs = readonly Leg<KvMessage>[];
 
-/** The host stood still, so that keys end and timers are overdue. */
+/** Pauses the host, so that keys expire and timers are overdue. */
 const pause = ({ packet, random }: At): Legs => [
   { afterMs: random.pick([20, 500, 100_000]), packets: packet === undefined ? [] : [packet] },
 ];
 
-/** What came, changed, and then as it was. */
+/** A mutated copy of the received packet, followed by the original. */
 const bentPacket = (fork: At): Legs => {
   const { packet, bent, random } = fork;
   if (packet === undefined) return pause(fork);
   return [{ packets: [random.chance(0.2) ? bent(packet) : { ...packet, message: bent(packet.message) }, packet] }];
 };
 
-/** The body that came, or else a piece with TTLs. */
+/** The received body, or else a piece with TTLs. */
 const bodyAt = ({ state, packet }: At): Body => {
   if (packet?.message.tag === 'deliver') return packet.message.body;
   const pairs = ['b', 'c'].map(bytesOfKey).map((key) => ({ key, value: key }));
@@ -28,7 +28,7 @@ const bodyAt = ({ state, packet }: At): Body => {
   return delegateOf({ lo: bytesOfKey('b'), hi: bytesOfKey('d'), pairs, ttls, horizons: state.horizons, sessions: [] });
 };
 
-/** A changed body as the next of a peer's stream, with a digest that fits: only its form can tell. */
+/** A mutated body as the next in a peer's stream. Its digest is valid, so only structural checks can reject it. */
 const bentBody = (fork: At): Legs => {
   const { state, packet, random, bent } = fork;
   const streams = state.roster.hosts.flatMap(({ address: source }, index) => {
@@ -42,7 +42,7 @@ const bentBody = (fork: At): Legs => {
   return [{ packets: [{ source, message: { tag: 'deliver', seqno, body } }] }];
 };
 
-/** Many reads of a few keys, and a period later the question for the load. */
+/** Many reads of a few keys, then a status request one period later. */
 const burst = (fork: At): Legs => {
   const { state, packet, random } = fork;
   if (packet?.message.tag !== 'request') return bentPacket(fork);
@@ -56,7 +56,7 @@ const burst = (fork: At): Legs => {
   ];
 };
 
-/** The detours of IronKV's runs. */
+/** IronKV's differential tests. */
 export const ironkvDetours: Detours<KvTypes> = {
   definition: ironkvDefinition,
   kindOf: (step) => (step.tag === 'deliver' ? `body ${step.packet.message.body.tag}` : step.tag),

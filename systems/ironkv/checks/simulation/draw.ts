@@ -1,4 +1,4 @@
-/** What a seed draws for an IronKV cluster: small bounds, keys that meet bounds, commands of every kind. */
+/** Generates a simulated cluster from a seed: small limits, keys at range bounds, and a wide mix of commands. */
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import { drawNumbers, type ParameterChoices } from '../../../../src/checks/simulator/steering.js';
 import { bytesOfKey, type Command } from '../../shared/commands.js';
@@ -7,7 +7,7 @@ import type { Sizes } from '../../shared/sizes.js';
 import type { SessionHabits } from './client.js';
 import type { KvSteering } from './steering.js';
 
-/** Small windows, pieces and memories, so that rare things happen within a short run. */
+/** Small windows, pieces and tables, so that rare events occur in a short run. */
 const parameterChoices: ParameterChoices<Parameters> = {
   keyBytesMax: 8,
   valueBytesMax: { oneOf: [32, 40, 64] },
@@ -37,7 +37,7 @@ export const drawParameters = (random: Random, steered?: ParameterChoices): Para
   ...drawNumbers(random, { ...parameterChoices, ...steered }),
 });
 
-/** Small ones, so that chunks are cut and joined, and slabs and samples full, within a short run. */
+/** Small thresholds, so that a short run splits and merges chunks, and fills slabs and samples. */
 export const drawSizes = (random: Random): Sizes => {
   const chunkKeysMax = random.pick([2, 4, 8, 256]);
   return {
@@ -53,7 +53,7 @@ export const drawSizes = (random: Random): Sizes => {
   };
 };
 
-/** Of a session's users; more of them than the window has places, and timeouts that come, now and then. */
+/** The behavior of a session's users. Some sessions have more users than window slots, or short timeouts. */
 export const drawHabits = (
   random: Random,
   { sessionWindowMax }: Parameters,
@@ -74,7 +74,7 @@ export const drawHabits = (
   changeShare: habits.changeShare ?? random.pick([0, 0, 0.05]),
 });
 
-/** Of a connection to a gateway: in order, several requests at once, and some given up in one of three. */
+/** The behavior of a gateway connection: ordered and pipelined. One in three keeps its timeout. */
 export const ofConnection = (
   habits: SessionHabits,
   { sessionWindowMax }: Parameters,
@@ -91,7 +91,7 @@ export const ofConnection = (
 const numbered = (count: number): readonly string[] =>
   Array.from({ length: count }, (_, i) => `k${String(i).padStart(2, '0')}`);
 
-/** Sets of keys: few, so that clients meet; many, so that moves have pieces; and neighbours in the order of bytes. */
+/** Key sets: small ones for contention, large ones for multi-piece moves, and keys adjacent in byte order. */
 const keySets: readonly (readonly string[])[] = [
   ['a', 'b', 'c'],
   ['', 'a', 'b', 'm', 'z'],
@@ -100,7 +100,7 @@ const keySets: readonly (readonly string[])[] = [
   ['a', 'a\x00', 'a\x00\x00', 'a\xff', 'a\xff\xff', 'b', '\xff\xff\xff\xff\xff\xff\xff\xff'],
 ];
 
-/** The keys that clients use, and where administrators cut: at keys, right after them, and before all. */
+/** The keys that clients use, and the administrators' split points: at keys, just after them, and at the empty key. */
 export interface Keys {
   readonly keys: readonly string[];
   readonly bounds: readonly string[];
@@ -113,17 +113,17 @@ export const drawKeys = (random: Random, steering: KvSteering = {}): Keys => {
   return { keys, bounds: [...new Set(['', ...bounds])].filter((b) => b.length <= 8).sort() };
 };
 
-/** At the edges of what is a number. */
+/** Edge cases of number parsing. */
 const oddValues = ['', 'x', '-', '-0', '01', '-19', '1.5', '1:', '9007199254740991', '9007199254740992'];
 
-/** Mostly a digit; some are as long as may be, and a few longer. */
+/** Usually a digit. Some values have the maximum length, and a few exceed it. */
 const drawValue = (random: Random, valueBytesMax: number, mayBeTooLong: boolean): Uint8Array => {
   if (mayBeTooLong && random.chance(0.01)) return Buffer.alloc(valueBytesMax + 1, 'x');
   if (random.chance(0.2)) return Buffer.from(random.pick([...oddValues, '7'.repeat(valueBytesMax)]));
   return Buffer.from(String(random.int(0, 9)));
 };
 
-/** Some are over at once, some outlast the run. */
+/** Some expire immediately, and some outlast the run. */
 const ttlsMs = [0, 1, 10, 60, 400, 60_000];
 
 const summands = [
@@ -131,7 +131,7 @@ const summands = [
   { by: bytesOfKey('-0.5'), kind: 'decimal' },
 ] as const;
 
-/** Two keys written at one moment, if they are still as somebody may have seen them. */
+/** A transaction that sets two keys, with up to two random expectations. */
 const together = (
   random: Random,
   keys: readonly string[],

@@ -1,6 +1,4 @@
-/**
- * What the clients of a simulated cluster asked and were told, in the words of the table's model of linearizability.
- */
+/** Records the calls and results of simulated clients for the `table` linearizability model. */
 import {
   type Call,
   type CallId,
@@ -26,11 +24,11 @@ import { type Command, isTogether, type KeyCommand, type Outcome, partsOf, versi
 import { type KvMessage, type Message, textOfSession } from '../../shared/messages.js';
 import { isWrite } from '../../spec.js';
 
-/** What else is known of a request. */
+/** The optional details of a request. */
 interface AskedWith {
-  /** When it is given up; never by default. */
+  /** When the client gives up; never by default. */
   readonly deadlineMs?: number;
-  /** Of the ordered session that it is asked in. */
+  /** The sequence of its ordered session. */
   readonly sequence?: Sequence | undefined;
 }
 
@@ -40,12 +38,12 @@ const judgedPartsOf = (command: Command): readonly KeyCommand[] => {
   return partsOf(command).slice(isTogether(command) ? versionsIn(command).length : 0);
 };
 
-/** Of several commands at one moment. */
+/** Whether a transaction succeeded. */
 const tookPlace = (outcome: Outcome): boolean => outcome.tag === 'done' && outcome.done;
 
 /**
- * What is known of each part of a command that had this outcome; `undefined`: it never took place, or need not have.
- * Of several at one moment the model judges each key for itself.
+ * The result of each part of a command, or `undefined` if the part did not take effect or need not have. The model
+ * checks each key of a transaction separately.
  */
 const resultsOf = (command: Command, outcome: Outcome): readonly (Result | undefined)[] => {
   if (isOutOfMemory(command, outcome)) return [];
@@ -55,12 +53,12 @@ const resultsOf = (command: Command, outcome: Outcome): readonly (Result | undef
   return tookPlace(outcome) ? [...found, ...made] : judgedPartsOf(command).map(() => undefined);
 };
 
-/** A part of a command. What is read along with writes is read once. */
+/** One part of a command. A read inside a write executes only once, unlike a plain read. */
 const seen = (source: EndPoint, command: Command, part: KeyCommand): SeenOperation => ({
   ...{ source, call: callOf(part), looks: !isWrite(command) },
 });
 
-/** The requests under way of one ordered session and of those that follow it, in the order in which they were made. */
+/** The in-flight requests of an ordered session and its successors, in submission order. */
 export class Sequence {
   readonly #underWay: CallId[] = [];
 
@@ -68,7 +66,7 @@ export class Sequence {
     this.#underWay.push(id);
   }
 
-  /** The end of a request; those that were to be executed before it, and have not ended. */
+  /** Removes a finished request, and returns the earlier ones that are still in flight. */
   ended(id: CallId): readonly CallId[] {
     const at = this.#underWay.indexOf(id);
     if (at < 0) return [];
@@ -77,7 +75,7 @@ export class Sequence {
   }
 }
 
-/** Records the requests of clients, and those of strangers, whose replies nobody sees. */
+/** Records the requests of clients, and those of unauthorized senders, whose replies are not observed. */
 export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
   readonly #valueBytesMax: number;
   readonly #recorder: HistoryRecorder<Call, Result>;
@@ -91,10 +89,10 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
   }
 
   /**
-   * `lane`, which has nothing outstanding, sends `command` from `source` for the first time. In a `sequence` it may
-   * take effect only behind what was asked there before. The search judges each key for itself, and an order between
-   * keys is none of its words; but what was before a request that is answered has taken effect by then, and that each
-   * operation can say for itself. What is returned takes the outcome.
+   * Records that the idle `lane` first sends `command` from `source`. Returns a function that records the result.
+   *
+   * In a `sequence`, a request may take effect only after the earlier ones. The search checks each key separately, so
+   * it cannot express an order across keys. Instead, a reply marks all earlier requests as having taken effect by then.
    */
   asked(
     source: EndPoint,
@@ -133,7 +131,7 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
     }
     const { known, tag } = settlement.error;
     if (known === 'unknown') {
-      // What ends with its session, or with its client, may be executed until its own time is over.
+      // A request that ends with its session or client may still execute until its deadline.
       this.#recorder.gaveUp(id, deadlineMs * 1e6);
       if (deadlineMs <= this.#nowMs) this.#effects.gaveUp(id);
       return 'unknown';
@@ -144,7 +142,7 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
     return tag === 'KeyTooLong' || tag === 'ValueTooLarge' ? 'answered' : 'not executed';
   }
 
-  /** Somebody who ignores replies is about to send a request, once or often: it is executed once or never. */
+  /** Records a request from a client that ignores replies. However often it is sent, it executes at most once. */
   mayAsk(packet: Packet<Message<'request'>>, nowMs: number): void {
     this.#nowMs = nowMs;
     this.strangerSent(packet);
@@ -152,7 +150,7 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
 
   strangerSent({ source, message: m }: Packet<KvMessage>): void {
     if (m.tag !== 'request' || !isWrite(m.command)) return;
-    // Sent again, it is still executed at most once.
+    // A repeated write still executes at most once, so record it once.
     const calls = judgedPartsOf(m.command).map(callOf);
     const request = `${source} ${textOfSession(m.session)}#${m.seqno} ${JSON.stringify(calls)}`;
     if (this.#strangers.has(request)) return;
@@ -177,15 +175,15 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
   }
 
   /**
-   * Where all clocks run equally fast, what a client gave up happened before that, or never (README.md, "Why this is
-   * safe"). Clocks of hosts that jump ahead make requests older, which does no harm.
+   * With `evenClocks`, all clocks run at the same rate, so an abandoned request took effect before its deadline or
+   * never (README.md, "Why this is safe"). A host clock that jumps ahead only makes requests expire sooner.
    */
   judge(evenClocks: boolean): HistoryVerdict {
     for (const [id, place] of this.#effects.guesses(evenClocks)) this.#recorder.tookEffect(id, place);
     return judgeRecordedBy(tableModelOf(this.#valueBytesMax), this.#recorder, { inTime: evenClocks });
   }
 
-  /** A call for each part; a lane of its own for each but the first, since they are under way together. */
+  /** Records one call per part. Each needs its own lane, because they are concurrent. */
   #call(source: EndPoint, lane: string, command: Command): readonly CallId[] {
     return judgedPartsOf(command).map((part, i) => {
       const id = this.#recorder.call(i === 0 ? lane : `${lane}+${i}`, callOf(part));

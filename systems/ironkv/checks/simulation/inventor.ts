@@ -1,7 +1,4 @@
-/**
- * A client of IronKV that breaks the rules: it invents sessions, to let those of others expire (README.md,
- * "Misbehaving clients").
- */
+/** A faulty client that forges sessions to expire those of other clients (README.md, "Misbehaving clients"). */
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../../src/checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
@@ -11,28 +8,28 @@ import { bytesOfKey, type Command } from '../../shared/commands.js';
 import type { Parameters } from '../../shared/configuration.js';
 import { hostsMax, type KvMessage, type Message, opensMax, wireMax } from '../../shared/messages.js';
 
-/** How it behaves. */
+/** The session forger's settings. */
 export interface InventorHabits {
   readonly hosts: readonly EndPoint[];
-  /** Keys that it reads in order; writes go to one of its own, so that no client's history depends on them. */
+  /** The keys of its ordered reads. It writes only its own key, so that no client's history is affected. */
   readonly keys: readonly string[];
   readonly parameters: Pick<Parameters, 'sessionsMax' | 'sessionsAnnounced'>;
-  /** The time between two bursts, at most. */
+  /** The longest pause between two bursts. */
   readonly pauseMsMax: number;
   /** It invents only the highest session numbers: of all, or of the first announced block. */
   readonly inventsHighest?: boolean | undefined;
 }
 
-/** No client's key, and short enough for every cluster. */
+/** No other client uses this key, and it is short enough for every cluster. */
 const ownKey = 'misuse';
 
-/** Sessions of a burst, at most; a host that remembers more is not filled by one. */
+/** The maximum number of sessions in a burst. One burst cannot fill a larger session table. */
 const burstMax = 70;
 
 export class SessionInventor implements ClientProgram<KvMessage> {
   readonly #habits: InventorHabits;
   readonly #sent = new Map<string, Message<'request'>>();
-  /** By opener: the highest count that it was seen to give out. */
+  /** By opener: the highest session count that it was seen to issue. */
   readonly #seen: number[];
   #io: ClientIo<KvMessage> | undefined;
   #resting = false;
@@ -42,7 +39,7 @@ export class SessionInventor implements ClientProgram<KvMessage> {
     this.#seen = habits.hosts.map(() => 0);
   }
 
-  /** Nothing is owed to it. */
+  /** Always true, because the liveness check does not wait for this client. */
   get rests(): boolean {
     return true;
   }
@@ -52,7 +49,7 @@ export class SessionInventor implements ClientProgram<KvMessage> {
     io.after(io.random.between(0, this.#habits.pauseMsMax), () => this.#act(io));
   }
 
-  /** The end of the attack: from now on others must be answered. */
+  /** Ends the attack. From now on, other clients must get replies. */
   comeToRest(): void {
     this.#resting = true;
   }
@@ -63,7 +60,7 @@ export class SessionInventor implements ClientProgram<KvMessage> {
       this.#seen[opener] = Math.max(this.#seen[opener] ?? 0, count);
     }
     if (m.tag !== 'redirect' || this.#resting) return;
-    // Once: a range on its way would send it around.
+    // Follow only one redirect, because a range in transit would cause a loop.
     const name = `${m.session.number}.${m.session.nonce}`;
     const request = this.#sent.get(name);
     const host = this.#habits.hosts[m.host];
@@ -80,7 +77,7 @@ export class SessionInventor implements ClientProgram<KvMessage> {
     io.after(io.random.between(1, pauseMsMax), () => this.#act(io));
   }
 
-  /** So many sessions of one opener that a host which took them must let some expire. */
+  /** Sends one forged session, or enough with the same opener to force a host that accepts them to expire some. */
   #burst(io: ClientIo<KvMessage>): void {
     const { random } = io;
     const { hosts, keys, parameters } = this.#habits;
@@ -98,7 +95,7 @@ export class SessionInventor implements ClientProgram<KvMessage> {
     }
   }
 
-  /** A count: likely announced, just not, or the last ones of all. */
+  /** Picks a session count: near the maximum, the last of the first block, or shortly after the highest seen. */
   #invent(random: Random, opener: number): number {
     const { sessionsAnnounced } = this.#habits.parameters;
     const seen = this.#seen[opener] ?? 0;

@@ -1,7 +1,4 @@
-/**
- * Someone whose messages are well formed and whose habits are bad: what a client of IronKV with a bug, or a hostile
- * one, may do in its own sessions.
- */
+/** A buggy or hostile client that sends well-formed messages, but breaks the rules within its own sessions. */
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../../src/checks/simulator/simulated-system.js';
 import { natMax } from '../../../../src/spec/nat.js';
@@ -12,18 +9,14 @@ import { type KvMessage, type Message, type Session, wireMax } from '../../share
 import type { MachineParts } from './client.js';
 import type { MisuserHabits } from './steering.js';
 
-/**
- * What it does in a run, at most: each write may be executed without anybody knowing, which costs the checks of what
- * clients saw.
- */
+/** Limits per run. Each write has an unknown outcome, which makes the linearizability check more expensive. */
 const requestsMax = 40;
 const writesMax = 4;
 const sessionsMax = 3;
 
 /**
- * Opens sessions, then sends what no client should: a seqno for two requests, floors that pass what is outstanding or
- * go back, seqnos outside the window, ordered requests among others, and later ones where an earlier one was given up.
- * Nobody waits for what it is answered.
+ * Opens sessions, then breaks their rules. It reuses seqnos, moves floors backward or past pending requests, exceeds
+ * the window, mixes ordered and unordered requests, and continues past abandoned ones. It ignores the replies.
  */
 export class Misuser implements ClientProgram<KvMessage> {
   readonly #parts: MachineParts;
@@ -32,7 +25,7 @@ export class Misuser implements ClientProgram<KvMessage> {
   readonly #sessions: Session[] = [];
   readonly #ordered: boolean | undefined;
   #left: number;
-  /** The writes that it may have had executed. */
+  /** The writes that it has sent, which may have executed. */
   readonly #writes: Message<'request'>[] = [];
 
   constructor(parts: MachineParts, { sessionWindowMax, valueBytesMax }: Parameters, habits: MisuserHabits = {}) {
@@ -47,7 +40,7 @@ export class Misuser implements ClientProgram<KvMessage> {
     const act = (): void => {
       if (this.#left-- <= 0) return;
       const message = this.#next(io);
-      // Two owners may come to hear of one request.
+      // Two owners may receive the same request.
       for (const host of this.#parts.hosts) if (io.random.chance(0.7)) io.send(host, message);
       io.after(io.random.between(1, 60), act);
     };
@@ -64,7 +57,7 @@ export class Misuser implements ClientProgram<KvMessage> {
       return { tag: 'open', nonce: random.int(0, wireMax.nonce) };
     }
     const known = this.#writes.length > 0 && random.chance(0.4) ? random.pick(this.#writes) : undefined;
-    // Again, with another floor, or as if it had been ordered.
+    // Repeat a write with a new random floor and `ordered` flag.
     if (known !== undefined)
       return { ...known, floor: this.#floorFor(known.seqno, random), ordered: random.chance(0.3) };
     const command = this.#parts.nextCommand(random);
@@ -81,7 +74,7 @@ export class Misuser implements ClientProgram<KvMessage> {
     return request;
   }
 
-  /** What no host takes, though it looks short from outside. */
+  /** An oversized value nested in a `together`, which every host must refuse. */
   #tooLong(key: Uint8Array): Command {
     const value = new Uint8Array(this.#valueBytesMax + 1);
     return { tag: 'together', key, expected: [], commands: [{ tag: 'set', key, value, when: 'always' }] };

@@ -1,12 +1,10 @@
-/**
- * What is demanded of IronKV once the faults have healed (README.md, "Liveness"; IronFleet, SOSP 2015, section 5.2.4).
- */
+/** IronKV's liveness goal once the faults have healed (README.md, "Liveness"; IronFleet, SOSP 2015, section 5.2.4). */
 import type { Healed, Progress } from '../../../../src/checks/simulator/progress.js';
 import { answersTo, type Resting } from '../../../../src/checks/simulator/simulated-users.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { HostState } from '../../protocol/protocol.js';
 
-/** The peers that do not hear the host's bound, or of their own horizon there, or which hosts there are. */
+/** The peers that have not been sent this host's latest bound, its horizon for them, or its roster. */
 const unheard = ({ peers, bounds, horizons, index, roster }: HostState): readonly number[] =>
   [...peers]
     .filter(
@@ -16,10 +14,9 @@ const unheard = ({ peers, bounds, horizons, index, roster }: HostState): readonl
     .map(([i]) => i);
 
 /**
- * Every client and administrator is answered, all is announced, every message given to single delivery is acked, every
- * accepted move is done. The slowest way there: `resendMsMax` (400 ms drawn at most) passes before the first of several
- * bodies is sent again, of 200 pieces that travel one at a time; a client is redirected while a range travels. That is
- * below 2 s.
+ * The goal: all clients and administrators have replies, nothing is left to announce, all bodies are acked, and all
+ * accepted moves are done. In the worst case, a retransmission waits for `resendMsMax` (at most 400 ms here), 200
+ * pieces travel one at a time, and a client is redirected meanwhile. That takes less than 2 s.
  */
 export const answersAndDeliveries = (
   outside: readonly Resting[],

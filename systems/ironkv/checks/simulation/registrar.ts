@@ -1,6 +1,6 @@
 /**
- * An administrator of IronKV under simulation who lets hosts join and leave as long as the run lasts, and moves the
- * ranges of who leaves (README.md, "member").
+ * A simulated administrator that adds and removes hosts throughout a run, and moves the ranges of leaving hosts
+ * (README.md, "member").
  */
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../../src/checks/simulator/simulated-system.js';
@@ -9,14 +9,14 @@ import type { Packet } from '../../../../src/spec/packet.js';
 import { bytesOfKey } from '../../shared/commands.js';
 import type { HostEntry, KvMessage, MemberChange, Message } from '../../shared/messages.js';
 
-/** How it behaves. */
+/** The membership administrator's settings. */
 export interface RegistrarHabits {
   readonly bind: EndPoint;
-  /** All that run, whether or not they have joined. */
+  /** All running hosts, whether or not they have joined. */
   readonly hosts: readonly EndPoint[];
-  /** Hosts in whose processes there are clients: they stay. */
+  /** Hosts that are never removed, because clients depend on them. */
   readonly staying: readonly EndPoint[];
-  /** The time between two changes, at most. */
+  /** The longest pause between two changes. */
   readonly pauseMsMax: number;
 }
 
@@ -24,22 +24,22 @@ interface Change {
   readonly host: EndPoint;
   readonly change: MemberChange;
   tries: number;
-  /** Where to look for ranges of the leaver that are still its own. */
+  /** The key at which to continue looking for the leaving host's ranges. */
   from: Uint8Array;
-  /** The order for one of them. */
+  /** The pending command to move such a range. */
   shard: Message<'shard'> | undefined;
 }
 
-/** Changes that make no sense, as a part of all. */
+/** The share of changes that are deliberately invalid or redundant. */
 const senselessShare = 0.1;
 
-/** Changes on whose heels another one is ordered, once, as by a second administrator. */
+/** The share of changes that are immediately followed by another, as if from a second administrator. */
 const hastyShare = 0.3;
 
-/** Tries after which it looks again at what there is, unless a host is to leave: nobody else would see to that. */
+/** The attempts after which it abandons a change. It never abandons a leaving host, which would then be stuck. */
 const triesMax = 20;
 
-/** How far a list has come: it grows with each host that joins, begins to leave, or has left. */
+/** Orders rosters by age. The result grows whenever a host joins, starts to leave, or has left. */
 const progressOf = (hosts: readonly HostEntry[]): number =>
   hosts.reduce((sum, { standing }) => sum + 1 + ['member', 'leaving', 'left'].indexOf(standing), 0);
 
@@ -65,18 +65,18 @@ export class SimulatedRegistrar implements ClientProgram<KvMessage> {
     io.after(io.random.between(0, this.#habits.pauseMsMax), () => this.#look(io));
   }
 
-  /** Nothing new; who is leaving leaves. */
+  /** Starts no new changes, but finishes removing a leaving host. */
   comeToRest(): void {
     this.#resting = true;
   }
 
   get rests(): boolean {
-    // For good: an old order that comes late may let somebody leave again, and nobody is owed anything for it.
+    // This stays true: a delayed old command may start another removal, which the liveness check need not wait for.
     this.#rested ||= this.#resting && this.#change === undefined && this.#leaver === undefined;
     return this.#rested;
   }
 
-  /** In words, for evidence. */
+  /** Describes the pending change, for violation reports. */
   toString(): string {
     const { host, change } = this.#change ?? { host: this.#leaver, change: 'leave' };
     return `registrar ${this.#habits.bind} until ${host} is to ${change}`;
@@ -92,7 +92,7 @@ export class SimulatedRegistrar implements ClientProgram<KvMessage> {
     this.#end();
   }
 
-  /** Who is on the way out, as far as it is known. */
+  /** The leaving host in the newest known roster, if any. */
   get #leaver(): EndPoint | undefined {
     return this.#known.find(({ standing }) => standing === 'leaving')?.address;
   }
@@ -118,7 +118,7 @@ export class SimulatedRegistrar implements ClientProgram<KvMessage> {
     change.shard = { tag: 'shard', seqno: this.#seqno, lo: own.lo, hi: own.hi, recipient };
   }
 
-  /** Asks everyone who is there, then thinks of a change. */
+  /** Asks all hosts for the roster, then picks a change. */
   #look(io: ClientIo<KvMessage>): void {
     if (this.#change !== undefined || this.rests) return;
     for (const host of this.#habits.hosts) io.send(host, { tag: 'statusRequest', nonce: 0, from: bytesOfKey('') });
@@ -139,13 +139,13 @@ export class SimulatedRegistrar implements ClientProgram<KvMessage> {
     if (hasty !== undefined) this.#order(io, ...hasty);
   }
 
-  // The one that keeps the list may change at any moment: all are asked, and the others say that they do not.
+  // Sends to all hosts, because the keeper may change at any time. The others reply `NOT_KEEPER`.
   #order(io: ClientIo<KvMessage>, change: MemberChange, host: EndPoint): void {
     for (const target of this.#habits.hosts) io.send(target, { tag: 'member', host, key: '', change });
   }
 
   #draw(random: Random): readonly [MemberChange, EndPoint] | undefined {
-    // One order may have come late, and nobody else moves the ranges of who is to leave by it.
+    // A delayed command may have started a removal, and only this administrator drains leaving hosts.
     if (this.#leaver !== undefined) return ['leave', this.#leaver];
     if (this.#resting) return undefined;
     const { hosts, staying, bind } = this.#habits;

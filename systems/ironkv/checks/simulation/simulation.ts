@@ -1,6 +1,6 @@
 /**
- * IronKV under simulation: small clusters, clients with sessions, administrators who move ranges throughout, and what a
- * campaign must have reached.
+ * IronKV's simulation: small clusters, clients with sessions, administrators that keep moving ranges, and the coverage
+ * goals of a campaign.
  */
 
 import { arbitraryOf } from '../../../../src/checks/simulator/arbitrary.js';
@@ -74,7 +74,7 @@ const reachedByRequest = (t: Transition<KvTypes>): Goal | undefined => {
   const [answer] = t.sends;
   if (answer === undefined) {
     if (protocolVersionOf(command) > versionOf(t.before)) return undefined;
-    // Without an answer and without an entry: settled it cannot be.
+    // Without a session entry, an ignored request cannot be below the floor, so its session is unannounced.
     return t.before.sessions.has(textOfSession(session)) ? undefined : 'request of a session that is not announced';
   }
   switch (answer.message.tag) {
@@ -82,7 +82,7 @@ const reachedByRequest = (t: Transition<KvTypes>): Goal | undefined => {
       return 'redirect';
     case 'refused':
       if (answer.message.reason === 'SESSION_EXPIRED') return 'request of an expired session';
-      // Not one that only asks for the time.
+      // A request with `until` 0 only learns the host's time.
       if (answer.message.reason === 'TOO_LATE') return until > 0 ? 'request too late' : undefined;
       return answer.message.reason === 'OUT_OF_ORDER' ? 'request out of order' : undefined;
     case 'reply': {
@@ -115,7 +115,7 @@ const reachedByDelivery = ({ before, after, step }: Transition<KvTypes>): Goal |
   return before.sessions === after.sessions ? undefined : 'delivery accepted that tells of sessions';
 };
 
-/** Whether the next piece of the move waits for an ack although fewer are unacked than may be. */
+/** Whether the move's next piece is blocked by the limit on unacked bytes, rather than on unacked bodies. */
 const isHeldBack = ({ peers, constants }: HostState, { recipient }: Move): boolean => {
   const { deliveriesMax, deliveryBytesMax } = constants.configuration.parameters;
   const { sent = 0, acked = 0, unackedBytes = 0 } = peers.get(recipient) ?? {};
@@ -157,7 +157,7 @@ const reached = (t: Transition<KvTypes>): Goal | undefined => {
   }
 };
 
-/** With a rate given, users think as long as makes it so. */
+/** If a request rate is given, the think time is derived from it. */
 const thinkMsMaxOf = (
   machines: readonly number[],
   { rate }: DrawOptions,
@@ -168,13 +168,13 @@ const thinkMsMaxOf = (
   return rate === undefined ? drawNumber(random, thinkMsMax) : (2 * 1000 * sessions) / rate;
 };
 
-/** Clusters in which one client invents sessions, as a part of all. */
+/** The share of runs in which a client forges sessions. */
 const attackedShare = 0.3;
 
-/** Clusters in which hosts join and leave, as a part of all. */
+/** The share of runs in which hosts join and leave. */
 const changingShare = 0.6;
 
-/** Machines of clients that are like a gateway, as a part of all. */
+/** The share of client machines that act as gateways. */
 const gatewayShare = 0.3;
 
 const drawAdministrators = (
@@ -212,7 +212,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   const { keys, bounds } = drawKeys(random, steering);
   const { parameters } = constants;
   const history = new KvClientHistory(parameters.valueBytesMax);
-  // Where there are as many others, all founders may leave, and one join after that: clients know one that stays.
+  // With enough spares, all initial hosts may leave before another joins. Clients then need a spare that stays.
   const heirs = spares.length >= size ? spares.slice(0, 1) : [];
   const versions = options.holdVersion === 1 || steering.workload !== undefined ? undefined : new KeyVersions();
   const plainCommand = commandsOn(keys, parameters, steering);
@@ -249,7 +249,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
       ]
     : [];
   const all = [...hosts, ...spares];
-  // A client that rests while all hosts that it knows leave finds nobody: it is told of others where it asks.
+  // Keep one known host. Simulated clients learn hosts only from redirects, so an idle one could lose them all.
   const founder = random.pick(hosts);
   const staying = [heirs[0] ?? founder, ...clients.flatMap(({ beside }) => beside ?? [])];
   const registrars = changes
@@ -257,7 +257,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
     : [];
   const resting = [...clients, ...orderers, ...inventors, ...registrars];
   const progress = (healed: Healed<HostState>): Progress => answersAndDeliveries(resting, healed);
-  // Drawn last: they change nothing of the rest of a run.
+  // Drawn after the rest of the cluster, so that they do not change its draws.
   const sized = { ...constants, sizes: drawSizes(random) };
   const cluster = {
     constants: sized,
@@ -272,8 +272,8 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
 };
 
 /**
- * What `ironkeel simulate ironkv` runs. Hosts that crash take their keys with them: nothing wrong is said, but not
- * everything is answered.
+ * The system that `ironkeel simulate ironkv` runs. A crashed host's keys become unavailable, so with crashes it claims
+ * safety but not liveness.
  */
 export const ironkvSimulation: SimulatedSystem<KvTypes> = {
   definition: ironkvDefinition,

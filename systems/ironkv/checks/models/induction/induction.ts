@@ -1,8 +1,10 @@
 /**
- * IronKV's invariants on who holds which keys and on single delivery, as an inductive whole: one step of the protocol
- * from every state of a small domain that satisfies them, reachable or not. Two hosts, two keys (or none), three
- * ranges; every pair of maps, every pair of streams up to a bound, and every list of moves up to another. Acks are in
- * the network for all that was received; requests are left out, since only what moves keys is stated here.
+ * Checks that IronKV's ownership and stream invariants are inductive. It takes one protocol step from every state of a
+ * small domain that satisfies them, reachable or not.
+ *
+ * The domain has two hosts, two keys (or none), three ranges, every pair of maps, and all streams and lists of moves up
+ * to given bounds. The network has an ack for every received body. Client requests are omitted, because they move no
+ * keys.
  */
 
 import { type InductionResult, judgeInduction, type StateProperty } from '../../../../../src/checks/explorer/index.js';
@@ -44,7 +46,7 @@ const ranges: readonly Range[] = [
 
 const bytesOf = ({ lo, hi }: Range) => ({ lo: bytesOfKey(lo), hi: hi === null ? null : bytesOfKey(hi) });
 
-/** Who gave the orders of the moves that are under way. */
+/** The administrator that requested the moves already in progress. */
 const earlier = endPoint('10.0.1.1:9000');
 
 const orderOf = (source: EndPoint, from: number, seqno: number, range: Range): Packet<KvMessage> => {
@@ -56,10 +58,7 @@ const orderOf = (source: EndPoint, from: number, seqno: number, range: Range): P
   };
 };
 
-/**
- * An order for each range of each host, and one to take all back, each of somebody else, so that none overtakes
- * another.
- */
+/** For each host, a `shard` per range and a `takeBack`. Each has its own sender, so that none supersedes another. */
 const orders = [0, 1].flatMap((from): readonly Packet<KvMessage>[] => [
   ...ranges.map((range, i) => orderOf(endPoint(`10.0.1.${2 + 3 * from + i}:9000`), from, 1, range)),
   {
@@ -105,7 +104,7 @@ const streamsOf = (max: number): readonly Stream[] =>
     ),
   );
 
-/** Who owns the keys below b, and from there on. */
+/** Every assignment of owners to the keys below b and from b on. */
 const mapsOf: readonly (readonly MapEntry[])[] = [
   [{ lo: '', host: 0 }],
   [{ lo: '', host: 1 }],
@@ -170,7 +169,7 @@ const packetsOf = (from: number, { bodies, received }: Stream): readonly Packet<
   ];
 };
 
-/** Whether each key is claimed once: what most of the domain breaks. */
+/** Whether each key is claimed exactly once. This filters out most of the domain early. */
 const claimedOnce = (maps: readonly (readonly MapEntry[])[], streams: readonly Stream[]): boolean =>
   ['a', 'b'].every((key) => {
     const owned = maps.filter((map, i) => map.findLast(({ lo }) => lo <= key)?.host === i).length;
@@ -206,10 +205,7 @@ function* domain(streamMax: number, movesMax: number): Iterable<KvState> {
         }
 }
 
-/**
- * Judges all invariants, or all but one, over streams of at most `streamMax` bodies and at most `movesMax` moves of a
- * host.
- */
+/** Checks all invariants except `without`, with up to `streamMax` bodies per stream and `movesMax` moves per host. */
 export const ironkvInduction = (movesMax: number, streamMax: number, without?: string): InductionResult => {
   const model = protocolModel({
     name: `who holds which keys in ironkv (${movesMax} moves, ${streamMax} bodies of a stream)`,
