@@ -19,7 +19,7 @@ import { ironkv as system } from './system.js';
 export const ironkv: typeof system & DefinitionMembers<KvTypes> = withDefinitionMembers(system, ironkvDefinition);
 
 /**
- * What the judge of a host needs.
+ * The refinement that a host's judge checks.
  * @deprecated Use `ironkvDefinition.refinement`.
  */
 export const ironkvRefinement: HostRefinement<KvTypes> = ironkvDefinition.refinement;

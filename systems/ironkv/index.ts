@@ -1,4 +1,4 @@
-/** IronKV's public doors. */
+/** `ironkeel/systems/ironkv`: IronKV's public entry point. */
 
 export { callOf, resultOf } from '../../src/key-value/recorded.js';
 export { groupAddress } from '../../src/spec/groups.js';

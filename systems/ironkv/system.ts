@@ -1,4 +1,4 @@
-/** IronKV as one value: what the command line, the checks and its tests are made from. */
+/** IronKV's system definition, from which the command line, the checks and the tests are built. */
 import { defineSystem } from '../../src/system/define-system.js';
 import { entry, hosts } from '../../src/system/exploration-entry.js';
 import { plainIronkv } from './checks/plain-constants.js';
@@ -9,7 +9,7 @@ import { parameterTable } from './shared/configuration.js';
 import { kvSchema } from './shared/messages.js';
 import { said } from './shared/said.js';
 
-/** A hash table spread over hosts, whose ranges move between them. */
+/** A sharded hash table whose key ranges can move between hosts. */
 export const ironkv = defineSystem({
   ...ironkvNodes,
   schema: kvSchema,
