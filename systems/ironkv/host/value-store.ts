@@ -1,8 +1,7 @@
 /**
- * The memory of values. What a message carries is a view of the message's bytes, of which one kept value would keep
- * all, so the table gets copies. Small ones share slabs: with an `ArrayBuffer` for each of a million values the
- * collector's pauses are several times as long, and a write costs about twice as much. A small value keeps at most one
- * slab alive.
+ * Allocates stored values. A value from a message is a view that would keep the whole message alive, so the table gets
+ * a copy. Small copies share slabs: with one `ArrayBuffer` for each of a million values, garbage collection pauses are
+ * several times longer, and a write costs about twice as much. A small value keeps at most one slab alive.
  */
 
 import { mayReplaceSlab } from '../../../src/key-value/slabs.js';
@@ -19,7 +18,7 @@ export class ValueStore {
     this.#slab = new ArrayBuffer(sizes.slabBytes);
   }
 
-  /** A copy, which nobody changes. */
+  /** Returns a copy of `value`, which must not be modified. */
   copy(value: Uint8Array): Uint8Array {
     const { length } = value;
     const { slabBytes, slabValueBytesMax } = this.#sizes;

@@ -2,7 +2,7 @@
 import type { NumberChoice } from '../../../../src/checks/simulator/steering.js';
 import type { SessionHabits } from './client.js';
 
-/** What a plant's `hunt.systemOptions` may hold. */
+/** The allowed fields of a plant's `hunt.systemOptions`. */
 export type KvSteering = {
   /** The number of client machines. */
   readonly machines?: number;
