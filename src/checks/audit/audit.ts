@@ -20,18 +20,18 @@ import type { LaneEnd, Start } from './restarts.js';
 import { type AuditedStep, StepJudge } from './step-judge.js';
 import { explainStuck, type LaneViolation } from './stuck.js';
 
-/** A violation, and where it is. */
+/** A violation and its location in the journals. */
 export interface AuditFound extends Violation {
-  /** Its id; `cluster` for what no single step shows. */
+  /** The node's ID, or `cluster` if no single node is responsible. */
   readonly node: string;
-  /** 0 where it is no step's. */
+  /** 0 if the violation belongs to no step. */
   readonly step: number;
   readonly file: string;
-  /** The step in words. */
+  /** The step, formatted for display. */
   readonly shown: ShownStep | undefined;
 }
 
-/** What was read of one process of a node. */
+/** A summary of the journal of one node process. */
 export interface AuditedNode {
   readonly node: string;
   readonly incarnation: number;
@@ -40,12 +40,12 @@ export interface AuditedNode {
   readonly end: LaneEnd;
 }
 
-/** What an audit came to. */
+/** The result of an audit. */
 export interface AuditReport {
   readonly found: AuditFound | undefined;
-  /** Why it is not known whether all is well, in sentences; empty where it is known. */
+  /** The reasons why the audit is inconclusive. Empty if it has a verdict. */
   readonly open: readonly string[];
-  /** What a reader should know besides. */
+  /** Additional remarks, such as a missing journal. */
   readonly notes: readonly string[];
   readonly nodes: readonly AuditedNode[];
   readonly events: number;
@@ -61,16 +61,19 @@ export interface AuditReport {
   readonly packets: number;
 }
 
-/** An audit under way, its system's types hidden. */
+/** A type-erased audit in progress. */
 export interface RunningAudit {
-  /** Judges up to `steps` more steps. `more`: there may be others at once; `dry`: not before the journals grow. */
+  /**
+   * Checks up to `steps` more steps. Returns `more` if others may be ready, `dry` if the journals must grow first, or
+   * `found` after a violation.
+   */
   advance(steps: number): 'more' | 'dry' | 'found';
-  /** Looks at the files again. */
+  /** Checks the files for new records. */
   refresh(): void;
   /** Whether every journal has come to its end. */
   complete(): boolean;
   readonly events: number;
-  /** The end: explains what could not be judged. Closes the files; nothing may be asked afterwards. */
+  /** Closes the files and returns the report. The audit cannot be used afterwards. */
   conclude(): AuditReport;
 }
 
@@ -84,10 +87,7 @@ export interface AuditOptions {
   readonly onStep?: (step: AuditedStep) => void;
 }
 
-/**
- * Events after which what is not needed is forgotten, if no check of the whole cluster came before: a step may hold
- * many requests.
- */
+/** Prune the history after this many events even if no full check is due, since one step may hold many requests. */
 const forgetEvents = 20_000;
 
 const writerOf = ({ nodes, node }: JournalHeader): EndPoint =>
@@ -104,7 +104,7 @@ class Audit<T extends SystemTypes> implements RunningAudit {
   #turn = 0;
   #steps = 0;
   #events = 0;
-  /** Events when something was last forgotten. */
+  /** The event count at the last pruning. */
   #eventsForgotten = 0;
   #hasForgotten = false;
 
@@ -214,7 +214,7 @@ class Audit<T extends SystemTypes> implements RunningAudit {
     this.#events += events.length;
   }
 
-  /** The whole cluster, as it stands between two steps. */
+  /** Checks the whole cluster from scratch, then prunes the history. */
   #full(): void {
     const violation = this.#judge.full();
     if (violation !== undefined) this.#found = { lane: undefined, record: undefined, violation };
@@ -299,10 +299,10 @@ class Audit<T extends SystemTypes> implements RunningAudit {
   }
 }
 
-/** The audits of a system, its types hidden. */
+/** A type-erased factory for a system's audits. */
 export interface Audits {
   readonly system: string;
-  /** Opens the files. `Left`: the journals' cluster is none of this system; one sentence for each mistake. */
+  /** Opens the files. `Left` lists the errors if the journals' cluster configuration is invalid for this system. */
   readonly open: (journals: ClusterJournals, options: AuditOptions) => E.Either<readonly string[], RunningAudit>;
 }
 

@@ -1,10 +1,10 @@
-/** What a system adds to be audited. */
+/** The interface that a system implements for audits. */
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { ModelOf, SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 
-/** What an audited cluster holds that may be forgotten in part. */
+/** The audit state that a system may prune. */
 export interface Retained<T extends SystemTypes> {
   readonly history: T['history'];
   readonly spec: T['spec'];
@@ -12,24 +12,21 @@ export interface Retained<T extends SystemTypes> {
   readonly hosts: ReadonlyMap<EndPoint, T['state']>;
   /** Hosts that take no further step. */
   readonly ended: ReadonlySet<EndPoint>;
-  /**
-   * Of the packets of those who are no nodes, keeps for the spec those that are `needed`; all the others, until they
-   * are received again, it sees no more.
-   */
+  /** Keeps only the `needed` client packets. The spec no longer sees the others, unless they are received again. */
   readonly keepFromOutside: (needed: (packet: Packet<T['message']>) => boolean) => void;
 }
 
-/** What an audit needs to know of a system. It owns whatever it is handed by it. */
+/** Describes a system to the audit. The audit takes ownership of the values that it returns. */
 export interface AuditedSystem<T extends SystemTypes> {
   readonly definition: SystemDefinition<T>;
   readonly model: (constants: T['constants']) => ModelOf<T>;
-  /** The kinds of messages that someone who is no node may send. */
+  /** The message tags that senders outside the cluster may use. */
   readonly clientMessages: readonly T['message']['tag'][];
   /** How many requests of clients a step of the service answers, for the comparison with what clients recorded. */
   readonly requestsIn: (step: T['specStep']) => number;
   /**
-   * Takes out of the history (in place) what no invariant will look at again, whatever the running hosts do next, and
-   * gives the service's state without what no reply will need again. Without it, memory follows the journals.
+   * Prunes the history in place, and returns the pruned spec state. It must keep everything that a later invariant or
+   * reply could need, whatever the running hosts do. Without it, memory grows with the journals.
    */
   readonly forget?: (retained: Retained<T>) => T['spec'];
 }

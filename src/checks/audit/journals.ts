@@ -21,13 +21,13 @@ export interface NodeJournal {
 
 /** The journals of one cluster, and the recorded histories of clients that lie beside them. */
 export interface ClusterJournals {
-  /** With the nodes that any of them names. */
+  /** A header that lists every node named in any of the journals. */
   readonly cluster: JournalHeader;
   readonly nodes: readonly NodeJournal[];
   readonly histories: readonly string[];
 }
 
-/** Why there is nothing to audit: what the operator should mend, or a journal that was altered. */
+/** Why an audit cannot start: invalid input, or an altered journal. */
 export type Unauditable =
   | { readonly tag: 'mistakes'; readonly sentences: readonly string[] }
   | { readonly tag: 'violation'; readonly violation: Violation };
@@ -76,7 +76,7 @@ const readFiles = (paths: readonly string[]): E.Either<Unauditable, readonly Fou
   return alone === undefined ? E.right(found) : mistake(`${alone} cannot be audited: its header is cut off.`);
 };
 
-/** A node that began before another joined does not name it. */
+/** Compares only the founding members, because a journal does not list nodes that joined later. */
 const digestAtBirth = (header: JournalHeader): string =>
   commonDigest({
     ...header,

@@ -16,7 +16,7 @@ export interface Need {
   readonly digest: DigestPair;
 }
 
-/** A step, and where it was read. */
+/** A step and its source file. */
 export interface ReadStep<W> {
   readonly record: StepRecord<W>;
   readonly path: string;
@@ -26,11 +26,11 @@ export interface ReadStep<W> {
 /** A step that may be the next of its node, and the packets of members that it waits for. */
 export interface Head<W> extends ReadStep<W> {
   readonly needs: readonly Need[];
-  /** Of `needs`, how many were found. */
+  /** The number of leading `needs` that are known to have been sent. */
   met: number;
 }
 
-/** What a lane reads, and whom it tells. */
+/** A lane's input and callbacks. */
 export interface LaneParts<M extends Tagged> {
   readonly journal: NodeJournal;
   readonly me: EndPoint;
@@ -67,7 +67,7 @@ export class Lane<M extends Tagged, W> {
   #fault: Violation | undefined;
   #unjudged: string | undefined;
   #hasLostState = false;
-  /** Incarnations that `onStart` was told of, or that were skipped because they took no step. */
+  /** The number of incarnations that were passed to `onStart`, or skipped because they took no step. */
   #started = 0;
   #undone = 0;
 
@@ -79,7 +79,7 @@ export class Lane<M extends Tagged, W> {
     this.#reader = this.#open(parts.journal);
   }
 
-  /** Of the incarnation that is being read. */
+  /** How the journal of the current incarnation ends. */
   get end(): LaneEnd {
     return this.#current.end;
   }
@@ -102,7 +102,7 @@ export class Lane<M extends Tagged, W> {
     return headers.slice(1).some((header, i) => mayHaveLostState(headers[i] as JournalHeader, header));
   }
 
-  /** What is wrong with the journal itself, or with a recovery. */
+  /** A violation in the journal itself, or in a recovery. */
   get fault(): Violation | undefined {
     return this.#fault;
   }
@@ -127,7 +127,7 @@ export class Lane<M extends Tagged, W> {
     return this.#undone;
   }
 
-  /** Asks the files again for more, where they had none. */
+  /** Checks for new records and new journals. */
   refresh(): void {
     if (this.#fault !== undefined || this.#unjudged !== undefined) return;
     const last = this.#later.at(-1);
@@ -149,7 +149,7 @@ export class Lane<M extends Tagged, W> {
     return true;
   }
 
-  /** The next step; none where the journal has none, for now or for ever. */
+  /** The next step, or `undefined` if the journal currently has no more. */
   head(): Head<W> | undefined {
     while (this.#head === undefined && (this.#due.length > 0 || !this.#dry)) this.#pull();
     return this.#head;

@@ -1,4 +1,4 @@
-/** What the protocol would have done in the place of a step that it does not allow. */
+/** Explains a refused step by showing the closest step that the protocol allows. */
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { HostRefinement } from '../../refinement/host/host-refinement.js';
 import type { HostTypes } from '../../refinement/system-types.js';
@@ -18,10 +18,7 @@ const shown = (items: readonly unknown[]): readonly string[] => {
   return items.length > itemsMax ? [...texts, `and ${items.length - itemsMax} more`] : texts;
 };
 
-/**
- * The longest beginning of what the host says that it did which the protocol allows, and the packets that this sends:
- * the nearest allowed step has these protocol steps and releases these packets.
- */
+/** The longest prefix of the host's recorded actions that the protocol allows, and the packets that it sends. */
 export const nearestAllowedStep = <T extends HostTypes>(
   { protocol, codec, witness }: HostRefinement<T>,
   me: EndPoint,

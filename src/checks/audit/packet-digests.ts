@@ -1,6 +1,6 @@
 /**
- * The packets ever sent as 64-bit digests, so that an audit's memory hardly grows with its journals: about 16 bytes a
- * packet. What was sent may be received at any later time, so none of them can be forgotten.
+ * Stores all sent packets as 64-bit digests, about 16 bytes each, to keep an audit's memory small. No digest can be
+ * dropped, because a packet may be received at any later time.
  */
 import { hash } from 'node:crypto';
 import { listed, SentPackets } from '../../protocol/sent-packets.js';
@@ -11,7 +11,7 @@ import type { Packet } from '../../spec/packet.js';
 
 const slotsMin = 1024;
 
-/** More than this part of the slots is never used. */
+/** The maximum load factor. */
 const loadMax = 0.6;
 
 /** A set of pairs of 32-bit numbers. */
@@ -40,7 +40,7 @@ export class DigestSet {
     return true;
   }
 
-  /** Where the pair is, or the empty slot where it belongs. A pair of zeros is an empty slot, and no member. */
+  /** The pair's slot, or the empty slot for it. Two zeros mark an empty slot, so that pair cannot be stored. */
   #find(high: number, low: number): number {
     const mask = this.#high.length - 1;
     let at = low & mask;
@@ -83,13 +83,12 @@ const word = (text: string, at: number): number =>
     text.charCodeAt(at + 3)) >>>
   0;
 
-/** Links that are remembered before all are forgotten: every client makes some. */
+/** The link cache is cleared at this size, since every client adds links. */
 const linksMax = 100_000;
 
 /**
- * The packets of an audited cluster. It knows of each whether it was sent, and keeps none of a member: what invariants
- * state of single packets is checked when they are sent. Those of others it keeps until they are dropped, since the
- * spec asks what its clients sent.
+ * The packets of an audited cluster. Members' packets are kept only as digests, because per-packet invariants are
+ * checked at send time. Client packets are kept whole until pruned, because the spec reads them.
  */
 export class DigestedPackets<M extends Tagged> extends SentPackets<M> {
   readonly #encode: (message: M) => Uint8Array;
@@ -97,7 +96,7 @@ export class DigestedPackets<M extends Tagged> extends SentPackets<M> {
   readonly #digests = new DigestSet();
   /** By source. */
   readonly #fromOutside = new Map<EndPoint, Packet<M>[]>();
-  /** What a pair of end points adds to the digest of a message, by source and target. */
+  /** Each link's contribution to a packet's digest, by source and target. */
   readonly #links = new Map<EndPoint, Map<EndPoint, DigestPair>>();
   #linkCount = 0;
   /** Digests of bytes of the step that is judged now, as far as they are known. */
@@ -117,7 +116,7 @@ export class DigestedPackets<M extends Tagged> extends SentPackets<M> {
     return this.#digests.size;
   }
 
-  /** True if the packet is new; of somebody who is no member, if it was dropped as well, since he sends it again. */
+  /** Returns true if the packet is new, or is a pruned client packet that was received again. */
   override add(packet: Packet<M>): boolean {
     const { source, target, message } = packet;
     this.#link(source, target, this.#ofMessage(message));
@@ -137,7 +136,7 @@ export class DigestedPackets<M extends Tagged> extends SentPackets<M> {
     return [];
   }
 
-  /** None of a member; of others those that were not dropped since they were last received. */
+  /** The unpruned packets from a client. Always empty for a member. */
   override from(source: EndPoint): readonly Packet<M>[] {
     return this.#fromOutside.get(source) ?? [];
   }

@@ -7,12 +7,12 @@ import type { JournalHeader, WalStep } from '../../host/journal/index.js';
 import type { Violation } from '../../spec/check.js';
 
 /**
- * What the end of a journal says: nothing yet, since it was not read so far; there is none; the node ended by itself;
- * or the last bytes are no whole block.
+ * How a journal ends. `unread`: the end was not reached yet. `open`: there is no end record. `complete`: the node
+ * closed the journal. `torn`: the last block is incomplete.
  */
 export type LaneEnd = 'unread' | 'open' | 'complete' | 'torn';
 
-/** What is known so far of the journal of one process. */
+/** The journal of one process, as far as it has been read. */
 export interface Incarnation {
   readonly header: JournalHeader;
   /** Its first file. */

@@ -1,10 +1,10 @@
 /**
- * Large messages that were decoded lately, by the digest of their bytes. A message travels from one node to several,
- * and many nodes send the same one; decoded once, it also equals itself at a glance. Messages are never written to.
+ * Caches large decoded messages by digest, since the same message appears in several journals. Sharing one object also
+ * makes equality checks fast. Messages are immutable.
  */
 import type { DigestPair } from './packet-digests.js';
 
-/** Smaller messages are decoded faster than they are found. */
+/** Smaller messages are faster to decode than to look up. */
 export const sharedBytesMin = 256;
 
 /** Bytes of the messages of one generation: those of the last two are kept. */

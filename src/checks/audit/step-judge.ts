@@ -34,7 +34,6 @@ export interface AuditedStep {
   readonly spec?: { readonly before: unknown; readonly after: unknown };
 }
 
-/** What the judge works on. */
 export interface StepJudgeParts<T extends SystemTypes> {
   readonly system: AuditedSystem<T>;
   readonly constants: T['constants'];
@@ -94,7 +93,7 @@ export class StepJudge<T extends SystemTypes> {
     return this.#stepsRefined;
   }
 
-  /** Of these, the steps that passed the checks of the whole cluster too. */
+  /** Refined steps that also passed the cluster-wide checks. */
   get stepsChecked(): number {
     return this.#stepsChecked;
   }
@@ -200,7 +199,7 @@ export class StepJudge<T extends SystemTypes> {
     return undefined;
   }
 
-  /** A client's packet was sent some time before: right before is as good, since nobody else can tell. */
+  /** Treats a client's packet as sent just before it is received. No host can observe the real send time. */
   #fromOutside(packet: Packet<T['message']>): Violation | undefined {
     if (!this.#parts.system.clientMessages.includes(packet.message.tag)) {
       const rule = 'a sender outside the cluster sends only client messages';

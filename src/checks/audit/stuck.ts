@@ -1,7 +1,6 @@
 /**
- * Why a merge cannot go on: a step waits for a packet that no released step sent so far. It is sent later, by a step
- * that waits for this one (a cycle); or nowhere in a complete journal; or nowhere in a journal whose end is missing
- * (docs/audit.md).
+ * Explains a stuck merge, in which a step needs a packet that no released step has sent. Either the sends form a causal
+ * cycle, or the sender's complete journal lacks the packet, or that journal is incomplete (docs/audit.md).
  */
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
@@ -19,14 +18,13 @@ export interface LaneViolation<M extends Tagged, W> {
   readonly violation: Violation;
 }
 
-/** What is known about a merge that stands still. */
+/** The diagnosis of a stuck merge. */
 export interface Explanation<M extends Tagged, W> {
   readonly found: LaneViolation<M, W> | undefined;
-  /** Why the rest is not known, in sentences. */
+  /** The reasons why the rest could not be checked. */
   readonly open: readonly string[];
 }
 
-/** What the explanation needs. */
 export interface StuckParts<M extends Tagged, W> {
   readonly lanes: readonly Lane<M, W>[];
   readonly nameOf: (host: EndPoint) => string;
@@ -49,7 +47,7 @@ const keyOf = (source: EndPoint, target: EndPoint, { high, low }: DigestPair): s
 const wantedBy = <M extends Tagged, W>({ lane, need }: Waiting<M, W>): string =>
   keyOf(need.source, lane.me, need.digest);
 
-/** Where a packet that somebody waits for is sent: read on in the journals whose next step waits. */
+/** Reads ahead in the blocked journals to find the steps that send the awaited packets. */
 class Later<M extends Tagged, W> {
   readonly #parts: StuckParts<M, W>;
   readonly #wanted: Set<string>;
@@ -63,7 +61,7 @@ class Later<M extends Tagged, W> {
     this.#targets = new Set(waiting.map(({ lane }) => lane.me));
   }
 
-  /** Reads the rest of a journal. What is wrong with a host shows even where the order between hosts is not known. */
+  /** Reads the rest of a journal. Host refinement is still checked, because it needs no order between hosts. */
   read(lane: Lane<M, W>): void {
     let refined = true;
     for (let head = lane.head(); head !== undefined; head = lane.head()) {

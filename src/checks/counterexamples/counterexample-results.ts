@@ -1,4 +1,4 @@
-/** What making a counterexample, running it again and looking at it come to. */
+/** The results of creating, replaying and displaying a counterexample. */
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import { isSameRule } from '../../refinement/renamed-rules.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
@@ -10,50 +10,46 @@ import type { DrawnCluster } from './recorder.js';
 import type { ExecutedStep, FoundInSchedule } from './scheduled-run.js';
 import type { SearchLimits } from './search.js';
 
-/** How a counterexample is to be made. */
+/** Options for creating a counterexample. */
 export interface MakeOptions {
   readonly plant: string | undefined;
-  /** None for one that is kept as it was found. */
+  /** The limits for shrinking; `undefined` to skip it. */
   readonly shrink: SearchLimits | undefined;
 }
 
-/** A counterexample, and how it came about. */
+/** A new counterexample, with statistics on its shrinking. */
 export interface Made {
   readonly counterexample: Counterexample;
   /** Steps and receives of the run, and of the counterexample. */
   readonly recorded: { readonly steps: number; readonly receives: number };
   readonly kept: { readonly steps: number; readonly receives: number };
   readonly attempts: number;
-  /** False where the search for a smaller one met a limit. */
+  /** Whether shrinking ran to completion. */
   readonly minimal: boolean;
   /** For a whole run: the host steps before the faults healed. */
   readonly healedAfter: number | undefined;
-  /**
-   * False where the same steps did not lead to the same things twice: a host's step depends on more than it is given.
-   */
+  /** False if repeating the steps gave different results: a host depends on something other than its input. */
   readonly deterministic: boolean;
 }
 
-/** What running a counterexample again came to. */
+/** The result of replaying a counterexample. */
 export interface ReplayedCounterexample {
   readonly found: Pick<FoundInSchedule, 'check' | 'code' | 'rule' | 'evidence' | 'node'> | undefined;
   readonly steps: number;
   readonly traceHash: string;
-  /** Hash and violation are those of the file. */
+  /** Whether the trace hash and the violation match the file. */
   readonly same: boolean;
-  /** The step, from 1, at which two executions of the one schedule parted; none where they agree. */
+  /** The one-based step at which two executions diverged; `undefined` if they agree. */
   readonly partedAt: number | undefined;
 }
 
-/**
- * A step of an executed counterexample, with the system's types hidden; states without what the constants give back.
- */
+/** A type-erased step of an executed counterexample. Its states omit the constants. */
 export interface ShownExecutedStep extends ExecutedStep<SystemTypes> {
   /** The step was read from a file and not executed, so only its clock and its receives are known. */
   readonly recordedOnly?: true;
 }
 
-/** Where the steps shown stand in a whole run. */
+/** The position of the displayed steps within a whole run. */
 export interface ShownWindow {
   /** Steps of hosts and clients before the first one shown. */
   readonly leftOut: number;
@@ -63,7 +59,7 @@ export interface ShownWindow {
   readonly lastChanges?: readonly { readonly number: number; readonly step: ShownExecutedStep }[];
 }
 
-/** An executed counterexample, to look at. */
+/** An executed counterexample, ready for display. */
 export interface ShownExecution {
   readonly system: string;
   readonly hosts: readonly EndPoint[];
@@ -76,7 +72,7 @@ export interface ShownExecution {
   readonly found: FoundInSchedule | undefined;
   /** Nothing was executed: there are no states, actions or sends. */
   readonly recordedOnly?: true;
-  /** The message of a packet's bytes; none for bytes that are no message. */
+  /** Decodes a packet. Returns `undefined` for invalid bytes. */
   readonly decode: (bytes: Uint8Array) => Tagged | undefined;
 }
 
@@ -88,10 +84,7 @@ export const isSame = (found: ReplayedCounterexample['found'], { violation }: Co
   isSameRule(found.rule, violation.rule) &&
   found.node === violation.node;
 
-/**
- * Steps as people see them, in states without what the constants give back; `before`: the states of hosts that stepped
- * earlier.
- */
+/** Prepares steps for display by stripping the constants. `before` has the states of hosts that stepped earlier. */
 export const shownIn = <T extends SystemTypes>(
   { definition, model }: SimulatedSystem<T>,
   { constants, hosts }: DrawnCluster<T['constants']>,

@@ -61,7 +61,7 @@ const body = t.type({
       tier: t.literal('light'),
       changes: t.boolean,
       handOvers: t.boolean,
-      /** Of a whole run: whether sends that are marked as settled left before their step was on disk. */
+      /** For a whole run: whether sends marked as settled could leave before their step was durable. */
       settledSends: t.boolean,
       systemOptions: t.UnknownRecord,
       protocolVersion: wholeNumber(1),
@@ -72,7 +72,7 @@ const body = t.type({
       ),
     }),
   ]),
-  /** The constants; null where the run's seed draws them again. */
+  /** The constants, or null if they are regenerated from the seed. */
   cluster: nullable(
     t.intersection([
       t.type({
@@ -84,8 +84,8 @@ const body = t.type({
     ]),
   ),
   /**
-   * The steps, those of clients included where their history is judged; null where the whole run is the counterexample,
-   * such as one without progress.
+   * The steps, including the clients' if their history is checked. Null if the whole run is the counterexample, as for
+   * a liveness violation.
    */
   schedule: nullable(t.array(scheduledStep)),
   violation: t.type({
@@ -98,7 +98,7 @@ const body = t.type({
   traceHash: t.string,
 });
 
-/** What a file holds, but for its digest. */
+/** The contents of a counterexample file, without its digest. */
 export type Counterexample = t.TypeOf<typeof body>;
 
 const digestOf = (counterexample: Counterexample): string =>
@@ -132,7 +132,7 @@ const sorted = (value: unknown): unknown => {
   );
 };
 
-/** Whether a parsed file says of itself that it is a counterexample, of whatever version. */
+/** Whether a parsed file declares the counterexample format, in any version. */
 export const isCounterexample = (parsed: unknown): boolean =>
   typeof parsed === 'object' && parsed !== null && 'format' in parsed && parsed.format === counterexampleFormat;
 

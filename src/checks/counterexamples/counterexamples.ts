@@ -1,4 +1,4 @@
-/** What can be done with a system's counterexamples: find and shrink, run again, look at. */
+/** Creates, shrinks, replays and displays a system's counterexamples. */
 import { moduleStepRefused } from '../../refinement/cluster/proved-module.js';
 import { clusterIn } from '../../refinement/definition.js';
 import { E } from '../../spec/prelude.js';
@@ -47,11 +47,14 @@ export interface Counterexamples {
   make(run: RunOptions, options: MakeOptions): Promise<E.Either<string, Made>>;
   /** `Left`: why the file does not fit the system. */
   replay(file: Counterexample): Promise<E.Either<string, ReplayedCounterexample>>;
-  /** `Left`: why there is nothing to look at. */
+  /** Executes the file for display. `Left` explains a failure. */
   show(file: Counterexample): Promise<E.Either<string, ShownExecution>>;
 }
 
-/** The counterexamples of a system. Without `plain` its clusters are drawn again from a seed, and never lose a host. */
+/**
+ * The counterexamples of a system. Without `plain`, clusters are regenerated from the seed, and shrinking a schedule
+ * cannot remove hosts.
+ */
 export const counterexamplesOf = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   plain?: PlainConstants<T['constants']>,
@@ -60,7 +63,7 @@ export const counterexamplesOf = <T extends SystemTypes>(
 /** A counterexample that was not shrunk shows the host's state only in this many of its last steps. */
 const stepsWithSidesMax = 500;
 
-/** What a file with a schedule says. */
+/** The decoded schedule of a file. */
 interface ReadSchedule<C> {
   readonly cluster: DrawnCluster<C>;
   readonly schedule: Schedule;
@@ -93,14 +96,14 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const system = await this.#systemFor(found.code);
     const execution = execute(system, cluster, schedule, { clients });
     const shows = execution.found?.code === found.code && execution.found.rule === found.rule;
-    // The clients of a schedule are not the run's own: what they make of it counts only where every step is the same.
+    // A schedule's client history is reconstructed, so trust its verdict only if every step matches the run.
     if (!shows || (clients && execution.traceHash !== traceHash)) {
       const { hosts } = cluster;
       return E.right(await this.#wholeRuns.make(run, found, options, recorded, recorder.clients, hosts.length));
     }
     const start: Failing<DrawnCluster<T['constants']>> = { cluster, schedule: execution.happened, execution };
     const again = execute(system, cluster, execution.happened, { clients });
-    // A schedule leaves out what disks lost, and so need not lead to the same steps where a node came back from one.
+    // A schedule does not record lost writes, so its steps may differ from the run's after a restart from disk.
     const sameSteps = execution.traceHash === traceHash || recorder.isFromDisk;
     const deterministic = sameSteps && partedAt(execution, again) === undefined;
     const small =
@@ -166,7 +169,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     return loadedProofs === undefined ? this.#system : { ...this.#system, loadedProofs };
   }
 
-  /** The schedule of a file, and its cluster; none where the whole run is the counterexample. */
+  /** Decodes a file's schedule and cluster. The result is `undefined` for a whole-run counterexample. */
   async #read(file: Counterexample): Promise<E.Either<string, ReadSchedule<T['constants']> | undefined>> {
     if (file.schedule === null) return E.right(undefined);
     const clients = file.violation.check === 'LIN';
@@ -180,8 +183,8 @@ class Maker<T extends SystemTypes> implements Counterexamples {
   }
 
   /**
-   * Searches with as few judges as the violation needs; where everything judged together sees another one first, with
-   * all.
+   * Shrinks with only the checks that the violation needs. If the result fails differently under all checks, shrinks
+   * again with all of them.
    */
   #shrunk(
     system: ScheduledSystem<T>,
@@ -218,7 +221,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
   }
 }
 
-/** The step, from 1, at which two executions of one schedule part; none where they agree. */
+/** The one-based step at which two executions diverge; `undefined` if they agree. */
 const partedAt = (one: Execution, two: Execution): number | undefined => {
   for (let at = 0; at < Math.max(one.hashes.length, two.hashes.length); at++) {
     if (one.hashes[at] !== two.hashes[at]) return at + 1;

@@ -1,4 +1,4 @@
-/** The packets that the hosts of a scheduled run have sent, and how a receive finds the one that it means. */
+/** Matches the receives of a schedule to the packets that its hosts sent. */
 import type { Codec } from '../../network/codec/codec.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -10,7 +10,7 @@ interface SentByHost {
   readonly bytes: Uint8Array;
 }
 
-/** Every packet that a host sent, by what it is, by the step that sent it and by its way. */
+/** Indexes the hosts' packets by content, by sending step and by link. */
 export class PacketsOfRun<M extends Tagged> {
   readonly #codec: Codec<M>;
   readonly #origin: 'first' | 'last';
@@ -21,7 +21,7 @@ export class PacketsOfRun<M extends Tagged> {
   readonly #sentBetween = new Map<string, { readonly bytes: Uint8Array; readonly origin: Origin }[]>();
   readonly #tags = new WeakMap<Uint8Array, string>();
 
-  /** `origin`: which of the steps that sent equal packets is taken for the one that a receive means. */
+  /** If several steps sent equal packets, `origin` selects the step to which a receive is attributed. */
   constructor(codec: Codec<M>, origin: 'first' | 'last') {
     this.#codec = codec;
     this.#origin = origin;
@@ -43,8 +43,8 @@ export class PacketsOfRun<M extends Tagged> {
   }
 
   /**
-   * The packet itself if it was sent; else, of what the same host sent to the same target and is of the same kind, what
-   * was sent in its place, or last: wildcards, after DEMi (Scott et al., NSDI 2016).
+   * Returns the exact packet if it was sent. Otherwise substitutes a packet with the same link and tag: from the same
+   * position in the original step, or else the latest. These are DEMi's wildcards (Scott et al., NSDI 2016).
    */
   find({ source, bytes, origin }: Received, target: EndPoint): Received | undefined {
     const known = this.#origins.get(packetKey(source, target, bytes));

@@ -3,33 +3,30 @@ import { type ClusterDescription, foundersOf } from '../../refinement/definition
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 
-/** How a system writes down the constants of a simulated cluster. */
+/** Serializes the constants of a simulated cluster. */
 export interface PlainConstants<C> {
   readonly describe: (constants: C) => ClusterDescription;
-  /**
-   * The constants again; unlike a configuration file's they need not make sense to an operator. `Left`: why they cannot
-   * be.
-   */
+  /** The inverse of `describe`. It may accept values that a configuration file may not. `Left` lists the errors. */
   readonly restore: (cluster: ClusterDescription) => E.Either<readonly string[], C>;
 }
 
-/** What constants say besides their parameters, whatever their system calls it. */
+/** The parts of the constants other than parameters. */
 interface Named extends Partial<Pick<ClusterDescription, 'application' | 'administrators'>> {
   readonly nodes: readonly EndPoint[];
-  /** Those that came after the cluster had begun. */
+  /** Nodes that joined after bootstrap. */
   readonly joined?: readonly EndPoint[];
 }
 
-/** Parameters, and what of host code only simulations choose; no two of one name. */
+/** Parameters, and host sizes that only simulations set. Their names must not overlap. */
 interface Numbered<P> {
   readonly parameters: P;
   readonly sizes?: Readonly<Record<string, number>>;
 }
 
 /**
- * Of clusters of one node or more, whose parameters are natural numbers and need not be ones that an operator may
- * choose: simulated clusters have smaller ones. `constantsOf` gives a sentence where there can be none. `sizes`: those
- * that constants may have besides, with what they are where nothing is said.
+ * Builds `PlainConstants` for nonempty clusters. Parameters may be any natural numbers, because simulations use smaller
+ * values than operators may. `constantsOf` returns an error message for invalid input. The keys of `sizes` name the
+ * host sizes that constants may also have.
  */
 export const plainConstants = <P extends Readonly<Record<string, number>>, C extends Numbered<P>>(
   defaults: P,

@@ -71,7 +71,7 @@ export const clusterOf = (described: ClusterDescription | undefined): Counterexa
         parameters: { ...described.parameters },
       };
 
-/** Stacks are left out: they name the folders of a machine. */
+/** Omits the stack, which contains machine-specific paths. */
 export const violationOf = ({
   check,
   code,
@@ -88,7 +88,7 @@ export const violationOf = ({
 
 type PlainStep = NonNullable<Counterexample['schedule']>[number];
 
-/** A schedule with its messages in words. Origins are left out: in what happened every packet is itself. */
+/** Serializes a schedule with decoded messages. Origins are omitted: an executed schedule has the exact packets. */
 export const plainSchedule = <M>(schedule: Schedule, codec: Codec<M>): PlainStep[] =>
   schedule.map(({ node, timeMs, receives, life }) => ({
     node,
@@ -100,7 +100,7 @@ export const plainSchedule = <M>(schedule: Schedule, codec: Codec<M>): PlainStep
     }),
   }));
 
-/** A schedule again. `Left`: why it is none of the system that `codec` belongs to. */
+/** The inverse of `plainSchedule`. `Left` if a message does not fit `codec`. */
 export const readSchedule = <M>(steps: readonly PlainStep[], codec: Codec<M>): E.Either<string, Schedule> => {
   const schedule: ScheduledStep[] = [];
   for (const [id, { node, timeMs, receives, life }] of steps.entries()) {
@@ -125,7 +125,7 @@ const encoded = <M>(message: unknown, codec: Codec<M>): E.Either<string, Uint8Ar
   }
 };
 
-/** The run again. `Left`: a fault that is not known here. */
+/** Restores a run's options. `Left` if it names an unknown fault. */
 export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOptions> => {
   const known = (name: string): name is AnyFaultName => (allFaultNames as readonly string[]).includes(name);
   const unknown = [...run.faults, ...Object.keys(run.strengths ?? {})].find((name) => !known(name));

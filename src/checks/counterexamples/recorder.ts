@@ -21,7 +21,7 @@ export interface Restart<S> {
   readonly byProtocol: boolean;
 }
 
-/** What a run did, for one run only. */
+/** Records a single run. */
 export class Recorder<T extends SystemTypes> {
   readonly #steps: ScheduledStep[] = [];
   readonly #hash = new ScheduleHash();
@@ -32,7 +32,7 @@ export class Recorder<T extends SystemTypes> {
   readonly #restored = new WeakMap<object, Restart<T['state']>>();
   #libraries: readonly EndPoint[] = [];
   readonly #lastMs = new Map<EndPoint, number>();
-  /** Lives in which hosts came back, and took no step yet. */
+  /** The new incarnation IDs of rejoined hosts that have not stepped yet. */
   readonly #lives = new Map<EndPoint, number>();
   #cluster: DrawnCluster<T['constants']> | undefined;
   #clients = 0;
@@ -62,7 +62,7 @@ export class Recorder<T extends SystemTypes> {
     return this.#steps;
   }
 
-  /** Of `schedule`. */
+  /** The hash of `schedule`. */
   get traceHash(): string {
     return this.#hash.digest();
   }
@@ -82,7 +82,7 @@ export class Recorder<T extends SystemTypes> {
     return this.#libraries;
   }
 
-  /** Of `scheduleWithClients`. */
+  /** The hash of `scheduleWithClients`. */
   get traceHashWithClients(): string {
     return this.#hashWithClients.digest();
   }
@@ -98,7 +98,7 @@ export class Recorder<T extends SystemTypes> {
     return this.#clients;
   }
 
-  /** Whether a host went on from what was on its disk, of which a schedule knows nothing. */
+  /** Whether a host may have restarted from its disk, which a schedule does not record. */
   get isFromDisk(): boolean {
     return this.#isFromDisk;
   }

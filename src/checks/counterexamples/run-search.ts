@@ -1,14 +1,14 @@
 /**
- * Smaller runs with the same violation, for violations of the whole run: no progress after the faults heal. What is
- * left out is an option of the run, so each attempt is a run like any other, judged to its end.
+ * Shrinks whole-run counterexamples, such as liveness violations. It reduces the run's options, so each attempt is an
+ * ordinary, fully checked run.
  */
 import { type AnyFaultName, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import type { Found, RunOptions } from '../simulator/run-result.js';
 
-/** Runs a seed; what it found. */
+/** Runs a seed, and returns its violation, if any. */
 export type FindIn = (options: RunOptions) => Promise<Found | undefined>;
 
-/** What a run drew where its options left the choice. */
+/** The sizes that the original run used. */
 export interface DrawnSizes {
   readonly nodes: number;
   readonly clients: number;
@@ -16,18 +16,18 @@ export interface DrawnSizes {
   readonly allowsNodes?: (count: number) => boolean;
 }
 
-/** What the search came to. */
+/** The result of shrinking a run. */
 export interface SmallerRun {
   readonly run: RunOptions;
   readonly attempts: number;
-  /** Whether it ended because nothing smaller shows the violation, and not because it was told to. */
+  /** Whether the search ran out of candidates, rather than out of time. */
   readonly minimal: boolean;
 }
 
-/** Requests of a client before the heal that are tried. */
+/** The limits to try for each client's requests before the faults heal. */
 const requestsTried = [0, 1, 2, 4, 8];
 
-/** Fewest steps first: a run that makes progress ends soon, and one that makes none lasts until its bound. */
+/** Tries the smallest candidates first: a passing run ends quickly, while a stalled run lasts until its deadline. */
 class RunSearch {
   readonly #find: FindIn;
   readonly #found: Found;
@@ -77,7 +77,7 @@ class RunSearch {
       if (await this.#try({ ...this.#best, mutations: mutations.slice(0, count) })) return;
   }
 
-  /** The smallest of 0, 1, 2, 4, ... that will do, then halfway down to the one before it. */
+  /** Tries 0, 1, 2, 4, ... steps until the violation recurs, then bisects. */
   async #fewerSteps(): Promise<void> {
     const most = this.#best.steps;
     let low = -1;
@@ -91,7 +91,7 @@ class RunSearch {
     }
   }
 
-  /** None, or one alone; else each of them left out. */
+  /** Tries no faults, then each fault alone, then removing one at a time. */
   async #fewerFaults(): Promise<void> {
     const faults = selectedFaults(this.#best);
     const tryWith = (names: readonly AnyFaultName[]): Promise<boolean> =>

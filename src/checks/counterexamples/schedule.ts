@@ -1,8 +1,8 @@
 /**
- * Schedules: a run of a cluster as the list of its host steps, each with what it received and what its clock showed.
- * Nothing else decides what happens, so a schedule needs no random source, no clients and no network to be run again.
- * The network is the set of all packets ever sent (IronFleet, SOSP 2015, section 3.2): loss, delay, reordering and
- * duplication are choices of what a step receives, and a host that crashed or paused is one that takes no further step.
+ * A schedule lists a run's host steps, each with its received packets and its clock reading. These determine the run,
+ * so a replay needs no randomness, clients or network. The network is the set of all packets ever sent (IronFleet, SOSP
+ * 2015, section 3.2). Loss, delay, reordering and duplication are choices of which packets a step receives. A crashed
+ * or paused host simply takes no steps.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 
@@ -15,9 +15,8 @@ export interface Origin {
 }
 
 /**
- * A packet that a step receives. One from outside the cluster (a client, a stranger) is sent by being received; one
- * from a host must have been sent by it. `origin` finds the packet again where an earlier change gave it another
- * content.
+ * A packet that a step receives. A packet from outside the cluster counts as sent on receipt, while a host must really
+ * have sent its packet. `origin` locates the packet if shrinking has changed its content.
  */
 export interface Received {
   readonly source: EndPoint;
@@ -27,13 +26,13 @@ export interface Received {
 
 /** One step of one host. */
 export interface ScheduledStep {
-  /** Names the step within its schedule, also after others were taken out. */
+  /** Identifies the step within its schedule. It is stable when other steps are removed. */
   readonly id: number;
   readonly node: EndPoint;
-  /** What the host's clock shows in this step, in milliseconds; one that went back shows what it last showed. */
+  /** The host's clock reading, in milliseconds. A value below the previous reading is raised to it. */
   readonly timeMs: number;
   readonly receives: readonly Received[];
-  /** The host lost its memory, and this is its first step in another life, which has this number. */
+  /** The new incarnation ID, if this is the host's first step after it lost its state. */
   readonly life?: number;
 }
 
@@ -43,6 +42,6 @@ export type Schedule = readonly ScheduledStep[];
 /** Packets that a schedule's steps receive, all together. */
 export const receivesIn = (schedule: Schedule): number => schedule.reduce((sum, step) => sum + step.receives.length, 0);
 
-/** A packet by what it is: equal for equal source, target and bytes. */
+/** A key that identifies a packet by its source, target and bytes. */
 export const packetKey = (source: EndPoint, target: EndPoint, bytes: Uint8Array): string =>
   `${source} ${target} ${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')}`;

@@ -15,13 +15,12 @@ import { E } from '../../spec/prelude.js';
 import { type Sides, sidesOf } from './sides.js';
 import { type WatchedStep, watched } from './watched-host.js';
 
-/** What a node is made of. */
 export interface ScheduledNodeParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly constants: T['constants'];
   readonly me: EndPoint;
   readonly thoroughness: Thoroughness;
-  /** Told of every step; none where nobody looks, which is faster. */
+  /** Called with every step. Execution is faster without it. */
   readonly onStep: ((step: WatchedStep<T['action']>) => void) | undefined;
   readonly onTransition: (transition: Transition<T>) => Check;
   readonly onViolation: (me: EndPoint, violation: Violation, record: StepRecord<T['action']> | undefined) => void;
@@ -48,7 +47,7 @@ export class ScheduledNode<T extends HostTypes> {
   #refused: StepRecord<T['action']> | undefined;
   #busy: 'host' | 'judge' | undefined;
 
-  /** `state`: what it begins from, in a life after the first. */
+  /** `state` is the starting state after a restart or a rejoin. */
   constructor(parts: ScheduledNodeParts<T>, state?: T['state']) {
     const { definition, constants, me } = parts;
     const { codec } = definition.refinement;
@@ -66,7 +65,7 @@ export class ScheduledNode<T extends HostTypes> {
       io: new PhasedStepIo<T['message'], T['action']>({ me, inbox: this.#inbox, codec, nowMs, ghost: true }),
       transport: { pending: 0, send: parts.onRelease, flush: () => undefined },
       journal: new Journal(1),
-      // The schedule says when a step is taken: wishes for one are not heard.
+      // The schedule decides when steps happen, so wake-up requests are ignored.
       time: { nowMs, soon: () => undefined, at: () => () => undefined },
       judge: (record) => {
         this.#busy = 'judge';

@@ -30,20 +30,20 @@ export interface FoundInSchedule extends Violation {
   /** The host that was stepping, or `cluster`. */
   readonly node: string;
   /**
-   * The place of its step in the executed schedule, from 0; the last one for a history that is not linearizable; the
-   * schedule's length where something else was found at the end, -1 at the start.
+   * The zero-based index of the failing step. It is the last step for a non-linearizable history, the schedule's length
+   * for other violations outside a host step, and -1 for the initial state.
    */
   readonly at: number;
   /** For a violation that stops a node: whether nothing of the refused step left it. */
   readonly stoppedBeforeRelease: boolean | undefined;
 }
 
-/** What one step did, for whoever looks at a schedule. */
+/** The effects of one step, for display. */
 export interface ExecutedStep<T extends SystemTypes> {
   readonly scheduled: ScheduledStep;
   /** The protocol's state before the step; none for a step of a client. */
   readonly before: T['state'] | undefined;
-  /** The protocol's state after the step; that before it where the step was refused; none for a step of a client. */
+  /** The protocol's state after the step. Unchanged if the host's judge refused it; `undefined` for a client's step. */
   readonly after: T['state'] | undefined;
   readonly spec: T['spec'] | undefined;
   /** The protocol steps that the host step refines, as far as they were judged. */
@@ -54,7 +54,7 @@ export interface ExecutedStep<T extends SystemTypes> {
   readonly sides?: { readonly before: Sides; readonly after: Sides };
 }
 
-/** What running a schedule came to. */
+/** The result of executing a schedule. */
 export interface Execution {
   readonly found: FoundInSchedule | undefined;
   /**
@@ -62,26 +62,26 @@ export interface Execution {
    * from.
    */
   readonly happened: Schedule;
-  /** For each step that happened: whether it changed nothing and sent nothing, or told a client nothing. */
+  /** For each executed step: whether the host changed and sent nothing, or the client ignored its packets. */
   readonly idle: readonly boolean[];
   /** The hash of the whole, and up to and including each step. */
   readonly traceHash: string;
   readonly hashes: readonly string[];
 }
 
-/** What an execution tells and keeps besides its result. */
+/** Options for executing a schedule. */
 export interface ExecutionOptions<T extends SystemTypes> {
   readonly onStep?: (step: ExecutedStep<T>) => void;
   /** `onStep` gets `sides` from this step on, counted from 0. They copy the host's whole state twice per step. */
   readonly sidesFrom?: number;
   /**
-   * How much is judged: everything; or, for a search that judges everything at its end, what changed in each host, and
-   * the cluster or not. Only an execution that judges everything, or that somebody looks at, has hashes.
+   * The checks to make. `changes` compares only the changed parts of each host, and `changes of hosts` also skips the
+   * cluster-wide checks. Hashes are meaningful only with `everything` (the default) or with `onStep`.
    */
   readonly judged?: 'everything' | 'changes' | 'changes of hosts';
   /**
-   * Whether the clients of the system take part: steps that are none of a host are theirs, they send only what a client
-   * could have sent, and their history is judged at the end.
+   * Whether to model the clients. Steps of non-hosts are then client steps, packets that no client could have sent are
+   * dropped, and the history is checked at the end.
    */
   readonly clients?: boolean;
   /**
@@ -89,9 +89,9 @@ export interface ExecutionOptions<T extends SystemTypes> {
    * with `changes of hosts`.
    */
   readonly restarts?: ReadonlyMap<number, Restart<T['state']>>;
-  /** Of equal packets, which one a step is shown to receive: the first that was sent, unless given. */
+  /** The send to which a receive is attributed if equal packets were sent. Default `first`. */
   readonly origin?: 'first' | 'last';
-  /** Real time after which a step, or its judgement, counts as one without an end, as in a simulated run. */
+  /** The real time after which a step or its check counts as hung, as in a simulated run. */
   readonly stepMsMax?: number;
 }
 
@@ -103,10 +103,7 @@ export type ScheduledSystem<T extends SystemTypes> = SimulatedSystem<T> & {
 /** Protocol steps between two judgements of everything from scratch; everything is judged once more at the end. */
 const fullJudgementPeriod = 400;
 
-/**
- * Runs `schedule` on a fresh cluster. A receive of what was never sent, and a step of a host that is not there, do not
- * happen.
- */
+/** Runs `schedule` on a fresh cluster. Skips receives that match no sent packet, and steps of absent hosts. */
 export const execute = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   cluster: DrawnCluster<T['constants']>,
@@ -129,7 +126,7 @@ class Run<T extends SystemTypes> {
   readonly #record = new RunRecord<T, Pick<FoundInSchedule, 'node' | 'at'>>();
   readonly #constants: T['constants'];
   readonly #options: ExecutionOptions<T>;
-  /** None where only hosts are judged. */
+  /** Absent if the cluster-wide checks are off. */
   readonly #judge: ClusterJudge<T> | undefined;
   readonly #nodes: Map<EndPoint, ScheduledNode<T>>;
   readonly #nodeOf: (me: EndPoint, state?: T['state'], byProtocol?: boolean) => ScheduledNode<T>;
@@ -269,7 +266,7 @@ class Run<T extends SystemTypes> {
     return node;
   }
 
-  /** The host without its memory, in another life: as it was where its system lets nobody in again. */
+  /** Restarts a host without its state, as incarnation `life`. Without `returning`, it gets the initial state. */
   #comesBack(me: EndPoint, life: number): ScheduledNode<T> {
     const { returning, refinement } = this.#system.definition;
     const state = returning?.from(refinement.protocol.init(this.#constants, me), life);
@@ -322,10 +319,7 @@ class Run<T extends SystemTypes> {
     return arrived;
   }
 
-  /**
-   * Tells the judge of a packet from outside, once; false for what is no message, or nothing that its client could
-   * send.
-   */
+  /** Registers an outside packet with the judge, once. Returns false if it is invalid or no client could send it. */
   #sentFromOutside({ source, bytes }: Received, target: EndPoint): boolean {
     if (this.#nodes.has(source)) return true;
     const key = packetKey(source, target, bytes);
@@ -361,7 +355,7 @@ class Run<T extends SystemTypes> {
     return this.#judged % fullJudgementPeriod === 0 ? this.#judge.full() : check;
   }
 
-  /** What clients were told, once nothing else is wrong. */
+  /** Checks the clients' history, unless a violation was already found. */
   *#judgeHistory(): Generator<Pace, void> {
     if (this.#found !== undefined || this.#clients === undefined) return;
     yield 'a long end';

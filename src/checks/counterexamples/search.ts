@@ -1,6 +1,4 @@
-/**
- * The search for a smaller schedule with the same violation: what is best so far, what was tried, and when to give up.
- */
+/** The state of a search for a smaller schedule: the best candidate so far, and the remaining budget. */
 
 import { stopsNode } from '../../refinement/check-kind.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
@@ -11,12 +9,12 @@ import type { Execution, ExecutionOptions, FoundInSchedule } from './scheduled-r
 /** How much an execution judges. */
 export type Judged = NonNullable<ExecutionOptions<SystemTypes>['judged']>;
 
-/** What is shrunk, with a system's types hidden; `K` is a cluster. */
+/** A type-erased system for the shrinker. `K` is its cluster type. */
 export interface Subject<K> {
   /** `clients`: whether their history is judged. */
   readonly run: (cluster: K, schedule: Schedule, judged: Judged, clients: boolean) => Execution;
   readonly hostsOf: (cluster: K) => readonly EndPoint[];
-  /** The cluster without one of its hosts; none where the system cannot be built that way. */
+  /** The cluster without `host`, or `undefined` if the system does not allow that. */
   readonly without: (cluster: K, host: EndPoint) => K | undefined;
   /** Whether the system bounds clock drift. A schedule with changed readings could then fail a correct system. */
   readonly keepsClocks?: boolean;
@@ -26,9 +24,7 @@ export interface Subject<K> {
   readonly simpler: (message: Uint8Array) => Iterable<Uint8Array>;
 }
 
-/**
- * When a search ends, whatever it has found: the first bound makes it deterministic, the second saves people's time.
- */
+/** Limits for shrinking. The step limit is deterministic; the time limit is not. */
 export interface SearchLimits {
   /** Host steps executed, over all attempts. */
   readonly stepsMax: number;
@@ -43,17 +39,14 @@ export interface Failing<K> {
   readonly execution: Execution;
 }
 
-/**
- * What makes two violations the same bug, as far as can be told: check, code, rule, and what a mismatch or an exception
- * is about.
- */
+/** A key that approximates "the same bug": check, code, rule, and the mismatched component or exception message. */
 export const kindOfViolation = ({ check, code, rule, evidence }: FoundInSchedule): string => {
   const { component, message } = evidence;
   const about = component ?? (typeof message === 'string' ? message.replace(/[\d.:]+/g, '0') : '');
   return [check, code, rule, String(about)].join('\n');
 };
 
-/** What must be judged to meet a violation again. */
+/** The cheapest level of checking that reproduces a violation. */
 export const judgedFor = ({ check, code }: FoundInSchedule): Judged => {
   if (code === 'UNDECLARED_CHANGE') return 'everything';
   return stopsNode(check) || check === 'LIN' ? 'changes of hosts' : 'changes';

@@ -9,7 +9,7 @@ import type { FoundInSchedule } from './scheduled-run.js';
 import { type Failing, judgedFor, Search, type SearchLimits, type Subject } from './search.js';
 import { earlierClocks, fewerClients, fewerHosts, fewerLives, joinSteps, simplerRequests } from './simplify.js';
 
-/** What shrinking came to. */
+/** The result of shrinking. */
 export interface Shrunk<K> extends Failing<K> {
   readonly attempts: number;
   /** Whether it ended because nothing more could be taken out, and not at a limit. */
@@ -59,10 +59,7 @@ const dropIdle = <K>(search: Search<K>): void => {
   if (busy.length < schedule.length) search.try(busy);
 };
 
-/**
- * Without the steps after the one that completes the violation, where it was looked for only at the end. A history that
- * is not linearizable stays so whatever comes after it, so halving finds that step.
- */
+/** Drops the steps after the history became non-linearizable. Later steps cannot repair it, so bisection works. */
 const cutEnd = <K>(search: Search<K>): void => {
   const { schedule } = search.best;
   let enough = schedule.length;
@@ -73,7 +70,7 @@ const cutEnd = <K>(search: Search<K>): void => {
   }
 };
 
-/** Whole requests: every receive of what someone outside sent, at whatever host. */
+/** Drops whole client requests, with all of their deliveries. */
 const dropRequests = <K>(search: Search<K>): void => {
   const hosts = new Set<string>(search.subject.hostsOf(search.best.cluster));
   const requestOf = ({ source, bytes }: Received): string =>
@@ -86,7 +83,7 @@ const dropRequests = <K>(search: Search<K>): void => {
   );
 };
 
-/** Whole hosts, whole clients, whole kinds of messages, at all hosts and at each. */
+/** Drops all steps of a host, all packets of a client, or all messages of a kind. */
 const dropKinds = <K>(search: Search<K>): void => {
   const { subject } = search;
   const hosts = subject.hostsOf(search.best.cluster);
@@ -126,7 +123,7 @@ const dropSteps = <K>(search: Search<K>): void =>
 /** Schedules above this length have too many pairs of steps. */
 const pairedLengthMax = 48;
 
-/** Two steps that are of no use without each other, such as a question and its answer. */
+/** Drops two steps that can only be removed together, such as a request and its reply. */
 const dropPairs = <K>(search: Search<K>): void => {
   for (let i = 0; search.best.schedule.length <= pairedLengthMax && i < search.best.schedule.length; i++) {
     for (let k = i + 1; k < search.best.schedule.length && !search.spent; ) {
@@ -145,7 +142,7 @@ const dropReceives = <K>(search: Search<K>): void =>
       schedule.map((step) => ({ ...step, receives: step.receives.filter((_, i) => !dropped.has(nameOf(step, i))) })),
   );
 
-/** Tries to do without chunks of what a schedule is made of, large ones first, from the front. */
+/** Delta debugging: removes chunks of decreasing size, from the front. */
 const dropChunks = <K, A>(
   search: Search<K>,
   partsOf: (schedule: Schedule) => readonly A[],

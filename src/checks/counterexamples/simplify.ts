@@ -40,7 +40,7 @@ const redirected = (schedule: Schedule, from: number, to: number): Schedule =>
 const changedReceives = (schedule: Schedule, change: (received: Received, step: ScheduledStep) => Received): Schedule =>
   schedule.map((step) => ({ ...step, receives: step.receives.map((received) => change(received, step)) }));
 
-/** Hosts keep their memory. */
+/** Removes losses of state. */
 export const fewerLives = <K>(search: Search<K>): void => {
   for (const { id, life } of search.best.schedule) {
     if (life === undefined) continue;
@@ -59,7 +59,7 @@ export const fewerHosts = <K>(search: Search<K>): void => {
     const fewer = subject.without(search.best.cluster, host);
     if (fewer === undefined) continue;
     const others = search.best.schedule.filter((step) => step.node !== host);
-    // Else its packets would come from someone outside, who passes for a client.
+    // Drop its packets too, or they would be treated as a client's.
     const without = ({ receives, ...step }: ScheduledStep): ScheduledStep => ({
       ...step,
       receives: receives.filter(({ source }) => source !== host),
@@ -74,7 +74,7 @@ const clientsIn = <K>({ best, subject }: Search<K>): readonly EndPoint[] => {
   return [...new Set(sources)].filter((source) => !hosts.has(source));
 };
 
-/** One client asks for what two asked for. */
+/** Merges other clients into the first. */
 export const fewerClients = <K>(search: Search<K>): void => {
   const [first, ...others] = clientsIn(search);
   if (first === undefined) return;

@@ -1,11 +1,11 @@
-/** A host whose steps are watched from outside: what it received, what its clock showed, what it did and sent. */
+/** Records a host's steps from outside: receives, clock readings, actions and sends. */
 import type { Host } from '../../host/host.js';
 import type { StepEvent, StepIo } from '../../host/step/step-io.js';
 import type { Codec } from '../../network/codec/codec.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 
-/** A step as it was seen, also one that ended in an exception. */
+/** A recorded step, which may have ended in an exception. */
 export interface WatchedStep<W> {
   readonly node: EndPoint;
   readonly events: readonly StepEvent[];

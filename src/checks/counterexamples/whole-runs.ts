@@ -1,6 +1,6 @@
 /**
- * Counterexamples that are whole runs: what they violate is said of a run with its liveness phase, and of no list of
- * steps. A file holds the options of the run; its steps are those that the seed leads to.
+ * Counterexamples that a schedule cannot express, such as liveness violations. The file holds the run's options, and
+ * the seed reproduces its steps.
  */
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -32,7 +32,7 @@ import {
   type FoundInSchedule,
 } from './scheduled-run.js';
 
-/** Steps that are shown of a whole run, at most: states of thousands help nobody. */
+/** Only this many final steps are displayed. */
 const windowSteps = 200;
 
 export class WholeRuns<T extends SystemTypes> {
@@ -192,7 +192,7 @@ class Window<T extends SystemTypes> {
     this.#size = size;
   }
 
-  /** None where the window holds every step. */
+  /** `undefined` if the window holds every step. */
   get specBefore(): T['spec'] | undefined {
     return this.#specBefore;
   }

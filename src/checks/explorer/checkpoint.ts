@@ -1,7 +1,7 @@
 /**
- * What was explored so far as a file: the keys of all states and how each was reached. What is true of them is not in
- * it (resume.ts). Eight bytes of magic, the length of a header in JSON, the header, three arrays, and a CRC-32 over all
- * of it; written beside its place and then moved there, so that an interrupted write loses nothing.
+ * Checkpoint files hold each state's key and how it was reached, but no verdicts (see resume.ts). The layout is eight
+ * magic bytes, the header's length, a JSON header, three arrays, and a CRC-32 of all these. A temporary file is renamed
+ * into place, so killing the process during a write leaves the previous checkpoint intact.
  */
 import { closeSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
 import { endianness } from 'node:os';
@@ -22,7 +22,7 @@ const magic = Buffer.from(checkpointMagic);
 /** The version that this build writes. It also reads the earlier ones. Version 3 changed only how keys are computed. */
 export const checkpointVersion = 3;
 
-/** A resting exploration. States below `head` are explored; those from there to `levelEnd` are of the level `level`. */
+/** A paused search. States below `head` are expanded; those from there to `levelEnd` are at depth `level`. */
 export interface Checkpoint {
   readonly memory: TableMemory;
   readonly symmetry: boolean;
@@ -37,7 +37,7 @@ export interface Checkpoint {
 /** What cannot be counted again without taking every step. */
 export type Counts = Pick<Totals, 'generated' | 'actions'>;
 
-/** What a checkpoint says about its exploration. */
+/** The JSON header of a checkpoint. */
 export interface Header {
   readonly format: string;
   readonly version: number;
@@ -68,7 +68,7 @@ const headerOf = (model: string, checkpoint: Checkpoint): Header => {
 const bytesOf = (array: Uint32Array | Int32Array, length: number): Buffer =>
   Buffer.from(array.buffer, array.byteOffset, 4 * length);
 
-/** Writes `checkpoint` to `path`, over what stood there; throws `ExploreRefusal` where that fails. */
+/** Writes `checkpoint` to `path`, replacing any existing file. Throws `ExploreRefusal` on failure. */
 export const saveCheckpoint = (path: string, model: string, checkpoint: Checkpoint): void => {
   const header = Buffer.from(JSON.stringify(headerOf(model, checkpoint)));
   const length = Buffer.alloc(4);

@@ -22,7 +22,7 @@ import {
 import { uncheckedModel } from '../linearizability/models/unchecked.js';
 import type { ClientParts } from '../simulator/users/service.js';
 
-/** What a model needs to recognize the requests among its `clientPackets`, and their replies. */
+/** Lets a model recognize the requests among its `clientPackets`, and their replies. */
 export interface ExploredClients<M> {
   readonly words: ClientParts<M>;
   readonly asks: readonly string[];

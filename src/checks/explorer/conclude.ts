@@ -29,7 +29,7 @@ import { Retrace, type TraceStep } from './trace.js';
 import type { Watch } from './watch.js';
 import { type WayOut, wayOut } from './way-out.js';
 
-/** Everything that was explored, however. */
+/** The outcome of a sequential or parallel search. */
 export interface Explored<S, A extends ActionValue> {
   readonly model: StateModel<S, A>;
   readonly options: ExploreOptions;
@@ -47,7 +47,7 @@ export interface Explored<S, A extends ActionValue> {
   /** Why to stop now, if there is a reason: the limits hold for the second pass too. */
   readonly stop: () => StopReason | undefined;
   readonly found: readonly FoundAt[];
-  /** What is wrong with the model, and the state at which it was seen. */
+  /** An error in the model itself, and the state in which it occurred. */
   readonly fault: { readonly error: ModelFault; readonly at: number } | undefined;
 }
 
@@ -113,7 +113,7 @@ class Conclusion<S, A extends ActionValue> {
   }
 
   #violation({ id, inStep, property, violation }: FoundAt): void {
-    // One rule may be what several properties come to.
+    // Several properties may report the same rule.
     if (this.found.some(({ code, rule }) => code === violation.code && rule === violation.rule)) return;
     const path = [...this.#retrace.to(id)];
     if (inStep) path.push(this.#broken(id, (path.at(-1) as TraceStep<S, A>).state, property));
@@ -200,7 +200,7 @@ class Conclusion<S, A extends ActionValue> {
     this.found.push({ code: 'LEADS_TO', rule, evidence, trace: this.#shown(path), loopFrom });
   }
 
-  /** Which step would lead on to the goal, and why nobody owes it. */
+  /** Describes a step that would lead towards the goal, and why fairness does not force it. */
   #missed(path: readonly TraceStep<S, A>[], loopFrom: number, graph: StateGraph<A>, way: WayOut | undefined) {
     if (way === undefined) return {};
     const { from, id, label, owed } = way;

@@ -15,7 +15,7 @@ export interface CrashingNode<S, M> {
   readonly waiting: readonly Successor<S, M>[];
 }
 
-/** A state of the model. `sent`: what has left; each packet may arrive never, once or often. */
+/** A state of the model. `sent` holds the released packets, each of which may arrive any number of times. */
 export interface CrashingCluster<S, M> {
   readonly nodes: readonly CrashingNode<S, M>[];
   readonly sent: PersistentMap<string, Packet<M>>;
@@ -24,12 +24,12 @@ export interface CrashingCluster<S, M> {
 /** A step by its name, and where it leads. */
 export type NamedStep<S, M> = readonly [name: string, next: Successor<S, M>];
 
-/** What is explored. */
+/** The definition of a crash model. */
 export interface CrashModelParts<S, M> {
   readonly name: string;
   /** The first state of each node. */
   readonly first: readonly S[];
-  /** What the node with this index may do, given all packets that have left, to whomever. */
+  /** The enabled steps of the node at this index. `sent` has all released packets, for any target. */
   readonly steps: (state: S, node: number, sent: readonly Packet<M>[]) => Iterable<NamedStep<S, M>>;
   readonly encode: (message: M) => Uint8Array;
   /** Steps of one node that may wait for its disk. */

@@ -1,5 +1,5 @@
 /**
- * Explores one state: enters its successors into the table, and judges what is new. What one thread and several share.
+ * Expands a state: adds its successors to the table, and checks the new ones. Used by sequential and parallel search.
  */
 
 import { ModelFault } from './fault.js';
@@ -18,11 +18,11 @@ const twiceMask = 127;
 /** Characters of a state in the sentence about a fault. */
 const stateMax = 200;
 
-/** `onNew` is told of every new state within the bounds. */
+/** Calls `onNew` with every new state within the bounds. */
 export class Expander<S, A extends ActionValue> {
   readonly key: StateKey<S, A>;
   readonly judge: Judge<S, A>;
-  /** The state at which work was last under way, for the place of a fault. */
+  /** The ID of the state expanded last, for error reports. */
   at = noParent;
   readonly #model: StateModel<S, A>;
   readonly #table: StateTable;
@@ -31,7 +31,7 @@ export class Expander<S, A extends ActionValue> {
   readonly #symmetry: boolean;
   /** The counts of actions that are numbers or texts, so that each is named once. */
   readonly #counts = new Map<string | number, ActionCount>();
-  // Of the state under way.
+  // The state being expanded.
   #state: S | undefined;
   #place = 0;
   #from = 0;
@@ -67,8 +67,8 @@ export class Expander<S, A extends ActionValue> {
   }
 
   /**
-   * Explores `state`, the one numbered `id`. Answers -1 when it is done; where the table was full, the place from which
-   * to go on once it has grown.
+   * Expands `state`, whose ID is `id`. Returns -1 when done. If the table fills up, returns the value of `from` with
+   * which to resume after growing it.
    */
   expand(id: number, state: S, from = 0): number {
     this.at = id;

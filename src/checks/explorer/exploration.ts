@@ -1,9 +1,9 @@
-/** What an exploration answers, and what it may be told. */
+/** The options and the result of model checking. */
 import type { Violation } from '../../spec/check.js';
 import type { FaultKind } from './fault.js';
 import type { SearchScope } from './scope.js';
 
-/** Where an exploration stands. */
+/** The progress of a search. */
 export interface Progress {
   readonly generated: number;
   readonly distinct: number;
@@ -26,21 +26,18 @@ export interface ExploreOptions {
   readonly all?: boolean;
   readonly timeLimitMs?: number;
   /**
-   * Real time after which code of the model counts as code that never returns: 10,000 unless told, and never less than
-   * the exploration has taken so far.
+   * The real time after which the model's code counts as hung; 10,000 ms by default. It is never less than the search's
+   * elapsed time.
    */
   readonly stepMsMax?: number | undefined;
   /** Called about once a second. */
   readonly onProgress?: (progress: Progress) => void;
   /** Stops at the next chance, as a limit does. */
   readonly signal?: AbortSignal;
-  /**
-   * A file that holds what was explored so far, written every `checkpointEveryMs` (a minute unless told) and at a
-   * limit.
-   */
+  /** The checkpoint file. It is written every `checkpointEveryMs` (a minute by default), and when a limit is hit. */
   readonly checkpoint?: string;
   readonly checkpointEveryMs?: number;
-  /** A file written by `checkpoint`, from which to go on. What stands there is judged again. */
+  /** A checkpoint file to resume from. Its states are checked again. */
   readonly resume?: string;
   /** A file that receives the graph of the explored states, in Graphviz's DOT language. */
   readonly dot?: string;
@@ -50,12 +47,12 @@ export interface ExploreOptions {
   readonly nowMs?: () => number;
 }
 
-/** Options that do not fit the model, or a checkpoint that does not: one sentence. */
+/** The options or the checkpoint cannot be used with the model. */
 export class ExploreRefusal extends Error {
   override readonly name = 'ExploreRefusal';
 }
 
-/** A state of a trace and the action that led to it, none for the first: as people see them, and as the model's own. */
+/** A state of a trace and the action that led to it, both as text and as values. The first state has no action. */
 export interface ShownStep<S = unknown, A = unknown> {
   readonly action: string | undefined;
   readonly state: string;
@@ -66,19 +63,14 @@ export interface ShownStep<S = unknown, A = unknown> {
 /** A property that does not hold. */
 export interface FoundViolation<S = unknown, A = unknown> extends Violation {
   readonly trace: readonly ShownStep<S, A>[];
-  /**
-   * For leads-to: the place in the trace from which it goes round for ever; the last state is that at this place again.
-   */
+  /** For a liveness violation: the index at which the cycle starts. The trace's last state equals the state there. */
   readonly loopFrom: number | undefined;
 }
 
-/**
- * A leads-to property of which the bounds leave open whether it holds: in some state that waits for its goal, all that
- * fairness asks for leads beyond them.
- */
+/** A leads-to property that is undecided, because fairness forces a behavior out of the bounds before its goal. */
 export interface OpenProperty<S = unknown, A = unknown> {
   readonly rule: string;
-  /** To such a state; the last step leads beyond the bounds. */
+  /** A trace whose last step leaves the bounds. */
   readonly trace: readonly ShownStep<S, A>[];
 }
 
@@ -92,7 +84,7 @@ export interface ActionCoverage {
   readonly distinct: number;
 }
 
-/** `S` and `A` are the model's states and actions. */
+/** The result of model checking. `S` and `A` are the model's state and action types. */
 export interface Exploration<S = unknown, A = unknown> extends SearchScope {
   readonly model: string;
   /** Initial states and successors, known ones and those that change nothing included. */
@@ -108,7 +100,7 @@ export interface Exploration<S = unknown, A = unknown> extends SearchScope {
   readonly diskFailure?: string;
   /** Sentences about results that may mislead, such as a property that holds vacuously. Absent if there are none. */
   readonly warnings?: readonly string[];
-  /** Different states beyond the bounds, neither judged nor explored; 0: the answer holds without bounds. */
+  /** Distinct states beyond the bounds, which were not expanded. If 0, the result does not depend on the bounds. */
   readonly cut: number;
   /** States that no step changes. */
   readonly ends: number;
@@ -125,7 +117,7 @@ export interface Exploration<S = unknown, A = unknown> extends SearchScope {
   readonly found: readonly FoundViolation<S, A>[];
   /** Properties that are not known to hold, though all states within the bounds were explored. */
   readonly open: readonly OpenProperty<S, A>[];
-  /** What is wrong with the model itself, and how to get there. */
+  /** An error in the model itself, with a trace to it. */
   readonly fault:
     | { readonly kind: FaultKind; readonly sentence: string; readonly trace: readonly ShownStep<S, A>[] }
     | undefined;

@@ -1,7 +1,4 @@
-/**
- * What stops an exploration without saying anything about the model's properties: a model that cannot be explored as it
- * is.
- */
+/** Errors in a model that stop the search without a verdict on its properties. */
 import { stackOf } from '../../spec/stack.js';
 import { thrownAt } from '../../text/thrown-at.js';
 
@@ -11,7 +8,7 @@ import { thrownAt } from '../../text/thrown-at.js';
  */
 export type FaultKind = 'threw' | 'endless' | 'not-serializable' | 'not-deterministic' | 'no-initial-state';
 
-/** One sentence that names the place. */
+/** An error in the model itself. The message says where it occurred. */
 export class ModelFault extends Error {
   override readonly name = 'ModelFault';
   readonly kind: FaultKind;

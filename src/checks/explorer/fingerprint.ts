@@ -25,17 +25,17 @@ interface Words {
   readonly lo: number;
 }
 
-/** What is known of a list or an object: its own words, and how many were mixed in for them. */
+/** The cached hash of an array or an object, and the number of words that went into it. */
 interface Known extends Words {
   readonly value: object;
   readonly count: number;
-  /** Of its items in their order, where they are lists or objects. */
+  /** The cached hashes of its items, in order; `undefined` for primitives. */
   readonly items: readonly (Known | undefined)[];
-  /** Of an object. */
+  /** Empty unless the value is a plain object. */
   readonly entries: readonly KnownEntry[];
 }
 
-/** The words of an entry, and those after its key. */
+/** The hash of an entry, and the intermediate hash after its key. */
 interface KnownEntry extends Words {
   readonly key: string;
   readonly item: unknown;
@@ -50,7 +50,7 @@ const kinds = {
   notANumber: 11,
 };
 
-/** With which the words of an entry begin. */
+/** The initial hash state for an entry. */
 const entryHi = 0x3707344a;
 const entryLo = 0x299f31d0;
 
@@ -63,10 +63,10 @@ const memoDepthMax = 3;
 /** Nor are values of fewer words: to look them up costs as much as to hash them. */
 const memoWordsMin = 100;
 
-/** After so many values that were remembered, it is seen whether each was met again once on the average. */
+/** Beyond this many entries, the memo stays in use only if it averages more than one hit per entry. */
 const memoTrial = 1_000;
 
-/** How deep the parts of a value are learned: below, all is hashed again where anything changed. */
+/** `nearTo` caches parts down to this depth. Deeper values are rehashed whole if they change. */
 const learnedDepthMax = 3;
 
 /** Names of fields and tags recur; texts up to this length are hashed once, up to this many. */
@@ -74,8 +74,8 @@ const knownTextLength = 40;
 const knownTextsMax = 10_000;
 
 /**
- * Computes fingerprints; `hi` and `lo` are those of the last value. Remembers the fingerprints of parts that states
- * share (the state of a host, a packet), since values are immutable; `fresh` forgets nothing and trusts nothing.
+ * Computes fingerprints into `hi` and `lo`. Values are immutable, so the hashes of shared parts, such as a host's
+ * state, are memoized. `fresh` bypasses the memo without clearing it.
  */
 export class Fingerprint {
   hi = 0;
@@ -99,14 +99,14 @@ export class Fingerprint {
   }
 
   /**
-   * The next values share most parts with `value`, as the successors of a state do: what is the same object in the same
-   * place is not hashed again. Fingerprints are those that they would be anyway. Throws `UnsupportedValue`.
+   * Caches the parts of `value`, so that hashing its successors skips identical objects at the same position. This does
+   * not change any fingerprint. Throws `UnsupportedValue`.
    */
   nearTo(value: unknown): void {
     this.#near = typeof value === 'object' && value !== null ? this.#learn(value, 0) : undefined;
   }
 
-  /** The fingerprint of a list of words, by which a state is told apart (`key` of a model). */
+  /** Fingerprints a list of words, as returned by a model's `key`. */
   ofWords(words: Int32Array): void {
     this.hi = 0x243f6a88;
     this.lo = 0x03707344;
@@ -115,7 +115,7 @@ export class Fingerprint {
     this.#finish();
   }
 
-  /** As `of`, from scratch: it differs from what was remembered if a state was changed in place. */
+  /** Like `of`, but ignores cached hashes, so it detects a state that was mutated in place. */
   fresh(value: unknown): void {
     this.#trusting = false;
     try {
@@ -316,7 +316,7 @@ export class Fingerprint {
     this.#sum(kinds.map, value.size, sumHi, sumLo);
   }
 
-  /** Entries are hashed one by one, and added up: their order says nothing. */
+  /** Hashes one entry. Callers sum the results, so the order of entries does not matter. */
   #entry(key: string | number, item: unknown, depth: number): void {
     this.hi = entryHi;
     this.lo = entryLo;

@@ -1,12 +1,12 @@
-/** To go along a trace: in a test that replays one against the model, or against what implements it. */
+/** Replays a trace on a model, for tests of the model or of its implementation. */
 
 import { equalValues } from '../../refinement/values/index.js';
 import type { ActionValue, StateModel } from './model.js';
 import { type Emission, initialStatesOf, listedStepsOf, orderedSteps } from './steps.js';
 
 /**
- * The states on the way along `actions`, the initial one first; `undefined` where one of them is not possible. Where
- * the model has several initial states, from the first of `initial` that leads to the end.
+ * The states along `actions`, starting with the first state of `initial` from which all of them can be taken. Returns
+ * `undefined` if there is no such state.
  */
 export const follow = <S, A extends ActionValue>(
   model: StateModel<S, A>,

@@ -1,7 +1,7 @@
 /**
- * Real host code as a model: small clusters of it, in all orders of delivery, each step judged by the judge of a node.
- * Host code is imperative, and cannot be taken back to an earlier state: it is executed again from its start on the
- * same packets (stateless search, after Godefroid's VeriSoft, 1997), and what was seen is told apart by abstract states
+ * Model-checks real host code in small clusters, under all delivery orders, with the node's judge on each step. Host
+ * code is imperative and cannot be rolled back, so each host is re-executed from the start on the same packets
+ * (stateless search, after Godefroid's VeriSoft, 1997). States are deduplicated by their abstraction
  * (docs/exploration.md, "Host code").
  */
 import { PhasedStepIo } from '../../host/step/phased-step-io.js';
@@ -40,23 +40,23 @@ export interface HostedStep<T extends HostTypes> {
   readonly taken: readonly Packet<T['message']>[];
 }
 
-/** What is explored. */
+/** The definition of a model of host code. */
 export interface HostModelParts<T extends HostTypes> {
   readonly name: string;
   readonly definition: SystemDefinition<T>;
   readonly constants: T['constants'];
   readonly hosts: readonly EndPoint[];
-  /** Packets that a host may take in one step: none, one, or in any order up to so many. */
+  /** The maximum number of packets per step. Every ordered selection up to this size is tried, including none. */
   readonly receiveMax: number;
   /** Steps of one host, at most; the clock always reads 0. */
   readonly stepsMax: number;
   readonly clientPackets?: readonly Packet<T['message']>[];
   readonly within?: (hosts: ReadonlyMap<EndPoint, T['state']>) => boolean;
-  /** Stated of the protocol states of all hosts and of the packets sent. */
+  /** Properties over the hosts' protocol states and the sent packets. */
   readonly properties: readonly StateProperty<Reading<T>>[];
 }
 
-/** What properties are stated of. */
+/** The view of a state that properties receive. */
 export interface Reading<T extends HostTypes> {
   readonly hosts: ReadonlyMap<EndPoint, T['state']>;
   readonly sent: readonly Packet<T['message']>[];

@@ -1,7 +1,6 @@
 /**
- * Inductive invariants: from every state that satisfies them, reachable or not, every step leads to one that does.
- * States are drawn from a small domain, all of it; a counterexample to induction is a state, a step and the invariant
- * that it breaks.
+ * Checks that invariants are inductive: every step from any state that satisfies them, reachable or not, preserves
+ * them. The check enumerates a small domain of states.
  */
 import { E } from '../../spec/prelude.js';
 import { type ActionValue, checkOfVerdict, type StateModel, type StateProperty, successorsOf } from './model.js';
@@ -9,12 +8,12 @@ import { shownAction, shownState } from './shown.js';
 
 type Always<S> = Extract<StateProperty<S>, { kind: 'always' }>;
 
-/** A small domain of states, and what is to be inductive over it. */
+/** The invariants to check, and a small domain of states. */
 export interface InductionParts<S, A extends ActionValue> {
-  /** Its steps; its properties are not looked at. */
+  /** Supplies the initial states and the steps. Its properties are ignored. */
   readonly model: StateModel<S, A>;
   readonly invariants: readonly Always<S>[];
-  /** The domain; states that satisfy not all invariants are passed over. */
+  /** The domain. States that violate an invariant are skipped. */
   readonly states: Iterable<S>;
 }
 
@@ -27,7 +26,7 @@ export interface CounterexampleToInduction {
   readonly after: string;
 }
 
-/** What one step from each of those states showed. */
+/** The result of an induction check. */
 export interface InductionResult {
   readonly name: string;
   /** States of the domain, and those of them that satisfy the invariants. */
@@ -36,7 +35,7 @@ export interface InductionResult {
   readonly steps: number;
   readonly initialStates: number;
   readonly found: CounterexampleToInduction | undefined;
-  /** An initial state does not satisfy the invariants: its evidence. */
+  /** The name of an invariant that an initial state violates, if any. */
   readonly initiallyFalse: string | undefined;
 }
 

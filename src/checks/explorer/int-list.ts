@@ -23,7 +23,7 @@ export class IntList {
     return this.#items[index] as number;
   }
 
-  /** A view of what was pushed, valid until the next push. */
+  /** A view of the items, valid until the next push. */
   view(): Int32Array {
     return this.#items.subarray(0, this.#length);
   }

@@ -2,13 +2,13 @@
 import { toItf } from '../../refinement/values/index.js';
 import type { ShownStep } from './exploration.js';
 
-/** What a trace shows. */
+/** The metadata of an exported trace. */
 export interface TraceOf {
   readonly model: string;
   /** The property that it breaks, or reaches. */
   readonly property: string;
   readonly isViolation: boolean;
-  /** The place from which it goes round for ever. */
+  /** The index at which the trace's cycle starts. */
   readonly loopFrom?: number | undefined;
 }
 

@@ -1,7 +1,4 @@
-/**
- * Judges the properties of a model in states and steps, and counts what it saw. An exploration judges what it finds;
- * one that goes on from a file judges again what stands there.
- */
+/** Checks a model's properties on states and steps, and counts coverage. Also used to recheck a checkpoint's states. */
 
 import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
@@ -12,7 +9,7 @@ import { shownState } from './shown.js';
 import { emptyTotals, type Totals } from './totals.js';
 import { running } from './watch.js';
 
-/** What was found false, and where: in the state `id`, or in a step from it. */
+/** A violation in the state `id`, or in a step from it. */
 export interface FoundAt {
   readonly id: number;
   readonly inStep: boolean;
@@ -23,7 +20,7 @@ export interface FoundAt {
 
 type Of<S, A, K extends Property<S, A>['kind']> = Extract<Property<S, A>, { kind: K }>;
 
-/** A property with what a sentence calls it: made once, and not for each state. */
+/** A property with its label for error messages, precomputed to avoid building a string per state. */
 type Called<P> = P & { readonly what: string };
 
 const called = <P extends { readonly name: string }>(p: P): Called<P> => ({ ...p, what: `the property "${p.name}"` });
@@ -68,7 +65,7 @@ const guarded = <S, A extends ActionValue, T>(
 export const isWithin = <S, A extends ActionValue>(model: StateModel<S, A>, state: S): boolean =>
   model.within === undefined || guarded(model, 'the bounds', state, model.within);
 
-/** Throws `ModelFault` where a predicate throws. */
+/** Throws `ModelFault` if a predicate throws. */
 export class Judge<S, A extends ActionValue> {
   readonly totals: Totals = emptyTotals();
   /** The first violation of each property. */
@@ -91,7 +88,9 @@ export class Judge<S, A extends ActionValue> {
     for (const { name } of this.#sometimes) this.totals.reached.set(name, 0);
   }
 
-  /** Judges the state `id`, once; `false` for one beyond the bounds, which is only counted. */
+  /**
+   * Checks a new state. Returns `false` if it is beyond the bounds; it is then checked only with `checksBeyondBounds`.
+   */
   enter(id: number, state: S): boolean {
     if (!isWithin(this.#model, state)) {
       this.totals.cut++;

@@ -9,9 +9,9 @@ import { StateKey } from './state-key.js';
 import { initialStatesOf, listedStepsOf } from './steps.js';
 
 /**
- * The properties of states and steps that break along `actions`, from any initial state and as far as they are possible
- * within the bounds. Actions are in the form of `toPlain`, which is their own where JSON can hold them. Throws where
- * they are not, and `ModelFault`.
+ * The state and step properties that are violated along `actions`, from any initial state, as far as the actions are
+ * enabled within the bounds. Actions must be in `toPlain` form, which leaves JSON values unchanged. Throws on a
+ * malformed action, and throws `ModelFault` on an error in the model.
  */
 export const brokenAlong = <S, A extends ActionValue>(
   model: StateModel<S, A>,
@@ -34,7 +34,7 @@ export const brokenAlong = <S, A extends ActionValue>(
   return judge.found.map(({ violation }) => violation);
 };
 
-/** Where a test finds its model: `import { name } from 'from'`. */
+/** How a generated test imports its model: `import { name } from 'from'`. */
 export interface ModelImport {
   readonly from: string;
   readonly name: string;

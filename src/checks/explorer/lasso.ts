@@ -24,12 +24,12 @@ export interface LabelledStep {
   readonly label: number;
 }
 
-/** Of one property: the states that can be reached from the premise without the goal. */
+/** The states that are reachable from one property's premise without passing its goal. */
 export class Lasso {
   readonly #graph: FairGraph;
   readonly #table: StateTable;
   readonly #marks: Uint8Array;
-  /** 1 plus the length of the shortest path found from an initial state through the premise; 0 where there is none. */
+  /** 1 plus the length of the shortest known path from an initial state through the premise; 0 if there is none. */
   readonly #cost: Int32Array;
   /** The state before on that path; -1 at the premise. */
   readonly #before: Int32Array;
@@ -92,7 +92,7 @@ export class Lasso {
     return this.#table.isInner(id) && ((this.#marks[id] as number) & 2) === 0;
   }
 
-  /** The counterexample that enters `component` where it is nearest. */
+  /** A counterexample that enters `component` at its nearest recurring state. */
   through(component: readonly number[]): Starvation {
     const entry = this.#nearest(component.filter(this.#recurs));
     return { prefix: this.#to(entry), cycle: this.#cycle(component, entry) };

@@ -11,7 +11,7 @@ export class Limits {
   readonly #options: ExploreOptions;
   readonly #nowMs: () => number;
   readonly #startMs: number;
-  /** Of the explorations that this one resumes. */
+  /** The time spent before the checkpoint that this search resumes. */
   readonly #earlierSeconds: number;
   #reportedMs: number;
   #checkpointMs: number;

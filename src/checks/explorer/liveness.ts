@@ -1,20 +1,20 @@
 /**
- * Leads-to under fairness. A counterexample is a reachable strongly connected component that avoids the goal after the
- * premise, and in which every fair action instance is taken, or is disabled: in some state where fairness is weak, in
- * all where it is strong. Enabled means a step that changes the state, so that a component of one state stands for
- * staying there for ever. Where fairness is weak it is enough to look at the largest components: a larger one disables
- * and takes no less. What enables a strongly fair instance that the component never takes has to be left out, and what
- * remains falls into components of its own (Emerson and Lei, Modalities for Model Checking, 1987).
+ * Checks leads-to under fairness. A counterexample is a strongly connected component that is reachable from the
+ * premise, avoids the goal, and is fair. A weakly fair action instance must be taken in it or be disabled in some
+ * state; a strongly fair instance must be taken or be disabled in every state. Only steps that change the state count
+ * as enabled, so a single-state component represents stuttering forever.
  *
- * A component that only the bounds keep from being one is no counterexample, and its absence no proof: all that
- * fairness asks for there leads beyond them, and nobody knows what follows.
+ * For weak fairness, maximal components suffice. If a strongly fair instance is never taken, the states that enable it
+ * are removed, and the rest is decomposed again (Emerson and Lei, Modalities for Model Checking, 1987).
+ *
+ * If a component is unfair only because of steps that leave the bounds, the property is undecided.
  */
 import { stronglyConnected, stronglyConnectedWithin } from './components.js';
 import { type Escape, Lasso, type Starvation } from './lasso.js';
 import { enabledIn, type FairGraph } from './state-graph.js';
 import type { StateTable } from './state-table.js';
 
-/** What a leads-to property comes to. */
+/** The verdict on a leads-to property. */
 export type LeadsToVerdict =
   | { readonly tag: 'holds' }
   | { readonly tag: 'vacuous' }
@@ -36,7 +36,7 @@ export const judgeLeadsTo = (graph: FairGraph, table: StateTable, marks: Uint8Ar
   return escaping.nodes === undefined ? { tag: 'holds' } : { tag: 'open', escape: lasso.beyond(escaping.nodes) };
 };
 
-/** Of the components in which fairness lets an execution stay, the one that is nearest to an initial state. */
+/** Finds the fair component that is nearest to an initial state. */
 class Nearest {
   nodes: readonly number[] | undefined;
   readonly #lasso: Lasso;

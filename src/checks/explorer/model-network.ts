@@ -15,7 +15,7 @@ const compare = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
 /** Whether a model needs `InFlight`. If packets repeat and are never lost, all that were ever sent are in flight. */
 export const tracksPackets = ({ duplicates, drops }: NetworkSemantics): boolean => drops || !duplicates;
 
-/** After `keys` were sent, in this order. Where any packet may arrive again, a second copy adds nothing. */
+/** Adds `keys`, in send order. On a network that duplicates, a second copy of a packet is redundant. */
 export const withSends = ({ reorders, duplicates }: NetworkSemantics, inFlight: InFlight, keys: InFlight): InFlight => {
   const added = duplicates ? [...new Set(keys)].filter((key) => !inFlight.includes(key)) : keys;
   if (added.length === 0) return inFlight;

@@ -1,15 +1,15 @@
 /**
- * What the explorer explores: a state machine without a network, as a value. A protocol with a network becomes one by
- * `protocolModel`. After TLC (Yu, Manolios, Lamport, 1999) and Stateright: the step is a value that holds every choice,
- * so that a step leads to one state, and properties are named values.
+ * The model checker's input: a state machine without a network. `protocolModel` converts a networked protocol. After
+ * TLC (Yu, Manolios, Lamport, 1999) and Stateright: an action holds every nondeterministic choice, so it leads to a
+ * single state, and properties are named values.
  */
 import { type Check, holds, violated } from '../../spec/check.js';
 import type { TemporalSpec } from './temporal/formula.js';
 
-/** A number, or a plain value with a `tag`. Two actions that differ in any field are two instances of one action. */
+/** A string, a number, or a plain value with a `tag`. Actions that differ in any field are different instances. */
 export type ActionValue = string | number | { readonly tag: string };
 
-/** `true` or `holds` where a predicate is kept; a failed check says in its evidence why not. */
+/** A predicate's result: `true` or `holds` on success. Return a failed `Check` to attach evidence. */
 export type Verdict = boolean | Check;
 
 /** A property of states. Symmetric in whatever `canonical` permutes. */
@@ -33,7 +33,7 @@ export interface StepProperty<S, A> {
   readonly holds: (before: S, action: A, after: S) => Verdict;
 }
 
-/** What is stated of a model. */
+/** A property of a model's states or steps. */
 export type Property<S, A> = StateProperty<S> | StepProperty<S, A>;
 
 /** Holds in every reachable state. */
@@ -87,8 +87,8 @@ export const eventuallyAlways = <S>(name: string, predicate: (state: S) => boole
 });
 
 /**
- * What an execution owes an action instance. `'weak'`, or `true`: a step, if the instance stays enabled for ever.
- * `'strong'`: a step, if it is enabled again and again, as of a channel that loses some packets and not all.
+ * The fairness of an action instance. With `'weak'` or `true`, it is eventually taken if it stays enabled. With
+ * `'strong'`, it is eventually taken if it is enabled infinitely often, like delivery on a lossy channel.
  */
 export type Fairness = boolean | 'weak' | 'strong';
 
@@ -100,7 +100,7 @@ interface SearchMonitor<S> {
   expanded(state: S): boolean;
 }
 
-/** What a model expects to happen, and how its report describes its checks. */
+/** A model's expected coverage, and how its report describes its checks. */
 interface ModelScope {
   /** The names of all actions. */
   readonly actions?: readonly string[] | undefined;
@@ -144,10 +144,7 @@ interface ModelParts<S, A> {
    * the model checker keeps the two apart. Pass `key` itself if it does that already, which saves calls of `within`.
    */
   readonly keyBeyondBounds?: (state: S) => number | bigint | string | Uint8Array | Int32Array;
-  /**
-   * Symmetry: the one state that stands for all that are equal up to a permutation. Used only where symmetry is asked
-   * for.
-   */
+  /** Maps a state to the representative of its symmetry class. Used only with the `symmetry` option. */
   readonly canonical?: (state: S) => S;
   /** The name of an action, shared by its instances; by default the text up to `(`, or the tag. */
   readonly actionName?: (action: A) => string;
@@ -156,17 +153,17 @@ interface ModelParts<S, A> {
    * action is known by its name, and every step is an instance.
    */
   readonly groupsOf?: (action: A) => readonly [action: string | number, instance: string | number];
-  /** The fairness of an action instance; weak by default. What only a fault does is not fair. */
+  /** The fairness of an action instance; weak by default. Return `false` for faults. */
   readonly fair?: (action: A) => Fairness;
   /** For models that read the progress of their own check, as TLA+ specs do with `TLCGet`. */
   readonly monitor?: SearchMonitor<S>;
-  /** What the report of a search compares its coverage with. */
+  /** The expected coverage, for the report. */
   readonly scope?: ModelScope;
   /** A kind of state, counted as coverage. */
   readonly stateClass?: (state: S) => string;
-  /** How people see a state; by default as it is. */
+  /** Converts a state for display. By default it is shown as is. */
   readonly show?: (state: S) => unknown;
-  /** How people see an action; by default as it is. */
+  /** Formats an action for display. By default it is shown as is. */
   readonly showAction?: (action: A) => string;
 }
 

@@ -20,7 +20,7 @@ import { O } from '../../spec/prelude.js';
 import type { ActionModel } from './model.js';
 import { type ExploredCluster, type HostStep, type ProtocolModelParts, protocolModel } from './protocol-model.js';
 
-/** What a model on a spec needs in addition. */
+/** Additional options for a model that runs on an object's spec. */
 export interface ObjectModelParts<S> {
   /**
    * Gives a node's open calls the smallest IDs, and says what became of each old ID; `undefined` for a call that the

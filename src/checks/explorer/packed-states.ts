@@ -1,7 +1,6 @@
 /**
- * States on their way to another thread. A message is a structured clone, which keeps plain values, and what they
- * share, as they are; of a map or of bytes it would make something else, so that a state with these travels in its
- * plain form.
+ * Packs states for another thread. Structured cloning preserves plain values and their sharing, but not classes, so a
+ * state that contains maps or bytes is sent in `toPlain` form.
  */
 import { fromPlain, toPlain } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';
@@ -12,7 +11,7 @@ export interface WaitingState {
   readonly state: unknown;
 }
 
-/** The same as it is or in its plain form. */
+/** `isPlain` says whether `state` was converted by `toPlain`. */
 export interface PackedState extends WaitingState {
   readonly isPlain: boolean;
 }

@@ -40,9 +40,9 @@ class ParallelSearch {
   readonly #progress: Float64Array;
   readonly #share: Share;
   readonly #others: readonly OtherThread[];
-  /** Who explores: this thread from the start, and others as soon as they have loaded the model. */
+  /** The active threads: this thread, and each other once it has loaded the model. */
   readonly #crew: Explorer[];
-  /** Why one of them cannot. */
+  /** The first error from starting a thread. */
   #failure: Error | undefined;
   readonly #resumed: Checkpoint | undefined;
   /** Judges what a checkpoint holds, and has the counts of it. */
@@ -50,10 +50,10 @@ class ParallelSearch {
   readonly #key: StateKey<unknown, ActionValue>;
   #memory: TableMemory;
   #rests: readonly Rest[] = [];
-  /** The level under way. */
+  /** The range of state IDs in the current level. */
   #from = 0;
   #to = 0;
-  /** States known when it began: what it finds comes after them. More than `#to` where a checkpoint ends in it. */
+  /** The table's size when the level began. It exceeds `#to` after resuming in the middle of a level. */
   #known = 0;
   #level = 0;
   #depth = 0;
@@ -95,7 +95,7 @@ class ParallelSearch {
     this.#crew = [new OwnThread(this.#share)];
   }
 
-  /** Lets a thread take part once it is ready: who explores already rests, and gives it some of the level. */
+  /** Adds a thread once it is ready, and pauses the others so that the level can be rebalanced. */
   async #joins(thread: OtherThread): Promise<void> {
     try {
       await thread.ready;
@@ -110,7 +110,7 @@ class ParallelSearch {
     const poll = setInterval(() => this.#poll(), pollMs);
     try {
       await this.#explore();
-      // Were nobody to wait, it would depend on the time whether a thread that cannot begin is told of.
+      // Wait for all threads, or reporting a startup failure would depend on timing.
       if (this.#stopped === undefined) await Promise.all(this.#others.map(({ ready }) => ready));
     } catch (error) {
       if (error instanceof ModelFault) {
@@ -125,7 +125,7 @@ class ParallelSearch {
       await Promise.all(this.#others.map((thread) => thread.end()));
     }
     const result = await this.#conclude();
-    // Of leads-to only the second pass is missing: whoever goes on has explored all states already.
+    // Only the liveness pass was interrupted. Save the states, so that a resumed search need not find them again.
     if (this.#stopped === undefined && canGoOn(result.stopped)) this.#save(this.#totals());
     return result;
   }
@@ -167,13 +167,13 @@ class ParallelSearch {
     return this.#memory.next[0] as number;
   }
 
-  /** Runs one level to its end; on the way the table grows, threads join, and who has nothing left is given some. */
+  /** Runs one level, pausing as needed to grow the table, add threads and rebalance work. */
   async #runLevel(first: 'next' | 'given'): Promise<void> {
     Atomics.store(this.#control, controlWords.cursor, this.#from);
     for (let level: 'next' | 'given' | 'same' = first; ; level = 'same') {
       if (this.#failure !== undefined) throw this.#failure;
       Atomics.store(this.#control, controlWords.pause, 0);
-      // Who has nothing to explore looks at once for others who have.
+      // Publish the queue lengths first, because an idle thread immediately looks for a busy one.
       if (level === 'next')
         for (const [i, { index }] of this.#crew.entries())
           this.#progress[words.count * index + words.left] = this.#rests[i]?.held ?? 0;
@@ -198,7 +198,7 @@ class ParallelSearch {
 
   #all(command: Command): Promise<readonly Rest[]> {
     const [own, ...others] = this.#crew as [Explorer, ...Explorer[]];
-    // This thread is busy from the moment on at which it is told.
+    // Command the other threads first, because this thread's own work blocks it.
     const told = others.map((thread) => thread.rest(command));
     return Promise.all([own.rest(command), ...told]);
   }
@@ -212,7 +212,7 @@ class ParallelSearch {
     return this.#stopped !== undefined;
   }
 
-  /** Lets threads with much left of the level give some to those with little, who may have joined just now. */
+  /** Rebalances the rest of the level among the threads, including any that just joined. */
   async #evenOut(): Promise<void> {
     const crew = [...this.#crew];
     const left = crew.map((_, i) => this.#rests[i]?.left ?? 0);
@@ -234,8 +234,8 @@ class ParallelSearch {
   }
 
   /**
-   * Judges what the checkpoint holds, and takes the states still to be explored; false where states are numbers, which
-   * stand in the table.
+   * Rechecks the checkpoint and restores the queue. Returns false if the search has stopped, or if states are numbers,
+   * which need no queue.
    */
   async #goOn(head: number): Promise<boolean> {
     const [model, judge, key, symmetry] = [this.#model, this.#earlier, this.#key, this.#symmetry];
@@ -286,7 +286,7 @@ class ParallelSearch {
     return totals;
   }
 
-  /** Between levels: `counts` are those of the states below `#from`; what was found since is left out. */
+  /** Saves the search as of the start of the current level. `counts` must cover only the states below `#from`. */
   #save(counts: Totals): void {
     if (this.#options.checkpoint === undefined || this.#stopped === 'violation' || this.#stopped === 'fault') return;
     saveCheckpoint(this.#options.checkpoint, this.#model.name, {
@@ -348,9 +348,9 @@ const requireWorkerFile = (): void => {
 };
 
 /**
- * As `explore`, on `workers` threads. Counts of a complete exploration are those of one thread; of several violations
- * of one length any may be reported. States that are no numbers travel between threads in their plain form. Checkpoints
- * hold whole levels. Needs the built package: a thread loads JavaScript.
+ * Like `explore`, on `workers` threads. A complete search has the same counts as on one thread, but may report any of
+ * several equally short violations. Non-numeric states are copied between threads. Checkpoints are taken between
+ * levels. Requires the built package, because threads load JavaScript.
  */
 export const exploreInParallel = async (
   source: ModelSource,

@@ -24,7 +24,7 @@ export class PartPool<T extends object> {
     return this.#byIdentity.size;
   }
 
-  /** The part that equals `value`: `value` itself where it is the first of its kind. Throws `UnsupportedValue`. */
+  /** Interns `value`, and returns its part. Throws `UnsupportedValue`. */
   of(value: T): Part<T> {
     return this.#byIdentity.get(value) ?? this.#byValue(value);
   }

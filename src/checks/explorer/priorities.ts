@@ -10,7 +10,7 @@ import { kindOf } from '../simulator/light/message-kind.js';
 import type { Random } from '../simulator/random.js';
 import type { ActionValue } from './model.js';
 
-/** The fields of a cluster's action. Those of other models are told apart only by their names. */
+/** The fields of a cluster's action. Actions of other models are distinguished only by name. */
 interface HostAction {
   readonly host?: string;
   readonly step?: { readonly packet?: Packet<unknown> };
@@ -78,7 +78,7 @@ export class Priorities<A extends ActionValue> {
     }
   }
 
-  /** The states of a walk share their packets, so a packet's identity is stable. Only boots are made anew. */
+  /** The states of a walk share their packets, so a packet's identity is stable. Only boot packets are recreated. */
   #keyOf(action: A): unknown {
     const { host, step } = action as HostAction;
     const packet = step?.packet?.source === bootSource ? undefined : step?.packet;

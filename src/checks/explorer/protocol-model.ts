@@ -52,15 +52,15 @@ export interface HostStep<Step> {
   readonly fault?: 'lose' | 'crash' | 'reboot';
 }
 
-/** What is explored. */
+/** The definition of a protocol's model. */
 export interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep> {
   readonly name: string;
   readonly protocol: ProtocolHost<C, S, M, Step>;
   readonly constants: C;
   readonly hosts: readonly EndPoint[];
   /**
-   * What each host may do, given all packets ever sent to it. `nowMs` is always `timeMs`: a protocol in which time only
-   * guards is explored with all its periods at 0, so that whatever would be due at some time may happen at any time.
+   * A host's possible steps, given its deliverable packets. `nowMs` is always `timeMs`. If time appears only in guards,
+   * set all periods to 0, so that any timer can fire at any moment.
    */
   readonly enabledSteps: EnabledSteps<S, M, Step>;
   readonly timeMs?: number;
@@ -74,7 +74,7 @@ export interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged,
   /** For a protocol with `onBoot`: the seeds that a boot may bring. Default `[0]`. */
   readonly bootSeeds?: readonly number[];
   readonly encode: (message: M) => Uint8Array;
-  /** What clients have sent, from the start: whether and when it arrives is a free choice. */
+  /** Client packets that are in the network initially. Each may arrive at any time, or never. */
   readonly clientPackets?: readonly Packet<M>[];
   /** Checks the replies to `clientPackets` for linearizability. `defineSystem` supplies it. */
   readonly clients?: ExploredClients<M> | undefined;
@@ -88,7 +88,7 @@ export interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged,
   readonly properties?: readonly StateProperty<ExploredCluster<S, M, G>>[];
   readonly fair?: (action: HostStep<Step>) => boolean;
   readonly canonical?: (state: ExploredCluster<S, M, G>) => ExploredCluster<S, M, G>;
-  /** What people see of a host's state; by default all of it. */
+  /** Converts a host's state for display. By default all of it is shown. */
   readonly showHost?: (state: S) => unknown;
 }
 

@@ -1,6 +1,6 @@
 /**
- * What the TTL probe has been told about its keys, and what follows from that in simulated real time: no key expires
- * before its TTL has passed, and a restore keeps it (docs/clocks.md).
+ * Checks the TTL probe's replies against simulated real time: no key may expire before its TTL has passed, and a
+ * restore must keep it (docs/clocks.md).
  */
 import { type Check, holds, violated } from '../../spec/check.js';
 

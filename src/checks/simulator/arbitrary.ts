@@ -1,4 +1,4 @@
-/** Generators from schemas: every message that a codec can carry, and nothing else (fast-check). */
+/** Derives fast-check generators from schemas. They generate only messages that the codec can encode. */
 import * as fc from 'fast-check';
 import { type IronSchemable1, interpret, isText, type Schema } from '../../network/codec/schema.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
@@ -10,14 +10,11 @@ declare module 'fp-ts/HKT.js' {
   }
 }
 
-/**
- * Generated lists and byte strings stay shorter than this, whatever the schema allows: their bounds need no long
- * examples.
- */
+/** Caps the length of generated lists and strings, even if the schema allows longer ones. */
 const generatedMax = 64;
 
 const int = (min: number, max: number): fc.Arbitrary<number> => {
-  // Where an encoding changes its width, and next to it.
+  // Values on both sides of each boundary at which the encoding changes its width.
   const edges = [0, -1, -32, -33, -128, -129, -32_768, -32_769, 127, 128, 255, 256, 65_535, 65_536]
     .concat([-(2 ** 31), -(2 ** 31) - 1, 2 ** 32 - 1, 2 ** 32, min, max])
     .filter((n) => n >= min && n <= max);
@@ -36,7 +33,7 @@ const surrogates = { first: 0xd800, count: 0x800 };
  */
 export const codePoints: fc.Arbitrary<string> = fc.nat({ max: 0x10_ffff - surrogates.count }).map(
   (index) => String.fromCodePoint(index < surrogates.first ? index : index + surrogates.count),
-  // The way back lets fast-check mix in its strings that are known to do harm, such as __proto__.
+  // The inverse mapping lets fast-check mix in its known troublesome strings, such as __proto__.
   (text) => {
     if (typeof text !== 'string' || !/^\P{Surrogate}$/u.test(text)) throw new Error('not one code point');
     const point = text.codePointAt(0) as number;

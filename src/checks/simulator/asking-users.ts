@@ -1,6 +1,6 @@
 /**
- * Simulated users for systems without sessions: they drive the client that programs use, ask random things, rest, and
- * record what they were told for the check of linearizability.
+ * Simulated users for systems without sessions. They send random requests through the production client, and record the
+ * replies for the linearizability check.
  */
 import { AskingCore, type AskingOutcome, type ClientWords } from '../../client/asking.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -23,17 +23,17 @@ import type { Random } from './random.js';
 import type { ClientHistory, ClientProgram, DrawOptions } from './simulated-system.js';
 import { answersTo, type Ending, SimulatedUsers, type UserHabits } from './simulated-users.js';
 
-/** What users ask of a system, and how that looks to a model of linearizability. */
+/** Describes a system's requests, and maps them to the operations of a linearizability model. */
 export interface AskingWords<M, Asked, Answer> {
   readonly words: ClientWords<M, Asked, Answer>;
   readonly model: ModelName;
   /** A model of the system's own, which replaces `model`; see `checkedBy`. */
   readonly ownModel?: CallModel<unknown, Call, Result>;
-  /** What users ask, one as often as the other. */
+  /** The requests from which users choose uniformly. */
   readonly asks: readonly Asked[];
-  /** What a packet to a server asks, whoever sends it; `undefined` where it asks nothing that changes anything. */
+  /** Maps a packet from any sender to a model operation. Return `undefined` if it is not a request. */
   readonly call: (packet: Packet<M>) => Call | undefined;
-  /** What an answer tells; `undefined` where it refuses what was asked, which then never happens. */
+  /** Maps a reply to a model result. Return `undefined` if the request was rejected and will never take effect. */
   readonly result: (answer: Answer) => Result | undefined;
 }
 
@@ -53,7 +53,7 @@ export const checkedBy = <S, Op extends Call, Out extends Result>(
 export interface AskingUsers<M> {
   readonly clients: readonly ClientProgram<M>[];
   readonly history: ClientHistory<M>;
-  /** After a heal every user is answered once more. */
+  /** The liveness goal: after the faults heal, every user gets one more reply. */
   readonly progress: () => Progress;
 }
 
@@ -68,7 +68,7 @@ export class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
     this.#asking = asking;
   }
 
-  /** `user` is about to ask; what is returned takes the outcome. */
+  /** Records the start of a request. Returns a function that records its outcome. */
   asked(
     me: EndPoint,
     user: string,
@@ -115,14 +115,14 @@ export class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
     this.#recorder.returned(this.#recorder.call('canary', asked), selfTestError);
   }
 
-  /** What was given up may still be executed at any time: nobody promised otherwise. */
+  /** An abandoned request may take effect at any later time. */
   judge(): HistoryVerdict {
     const { model, ownModel } = this.#asking;
     return ownModel === undefined ? judgeRecorded(model, this.#recorder) : judgeRecordedBy(ownModel, this.#recorder);
   }
 }
 
-/** The habits of the users on one of `machines` machines. */
+/** Chooses the behavior of the users on one machine. `rate` is divided among all `machines`. */
 export const drawHabits = (
   random: Random,
   machines: number,

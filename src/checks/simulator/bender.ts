@@ -1,13 +1,13 @@
-/** Values that are nearly right: one part of a value that did occur is changed, as fuzzers do by mutation. */
+/** Mutation fuzzing: changes one part of a value that occurred in a run. */
 import type { Random } from './random.js';
 
-/** Values that are remembered of fields of one name. */
+/** The maximum number of values remembered per field name. */
 const seenMax = 16;
 
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
 
-/** Bends plain values. What it returns may fit no schema: whoever encodes it finds out. */
+/** Mutates plain values. A result may violate its schema, in which case encoding it fails. */
 export class Bender {
   readonly #random: Random;
   readonly #seen = new Map<string, unknown[]>();
@@ -31,7 +31,7 @@ export class Bender {
     }
   }
 
-  /** `value` with one part changed, mostly; it shares the others. */
+  /** Returns `value` with at most one part changed. The other parts are shared. */
   bent<V>(value: V): V {
     this.see(value);
     return this.#changed(value) as V;

@@ -1,16 +1,16 @@
 /**
- * Births in a simulation: which nodes belong to the one that is served, whether another may be started without its
- * memory, and whether a cluster is ever served in two (src/birth/README.md).
+ * Tracks cluster bootstrap in a simulation: which nodes are members, whether another node may lose its state, and
+ * whether nodes ever serve under two cluster IDs (src/birth/README.md).
  */
 import type { Birth } from '../../birth/messages.js';
 import { type Check, holds, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Progress } from './progress.js';
 
-/** Once nothing stands in the way of its members, a cluster is born within this simulated time. */
+/** The deadline for bootstrap after the faults heal, in simulated time. */
 const birthMsMax = 2_000;
 
-/** What is to be known of a node. */
+/** A node's status. `life` is its incarnation ID. */
 export interface LivingNode {
   readonly life: number;
   /** Whether it stopped for good. */
@@ -19,7 +19,7 @@ export interface LivingNode {
   readonly begun: boolean;
 }
 
-/** Watches the births of one run. */
+/** Checks the bootstrap of one run. */
 export class Births {
   readonly #hosts: readonly EndPoint[];
   readonly #letsIn: boolean;
@@ -27,19 +27,19 @@ export class Births {
   #served: Birth | undefined;
   readonly #entered = new Set<EndPoint>();
   readonly #lives = new Map<EndPoint, number>();
-  /** Those that take part in a later life than that of the birth; `true`: the others count on them. */
+  /** Nodes that run as a later incarnation than at bootstrap. The value is `true` once the node is readmitted. */
   readonly #returned = new Map<EndPoint, boolean>();
-  /** Those whose present life cannot take part. */
+  /** Nodes whose current incarnation cannot join. */
   readonly #excluded = new Set<EndPoint>();
 
-  /** `letsIn`: whether the system lets nodes in again that forgot. */
+  /** `letsIn`: whether the system readmits nodes that lost their state. */
   constructor(hosts: readonly EndPoint[], nodeAt: (host: EndPoint) => LivingNode | undefined, letsIn = false) {
     this.#letsIn = letsIn;
     this.#hosts = hosts;
     this.#nodeAt = nodeAt;
   }
 
-  /** `host` begins in `birth`, in the life that `LivingNode` tells. */
+  /** Checks and records that the current incarnation of `host` starts serving under the bootstrap `birth`. */
   begins(host: EndPoint, birth: Birth): Check {
     const life = this.#nodeAt(host)?.life;
     const rule = 'all serving nodes share one bootstrap, and each incarnation of a member joins it once';
@@ -55,36 +55,36 @@ export class Births {
     return holds;
   }
 
-  /** `host` cannot take part: it has forgotten. */
+  /** Records that `host` cannot join, because it lost its state. */
   excludes(host: EndPoint): void {
     this.#excluded.add(host);
   }
 
-  /** `host` was started again, without its memory. */
+  /** Records that `host` restarted without its state. */
   forgets(host: EndPoint): void {
     this.#excluded.delete(host);
     this.#returned.delete(host);
     if (this.#letsIn) this.#lives.delete(host);
   }
 
-  /** Whether `host` takes part in another life than that of the birth. */
+  /** Whether `host` runs as a different incarnation than at bootstrap. */
   returned(host: EndPoint): boolean {
     return this.#returned.has(host);
   }
 
-  /** The others count on `host` again. */
+  /** Records that `host` is a voting member again. */
   letsIn(host: EndPoint): void {
     this.#returned.set(host, true);
   }
 
-  /** `host` was started again in its life, and is to take part once more. */
+  /** Records that `host` restarted as the same incarnation, which may therefore start serving again. */
   restarts(host: EndPoint): void {
     this.#lives.delete(host);
   }
 
   /**
-   * Whether so many forgot between their last answer and the founder's decision that no quorum is left, and nobody ever
-   * will be served: no message can close this gap.
+   * Whether too many nodes lost their state for a quorum to form. This can happen between a node's last bootstrap reply
+   * and the founder's decision, and no message exchange can close that window.
    */
   get isHopeless(): boolean {
     const isServed = this.#served !== undefined;
@@ -93,7 +93,7 @@ export class Births {
     return 2 * this.#excluded.size >= this.#hosts.length || (this.#letsIn && isOutnumbered);
   }
 
-  /** Whether the cluster is served by all who can take part. */
+  /** The liveness goal that every node that can join has started serving. */
   settled(): Progress {
     const waiting = (): readonly EndPoint[] =>
       this.#hosts.filter((host) => {
@@ -108,9 +108,7 @@ export class Births {
     };
   }
 
-  /**
-   * Whether the cluster can do without what `host` remembers, and without `host`: a quorum that belongs to it is left.
-   */
+  /** Whether a quorum of members would remain after losing `host` and its state. */
   canSpare(host: EndPoint): boolean {
     if (this.#served === undefined || !this.#belongs(host)) return true;
     return 2 * (this.#hosts.filter((other) => this.#belongs(other)).length - 1) > this.#hosts.length;
@@ -121,7 +119,7 @@ export class Births {
     return this.#entered.size === this.#hosts.length;
   }
 
-  /** Whether anybody is served. */
+  /** Whether any node has started serving. */
   get served(): boolean {
     return this.#served !== undefined;
   }

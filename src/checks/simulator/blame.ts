@@ -1,4 +1,4 @@
-/** Whose doing a violation is: unauthorized input changes nothing (SEC), whatever check it trips. */
+/** Attributes violations to unauthorized input (SEC), which must change nothing. */
 
 import type { StepEvent } from '../../host/step/step-io.js';
 import type { Codec } from '../../network/codec/codec.js';
@@ -10,18 +10,15 @@ import { E } from '../../spec/prelude.js';
 
 const rule = 'unauthorized input changes nothing';
 
-/** What a host had before it when it went wrong. */
+/** The input that a host had when it failed. */
 export interface AtHand {
-  /** Something that a stranger sent. */
+  /** Whether the host had a packet from the unauthorized sender. */
   readonly fromStranger: boolean;
-  /** The step took something from someone without the right to send it. */
+  /** Whether the step received a packet that its sender had no right to send. */
   readonly withoutRight: boolean;
 }
 
-/**
- * The violation as it is reported: an exception over a stranger's packet, a step that does not end over it, or a wrong
- * step over one that has no right, is no ordinary failure.
- */
+/** Reclassifies a host failure or a refinement violation as a security violation if unauthorized input was involved. */
 export const blamed = (violation: Violation, { fromStranger, withoutRight }: AtHand): Violation => {
   const { code, kind, evidence } = violation;
   const check = checkOf(code, kind);

@@ -1,8 +1,7 @@
 /**
- * Canaries: a system that is changed so that a check must report it, one change for each check. A campaign whose
- * canaries are not reported shows nothing: its checks do not look (Fonseca et al., EuroSys 2017: checkers that "passed"
- * when they were broken). A canary is only as good as the system that carries it, so that is tried in the same
- * clusters.
+ * Checker self-tests ("canaries"). Each injects a bug that a specific check must report, because a broken checker would
+ * pass every run (Fonseca et al., EuroSys 2017). The unmodified system first runs in the same clusters, so that its own
+ * bugs are not mistaken for the injected ones.
  */
 import { reductionObligation } from '../../refinement/host/obligation.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
@@ -19,26 +18,26 @@ import type { Patience } from './watchdog.js';
 /** Runs a changed system. */
 type Simulate<T extends SystemTypes> = (system: SimulatedSystem<T>, options: RunOptions) => Promise<RunResult>;
 
-/** A run with what it came to. */
+/** A run's options and result. */
 export interface DoneRun {
   readonly options: RunOptions;
   readonly result: RunResult;
 }
 
-/** What the canaries showed. */
+/** The result of the checker self-tests. */
 export interface CanaryReport {
-  /** A sentence for each canary that was not reported: a check does not look. */
+  /** One sentence for each injected bug that its check missed. */
   readonly silent: readonly string[];
-  /** A sentence for each check that no canary could try, because the system does too little. */
+  /** One sentence for each self-test that could not run, because the system had too little activity. */
   readonly untried: readonly string[];
-  /** The unchanged system violates something by itself: what canaries say of its checks is worth nothing then. */
+  /** A run in which the unmodified system failed. The self-tests are meaningless in that case. */
   readonly violating: DoneRun | undefined;
 }
 
-/** No faults: a canary shows that a check reports, not that it finds. */
+/** No faults are needed: a self-test only shows that a check can fail. */
 const options: Omit<RunOptions, 'seed'> = { steps: 200, faults: [], nodes: undefined };
 
-/** Clusters in which a canary is looked for: what it needs may not happen in the first. */
+/** The maximum number of seeds per self-test. The first may not trigger the injected bug. */
 const seedsMax = 16;
 
 type Tier = NonNullable<RunOptions['tier']>;
@@ -78,7 +77,7 @@ const tryTier = async <T extends SystemTypes>(
 const hasPassed = ({ silent, untried }: Omit<CanaryReport, 'violating'>): boolean =>
   silent.length + untried.length === 0;
 
-/** Tries every canary in each tier, up to the first tier that fails. Throws `OutOfTime` as `simulate` does. */
+/** Runs the self-tests of each tier, up to the first tier that fails. Throws `OutOfTime` as `simulate` does. */
 export const tryCanaries = async <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   simulate: Simulate<T>,
@@ -92,16 +91,16 @@ export const tryCanaries = async <T extends SystemTypes>(
   return { silent: [], untried: [], violating: undefined };
 };
 
-/** What is known of one canary. */
+/** The status of one self-test. */
 interface Tried {
   readonly codes: readonly string[];
   occasion: boolean;
   reported: boolean;
-  /** What was reported in its place first. */
+  /** The first violation code that was reported. It is shown if the expected code never is. */
   other: string | undefined;
 }
 
-/** What became of each canary. */
+/** Collects the outcomes of the self-tests. */
 class Tally {
   readonly #canaries = new Map<string, Tried>();
   readonly #prefix: string;
@@ -110,12 +109,12 @@ class Tally {
     this.#prefix = prefix;
   }
 
-  /** Whether every canary was reported. */
+  /** Whether every injected bug was reported. */
   get complete(): boolean {
     return this.#canaries.size > 0 && [...this.#canaries.values()].every(({ reported }) => reported);
   }
 
-  /** Whether to run the canary in the cluster at hand. */
+  /** Registers a self-test, and returns whether to run it with the current seed. */
   wants({ planted, codes, occasion }: Canary<unknown>): boolean {
     const known = this.#canaries.get(planted) ?? { codes, occasion: false, reported: false, other: undefined };
     this.#canaries.set(planted, known);

@@ -1,6 +1,6 @@
 /** A system's declared bound on clock drift (docs/clocks.md). */
 
-/** What a system assumes of its nodes' clocks. */
+/** A system's assumption about its nodes' clocks. */
 export interface ClockBound {
   /** No clock runs more than `1 + driftMax` times as fast as another, and none jumps. */
   readonly driftMax: number;

@@ -1,6 +1,6 @@
 /**
- * What a host owes beyond the steps of its protocol: that it wakes in time, and that what it tells its node and its
- * operators is true. The judge of a node allows all of that to be otherwise; a simulation does not.
+ * Host obligations beyond refinement: a host must wake in time, and report the truth to its node and operators. A
+ * simulation checks these; the judge on a real node does not.
  */
 
 import type { StepRecord } from '../../host/step/step-io.js';
@@ -20,11 +20,11 @@ export interface PassedStep<T extends HostTypes> {
   /** The host's last reading of its clock, and when it wants its next step. */
   readonly nowMs: number;
   readonly wakeAtMs: number;
-  /** Whether the host was told, since its step before, that it is about to stop. */
+  /** Whether the host was asked to prepare for shutdown since its previous step. */
   readonly isToStop: boolean;
 }
 
-/** Makes the check of one host's steps, which is asked of each in order, from the start of its process. */
+/** Creates the obligation check for one host process. The check is called with each step, in order. */
 export type Conduct<T extends HostTypes> = () => (step: PassedStep<T>) => Check;
 
 const standingBy = <S>({ isIn, hasLeft, newcomers, parameters }: KnownMembers<S>, at: S) => ({
@@ -34,9 +34,9 @@ const standingBy = <S>({ isIn, hasLeft, newcomers, parameters }: KnownMembers<S>
   parameters: parameters?.(at) ?? null,
 });
 
-/** Judges the conduct of one host. A protocol that runs by itself owes nothing. */
+/** Checks the obligations of one host. A protocol that runs without host code is exempt. */
 export class ConductJudge<T extends HostTypes> {
-  /** Set where the host is told that it is about to stop. */
+  /** Set when the host is asked to prepare for shutdown. */
   isToStop = false;
   readonly #definition: SystemDefinition<T>;
   readonly #host: HostOf<T>;
@@ -56,7 +56,7 @@ export class ConductJudge<T extends HostTypes> {
     this.#ofSystem = conduct?.();
   }
 
-  /** The verdict on the host as a step left it, which refines `transitions` and led to `state`. */
+  /** Checks the host after a step that refines `transitions` and led to `state`. */
   judge({ events }: StepRecord<T['action']>, transitions: readonly Transition<T>[], state: T['state']): Check {
     if ((this.#host as object) instanceof ProtocolRunner) return holds;
     const standing = this.#standing(state);
@@ -69,7 +69,7 @@ export class ConductJudge<T extends HostTypes> {
     return this.#ofSystem?.(step) ?? holds;
   }
 
-  // A node ends its process once it is told that it has left.
+  // Membership reports must be right, because a node exits when its host reports that it was removed.
   #standing(state: T['state']): Check {
     const { members, returning } = this.#definition;
     if (members === undefined || returning === undefined) return holds;

@@ -1,7 +1,7 @@
 /**
- * Detours: a host is put into a state that a run came by, and is handed what no right peer sends there. Its judge
- * compares it with its protocol, and then it is thrown away. So the guards of both against wrong peers meet, which no
- * run reaches (differential testing: McKeeman, 1998). Nothing is claimed of a cluster that believes such packets.
+ * Differential tests ("detours"; McKeeman, 1998). A throwaway host is restored to a state from the run, and receives
+ * packets that no correct peer would send. Its judge compares it with the protocol. This exercises guards against
+ * faulty peers, which normal runs never reach. It does not show that a cluster tolerates such packets.
  */
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
@@ -19,23 +19,26 @@ import { Random } from './random.js';
 
 export { encodedIfValid, type Leg } from './differential-test.js';
 
-/** Where a detour leaves the run, and what it is drawn with. */
+/** The point at which a differential test branches off the run, with helpers to generate its input. */
 export interface Fork<T extends HostTypes> {
   readonly state: T['state'];
-  /** What the run's next protocol step consumed there. */
+  /** The packet that the run's next protocol step consumed. */
   readonly packet: Packet<T['message']> | undefined;
   readonly random: Random;
-  /** A plain value with one part changed. */
+  /** Mutates one part of a plain value. */
   readonly bent: <V>(value: V) => V;
 }
 
-/** What a system says of its detours. */
+/** Configures a system's differential tests. */
 export interface Detours<T extends HostTypes> {
-  /** Whose hosts take them; it needs `restore`. Whoever watches or changes the hosts of a run does not meet these. */
+  /**
+   * Creates the test hosts, so that wrappers around the run's hosts do not affect them. Needs `restore` unless
+   * `generic` is set.
+   */
   readonly definition: SystemDefinition<T>;
-  /** Detours begin before each kind of protocol step equally often, however rare it is. */
+  /** Classifies protocol steps. Tests start before each kind equally often, however rare it is. */
   readonly kindOf: (step: T['step']) => string;
-  /** Messages that their schema does not allow are left out. */
+  /** Generates a test's input. Messages that violate their schema are dropped. */
   readonly draw: (fork: Fork<T>) => readonly Leg<T['message']>[];
   /**
    * Set by the default tests, which assume less. They start only between host steps, need no `restore`, skip the
@@ -44,13 +47,13 @@ export interface Detours<T extends HostTypes> {
   readonly generic?: boolean;
 }
 
-/** Above all seeds of campaigns: detours come from a source of their own, and shift no other choice. */
+/** A seed offset. The tests have their own random stream, so they do not change the run. */
 const apart = 2 ** 51;
 
 /** Protocol steps that are kept of each kind. */
 const keptMax = 8;
 
-/** Host steps of a run for each of its detours, and detours of a run at most. */
+/** A run gets one test per `stepsPerDetour` host steps, up to `detoursMax`. */
 const stepsPerDetour = 8;
 const detoursMax = 200;
 
@@ -68,7 +71,7 @@ interface Kept<T extends HostTypes> extends Starts<T> {
   readonly transition: Transition<T>;
 }
 
-/** The detours of one run. */
+/** The differential tests of one run. */
 export class DetoursOfRun<T extends HostTypes> {
   readonly #detours: Detours<T>;
   readonly #conduct: Conduct<T> | undefined;
@@ -92,7 +95,7 @@ export class DetoursOfRun<T extends HostTypes> {
     this.#random = new Random(apart + seed);
   }
 
-  /** A step of host code was passed: of each kind of protocol step a uniform sample is kept. */
+  /** Observes an accepted host step. Keeps a reservoir sample of each kind of protocol step. */
   note(step: PassedStep<T>): void {
     const { transitions, nowMs } = step;
     const startAt = this.#inputs?.note(step);
@@ -110,7 +113,7 @@ export class DetoursOfRun<T extends HostTypes> {
     }
   }
 
-  /** Takes them one by one, and yields the verdict on each. */
+  /** Runs the tests one at a time, and yields each verdict. */
   *verdicts(): Generator<Check, void> {
     const random = this.#random;
     const { definition, generic = false } = this.#detours;

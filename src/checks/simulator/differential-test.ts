@@ -15,7 +15,7 @@ import { E } from '../../spec/prelude.js';
 import { stackOf } from '../../spec/stack.js';
 import { type Conduct, ConductJudge } from './conduct.js';
 
-/** A part of a detour: time passes, and the host takes these packets, or a step without any. */
+/** One stage of a differential test: time advances, then the host receives `packets`, which may be empty. */
 export interface Leg<M> {
   readonly afterMs?: number;
   readonly packets: readonly Omit<Packet<M>, 'target'>[];
@@ -36,7 +36,7 @@ export interface Start<T extends HostTypes> {
 /** Packets of one leg, at most. It bounds the leg's steps too, because a busy host may leave packets waiting. */
 const packetsMax = 256;
 
-/** The bytes of a value; `undefined` where its schema does not allow it. */
+/** Encodes a value, or returns `undefined` if it violates its schema. */
 export const encodedIfValid = <V>({ encode }: Codec<V>, value: V): Uint8Array | undefined => {
   try {
     return encode(value);

@@ -1,7 +1,4 @@
-/**
- * Drives the real cores of clients under the simulated clock and network, several of them on one machine, as a program
- * may have them.
- */
+/** Drives production client state machines with the simulated clock and network. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { ClientIo } from './simulated-system.js';
@@ -14,13 +11,13 @@ export interface DrivenClient<M> {
   onTime(nowMs: number): void;
 }
 
-/** The clients of one machine, which share its end point: each gets every packet. */
+/** The clients of one machine. They share an address, so each receives every packet. */
 export class DrivenClients<M> {
   readonly #io: ClientIo<M>;
   readonly #clients: () => readonly DrivenClient<M>[];
   #wakeAtMs = Infinity;
 
-  /** `clients`: those that there are at the moment. */
+  /** `clients` returns the current clients. */
   constructor(io: ClientIo<M>, clients: () => readonly DrivenClient<M>[]) {
     this.#io = io;
     this.#clients = clients;
@@ -35,13 +32,13 @@ export class DrivenClients<M> {
     }
   }
 
-  /** To be called where something was asked of `client`: it may want to be woken earlier. */
+  /** Call after submitting a request to `client`, whose wake-up time may now be earlier. */
   wake(client: DrivenClient<M>): void {
     const atMs = client.wakeAtMs;
     if (atMs >= this.#wakeAtMs) return;
     this.#wakeAtMs = atMs;
     this.#io.after(Math.max(1, atMs - this.#io.nowMs()), () => {
-      // An earlier call made this one needless.
+      // Ignore this timer if an earlier wake-up has superseded it.
       if (this.#wakeAtMs === atMs) this.#onTime();
     });
   }

@@ -1,4 +1,4 @@
-/** What is said of a run that was interrupted: of a step that did not end, or because the time was over. */
+/** Reports on runs that the watchdog interrupted, because a step hung or the time limit expired. */
 import type { Violation } from '../../spec/check.js';
 import type { RunResult } from './run-result.js';
 
@@ -11,7 +11,7 @@ interface BusyNode {
 
 const seconds = (ms: number): string => `${ms / 1000} s`;
 
-/** The violation of a step, or of a judgement, that had not ended after `afterMs`; `node` is the one that was busy. */
+/** The violation for a step or a check that was still running after `afterMs`. */
 export const endless = (node: BusyNode | undefined, afterMs: number): Violation => {
   const evidence = { message: `still running after ${seconds(afterMs)}` };
   if (node?.busy === 'host') return { code: 'HOST_ENDLESS', rule: 'a host step ends', evidence };
@@ -19,10 +19,10 @@ export const endless = (node: BusyNode | undefined, afterMs: number): Violation 
   return { code: 'JUDGE_THREW', rule: 'the judge reaches a verdict on every step', evidence: { ...who, ...evidence } };
 };
 
-/** Silence of a run that is worth a word: its steps take microseconds. */
+/** Steps take microseconds, so a stall of this length is worth reporting. */
 const silentMsMin = 1_000;
 
-/** Where a run was when its time was over: its seed, and a step that had gone on for `silentMs`. */
+/** Describes a run that timed out: its seed, and the current step if it had stalled. */
 export const whereItWas = (seed: number, node: BusyNode | undefined, silentMs: number): string => {
   if (node === undefined || silentMs < silentMsMin) return `seed ${seed}`;
   const what = node.busy === 'host' ? 'step' : 'the check of step';
@@ -30,8 +30,8 @@ export const whereItWas = (seed: number, node: BusyNode | undefined, silentMs: n
 };
 
 /**
- * The result of `run`, which is done again where something in it did not end: where the machine slept meanwhile, it
- * looks the same. A run is a function of its seed.
+ * Repeats a run that seemed to hang, because a suspended machine looks the same. Runs are deterministic, so a real hang
+ * recurs.
  */
 export const sureOfTheEnd = async (run: () => Promise<RunResult>): Promise<RunResult> => {
   const result = await run();

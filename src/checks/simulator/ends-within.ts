@@ -1,28 +1,25 @@
 /**
- * Ends what does not end by itself, such as `while (true)` in a host: a thread of its own watches the time, and has V8
- * stop the thread that runs. Nothing in that thread could.
+ * Interrupts synchronous code that hangs, such as `while (true)` in a host. The timeout of `node:vm` runs on a separate
+ * thread, so it fires even though the event loop is blocked.
  */
 import { createContext, Script } from 'node:vm';
 import { abandonProbe } from '../../protocol/purity/ambient.js';
 import { backToOwnClock } from '../../refinement/host/other-clock.js';
 
 /**
- * Real time after which a step of a host, or its judgement, counts as one without an end. On two cores that sixteen
- * programs shared, the longest of 700,000 steps of all systems took half a second.
+ * The real time after which a host step or its check counts as hung. With sixteen processes on two cores, the longest
+ * of 700,000 steps across all systems took half a second.
  */
 export const stepMsMaxDefault = 10_000;
 
-/** What a timer of `node:vm` can hold. */
+/** The longest timeout that is passed to `node:vm`. */
 const timerMsMax = 2 ** 31 - 1;
 
 const place: { work: () => void } = { work: () => undefined };
 const context = createContext(place);
 const call = new Script('work()');
 
-/**
- * Calls `work`; false where it had not ended after `msMax` and was stopped in the midst of it, without its `finally`
- * blocks.
- */
+/** Calls `work`. After `msMax`, aborts it without running its `finally` blocks, and returns false. */
 export const endsWithin = (msMax: number, work: () => void): boolean => {
   if (msMax === Number.POSITIVE_INFINITY) {
     work();

@@ -1,4 +1,4 @@
-/** Everyone outside the cluster: its clients, and a stranger who has no right to anything. */
+/** The actors outside the cluster: its clients, and an unauthorized sender. */
 import * as fc from 'fast-check';
 import type { DoorListener, LocalDoor } from '../../host/doors.js';
 import type { Codec } from '../../network/codec/codec.js';
@@ -11,35 +11,34 @@ import type { RunNetwork } from './simulated-network.js';
 import type { ClientIo, ClientProgram } from './simulated-system.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** Where the stranger's packets come from. */
+/** The address of the unauthorized sender. */
 export const stranger = endPoint('10.66.6.6:6666');
 const strangerMessages = 64;
 
-/** What the outside world is made of. */
 export interface EnvironmentParts<M> {
   readonly codec: Codec<M>;
   readonly network: RunNetwork;
   readonly time: VirtualTime;
-  /** Told of each packet before it is sent. */
+  /** Called before each packet is sent. */
   readonly onSend: (packet: Packet<M>) => void;
-  /** Opens a door of the host `beside`. */
+  /** Opens an in-process connection to the host `beside`. */
   readonly openDoor: (beside: EndPoint, client: EndPoint, listener: DoorListener) => LocalDoor<M>;
 }
 
-/** The stranger's habits. */
+/** Configures the unauthorized sender. */
 export interface StrangerParts<M> {
   readonly messages: fc.Arbitrary<M>;
   /** Messages that only the node's own runtime may send. */
   readonly inputs?: readonly M[] | undefined;
   /** Whether the sender may send this message; by default, any. */
   readonly maySend?: (message: M) => boolean;
-  /** What one host sent to another lately, with the bytes of its message. */
+  /** Recent messages between hosts, for replay. */
   readonly overheard: readonly { readonly target: EndPoint; readonly bytes: Uint8Array }[];
   readonly hosts: readonly EndPoint[];
   readonly random: Random;
-  /** Packets in a simulated millisecond, in the mean. */
+  /** Mean packets per simulated millisecond. */
   readonly rate: number;
-  /** Told of each packet; `false` ends the stranger's visit. */
+  /** Called before each packet. Returning `false` stops the sender. */
   readonly onSend: () => boolean;
 }
 
@@ -79,8 +78,9 @@ export class Environment<M> {
   }
 
   /**
-   * Someone who is no host and no client sends valid messages of every kind to hosts, and repeats in his own name what
-   * they tell each other: drawn numbers are never those of the moment, so that only the latter shows who is believed.
+   * Starts the unauthorized sender. It sends random valid messages, and replays recent peer messages from its own
+   * address. Random fields rarely match the hosts' current state, so replays are needed to expose a missing sender
+   * check.
    */
   async openStranger({
     messages,

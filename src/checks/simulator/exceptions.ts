@@ -49,7 +49,7 @@ export const inheritedExceptions = (...inner: readonly Inherited[]): CheckExcept
   };
 };
 
-/** What is wrong with the exceptions of a protocol with these `actions`, and how to fix it; `undefined` if nothing. */
+/** Validates `exceptions` against the protocol's `actions`. Returns an error message, or `undefined` if valid. */
 export const exceptionsMistake = (exceptions: CheckExceptions, actions: readonly string[]): string | undefined => {
   const { discards = {}, lazyTimers = {}, uncompared = {}, ...others } = exceptions;
   const other = Object.keys(others).find((check) => !wholeChecks.includes(check));

@@ -5,9 +5,8 @@ import type { SimulatedClock } from './simulated-clock.js';
 import type { SimulatedMachine } from './simulated-machine.js';
 
 /**
- * Lets the wishes of a host's main loop through while it runs. A paused host takes no step, while packets pile up in
- * its inbox; its wishes wait. One that crashed has stopped for good: where its node comes back, a new host stands
- * behind a new gate.
+ * Gates the callbacks of a host's main loop. During a pause they are queued, while packets pile up in the inbox. A
+ * crash is final: a restarted node gets a new host and a new gate.
  */
 export class HostGate {
   #state: 'running' | 'paused' | 'crashed' = 'running';
@@ -32,7 +31,7 @@ export class HostGate {
     if (this.#state === 'running') this.#state = 'paused';
   }
 
-  /** Ends a pause: what was held back happens now. */
+  /** Ends a pause, and runs the queued callbacks. */
   resume(): void {
     if (this.#state !== 'paused') return;
     this.#state = 'running';
@@ -45,7 +44,7 @@ export class HostGate {
   }
 }
 
-/** What faults may do to `nodes` without asking whether the cluster can spare them. They may be opened later. */
+/** The fault controls that need no quorum check. `nodes` may be filled later. */
 export const controlOf = (
   nodes: ReadonlyMap<
     EndPoint,

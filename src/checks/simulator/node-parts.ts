@@ -1,4 +1,4 @@
-/** What a simulated node is made of, and whom it tells. */
+/** The configuration and callbacks of a simulated node. */
 
 import type { Birth } from '../../birth/messages.js';
 import type { StepRecord } from '../../host/step/step-io.js';
@@ -16,7 +16,6 @@ import type { Steering } from './steering.js';
 import type { Upgrades } from './upgrades.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** What a node is made of. */
 export interface NodeParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly constants: T['constants'];
@@ -24,7 +23,7 @@ export interface NodeParts<T extends HostTypes> {
   readonly network: RunNetwork;
   readonly time: VirtualTime;
   readonly random: Random;
-  /** Of its transport. */
+  /** The transport's table sizes. */
   readonly sizes: TransportSizes;
   readonly steering: Steering;
   readonly hosts: readonly EndPoint[];
@@ -32,36 +31,36 @@ export interface NodeParts<T extends HostTypes> {
   readonly start: 'full' | 'bootstrap' | 'at once';
   /** Present if the nodes agree on protocol versions by themselves. */
   readonly upgrades: Upgrades | undefined;
-  /** Whether the node keeps its steps on a disk, and comes back by them. */
+  /** Whether the node writes a WAL and recovers from it. */
   readonly durable: boolean;
   /** Whether the node restarts from its last state without a disk, as if every step were synced at once. */
   readonly keepsState?: boolean;
   /** Present if the nodes guard their storage against data loss. */
   readonly guarded?: { readonly mayRejoin: boolean; readonly onGoal: (goal: string) => void } | undefined;
-  /** At which calls to its disk a durable node is asked whether it would come back from there. */
+  /** The disk calls at which crash recovery is tested. */
   readonly crashPoints: 'all' | 'some' | 'none';
   /** Whether the judge compares all of the host's state after every step. */
   readonly comparesAll: boolean;
-  /** The protocol version that the members have agreed on by now; absent where it stays 1. */
+  /** Returns the protocol version that the members have agreed on. Absent if the simulator does not drive upgrades. */
   readonly agreedVersion?: (() => number) | undefined;
-  /** The node is about to begin in `birth`. */
+  /** Called when the node starts serving under the bootstrap `birth`. */
   readonly onBegin: (me: EndPoint, birth: Birth) => Check;
-  /** The node is about to begin in `state`, having lost its memory. */
+  /** Called when a node that lost its state rejoins in `state`. */
   readonly onReturn: (me: EndPoint, state: T['state']) => void;
   /** The node is about to receive this input from its own runtime. */
   readonly onInput: (packet: Packet<T['message']>) => void;
-  /** The node cannot take part in its life. */
+  /** Called if the node's current incarnation cannot join. */
   readonly onExcluded: (me: EndPoint) => void;
   /** Called with each step before it is judged. */
   readonly onStep: (me: EndPoint, record: StepRecord<T['action']>) => void;
   readonly onTransition: (transition: Transition<T>) => Check;
-  /** Who judges what a host owes beyond its protocol, if anybody does. */
+  /** Creates the checker of the host's obligations, if they are checked. */
   readonly conductOf: (host: HostOf<T>) => ConductJudge<T> | undefined;
-  /** Whether a packet to a client says what the service may say by now. What goes to a host never is. */
+  /** Checks that the spec currently justifies a packet to a client. Always fails for a packet to a host. */
   readonly isJustified: (packet: Packet<T['message']>) => Check;
-  /** Whether the protocol goes on in the place of a host whose step was refused. */
+  /** Whether the protocol takes over from a host whose step was refused. */
   readonly understudies: boolean;
-  /** Whether the host is told at this moment, now and then, that it is about to stop. */
+  /** Whether to keep asking the host periodically to transfer leadership. */
   readonly handsOver: () => boolean;
   readonly onViolation: (me: EndPoint, violation: Violation, record: StepRecord<T['action']> | undefined) => void;
 }

@@ -9,30 +9,30 @@ import type { EndPoint } from '../../spec/endpoint.js';
 export interface Healed<S> {
   /** Hosts that did not crash. */
   readonly running: readonly EndPoint[];
-  /** The protocol state of a host, as it is when asked for. */
+  /** Returns a host's current protocol state. */
   readonly stateOf: (host: EndPoint) => S;
 }
 
-/** What a system demands after a heal. */
+/** A liveness goal, which must be reached after the faults heal. */
 export interface Progress {
-  /** Host steps of the whole cluster within which all of it must have happened. */
+  /** The deadline, in host steps of the whole cluster. */
   readonly withinSteps: number;
-  /** Simulated milliseconds within which all of it must have happened. */
+  /** The deadline, in simulated milliseconds. */
   readonly withinMs: number;
-  /** Whether all of it has happened; asked after every step, so cheap. */
+  /** Whether the goal is reached. It is called after every step, so keep it cheap. */
   readonly reached: () => boolean;
-  /** What has not happened yet, in words. */
+  /** Describes the unmet parts of the goal. */
   readonly waitingFor: () => readonly string[];
-  /** What must also hold on the way, such as a bound on view changes; asked once, at the end. */
+  /** An additional condition, such as a bound on view changes. Called once, at the end. */
   readonly check?: () => Check;
-  /** What is demanded next, once all this has happened: that things stay so for a while, say. */
+  /** The next goal after this one is reached, for example that the cluster stays stable. */
   readonly afterwards?: () => Progress;
 }
 
-/** Room for what a clogged link or a pause held back, which comes at once after a heal. */
+/** Allows for the backlog that clogged links and paused hosts release when the faults heal. */
 const backlog = { withinSteps: 3_000, withinMs: 5_000 };
 
-/** Demands that each of `hosts` does something once, whenever that is, within so many steps and milliseconds. */
+/** The goal that `does` is true at least once for each of `hosts`, before the deadline `within`. */
 export const onceEach = (
   hosts: readonly EndPoint[],
   does: (host: EndPoint) => boolean,

@@ -1,12 +1,6 @@
-/**
- * A seeded source of choices: the same seed gives the same choices on every machine (sfc32, PractRand, by Chris
- * Doty-Humphrey).
- */
+/** A seeded random number generator that is identical on every machine (sfc32, PractRand, by Chris Doty-Humphrey). */
 
-/**
- * Choices of a simulation. Mutable; `fork` gives an independent source, so that one consumer does not shift another's
- * choices.
- */
+/** A mutable random stream. Give each consumer a `fork`, so that it does not change the others' choices. */
 export class Random {
   #a: number;
   #b: number;
@@ -20,7 +14,7 @@ export class Random {
     this.#a = 0x9e3779b9;
     this.#b = seed | 0;
     this.#c = Math.floor(seed / 2 ** 32) | 0;
-    // The first outputs still show how the seed was spread.
+    // Discard the first outputs, which are correlated with the seed.
     for (let i = 0; i < 16; i++) this.#next32();
   }
 
@@ -34,12 +28,12 @@ export class Random {
     return (t ^ this.#perturbation.mask) >>> 0;
   }
 
-  /** A number from 0, below 1. */
+  /** A number in [0, 1). */
   next(): number {
     return this.#next32() / 2 ** 32;
   }
 
-  /** A number from `min`, below `max`. */
+  /** A number in [`min`, `max`). */
   between(min: number, max: number): number {
     return min + this.next() * (max - min);
   }
@@ -54,7 +48,7 @@ export class Random {
     return this.next() < p;
   }
 
-  /** One of `items`; throws on none. */
+  /** A random element. Throws if `items` is empty. */
   pick<T>(items: readonly T[]): T {
     const item = items[this.int(0, items.length - 1)];
     if (item === undefined) throw new Error('nothing to pick from');

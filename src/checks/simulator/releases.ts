@@ -1,15 +1,15 @@
-/** What left the host of a simulated node: counted outside of its main loop, whose word is not taken for it. */
+/** Counts a host's outgoing messages independently of its main loop, which is under test. */
 import type { LoopTransport, ReleaseGate } from '../../host/main-loop.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 
-/** Counts the messages of one node, to the network or through a door. */
+/** Counts the messages of one node, to the network or to in-process clients. */
 export class Releases {
   /** Since the last step began. */
   count = 0;
-  /** Whether what is sent now had waited, and was counted when it was handed to the queue. */
+  /** True while releasing a held message, which was already counted when it was queued. */
   #hadWaited = false;
 
-  /** The transport of a loop. `leaves`: of a durable node, told of each packet. */
+  /** Wraps a loop's transport. On a durable node, `leaves` is called with each packet. */
   transport(inner: LoopTransport, leaves: ((target: EndPoint, bytes: Uint8Array) => void) | undefined): LoopTransport {
     return {
       get pending() {
@@ -24,7 +24,7 @@ export class Releases {
     };
   }
 
-  /** The queue in which what a durable node sends waits for its disk. */
+  /** Wraps the queue that holds a durable node's messages until the WAL is synced. */
   gate(inner: ReleaseGate): ReleaseGate {
     return {
       get full() {

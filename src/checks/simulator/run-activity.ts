@@ -1,4 +1,4 @@
-/** What the nodes and clients of a run did, for the report: the checks that applied, and where each node stands. */
+/** Collects a run's activity for the report: the checks that applied, and each node's last action and state. */
 import { ignoring } from '../../protocol/actions.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';

@@ -1,4 +1,4 @@
-/** What a simulated run is asked for, and what it answers. */
+/** The options and the result of a simulated run. */
 import type { LinkedSteps } from '../../refinement/cluster/proved-module.js';
 import type { CheckKind, Violation } from '../../spec/check.js';
 import type { ExpensiveCheck } from './drawn-checks.js';
@@ -13,7 +13,7 @@ import type { Patience } from './watchdog.js';
 /** A full run has the whole node. A light run has no transport and no disk, and its faults are much denser. */
 export type Tier = 'light' | 'full';
 
-/** What a run is asked for. How long it may take changes nothing about a run that comes to its end. */
+/** Options for one run. The real-time limits do not affect a run that finishes. */
 export interface RunOptions extends FaultSelection, Patience, WithSystemOptions {
   readonly seed: number;
   /** By default `full`. A seed gives unrelated runs in the two tiers. */
@@ -27,13 +27,13 @@ export interface RunOptions extends FaultSelection, Patience, WithSystemOptions 
   /** Faults that follow events, in addition to those that the system declares. */
   readonly triggers?: readonly Trigger[] | undefined;
   readonly nodes: number | undefined;
-  /** Whether the protocol goes on in the place of a host whose step was refused; else the run ends there. */
+  /** Whether the protocol takes over from a host whose step was refused. Otherwise the run ends there. */
   readonly understudies?: boolean | undefined;
-  /** Whether durable nodes are crashed at every call to their disks, and not at some. */
+  /** Tests crash recovery at every disk call, instead of at a sample. */
   readonly everyCrashPoint?: boolean | undefined;
   /** Whether the seed draws which expensive checks the run makes. By default, it makes all of them. */
   readonly drawChecks?: boolean | undefined;
-  /** Where the run leaves the run of its seed, in the order of the steps. A guided campaign chooses them. */
+  /** The points at which the run diverges from its seed, in step order. A guided campaign chooses them. */
   readonly mutations?: readonly Mutation[] | undefined;
   /** Whether the result has `coverage`. That does not change the run. */
   readonly recordCoverage?: boolean | undefined;
@@ -41,9 +41,12 @@ export interface RunOptions extends FaultSelection, Patience, WithSystemOptions 
   readonly holdVersion?: number | undefined;
   /** Set for a stored run: the simulation's `workloadVersion` when it was saved. By default, the current one. */
   readonly workloadVersion?: number | undefined;
-  /** Requests of all clients together in a simulated second; the system's own choice unless given. */
+  /** Total client requests per simulated second. By default, the system chooses. */
   readonly rate?: number | undefined;
-  /** Clients, and requests of each before the heal, at most; the system's own choice unless given. */
+  /**
+   * The number of clients. `requests` caps each client's requests before the faults heal. By default, the system
+   * chooses both.
+   */
   readonly clients?: number | undefined;
   readonly requests?: number | undefined;
 }
@@ -60,7 +63,7 @@ export interface Found extends Violation {
   readonly trace: readonly ShownStep[];
 }
 
-/** What a run did. */
+/** The result of one run. */
 export interface RunResult {
   readonly seed: number;
   /** Absent for a full run. */
@@ -71,16 +74,16 @@ export interface RunResult {
   readonly specSteps: number;
   /** Simulated time of both phases. */
   readonly simulatedMs: number;
-  /** Host steps from the heal until everything demanded had happened; 0 where no progress was demanded. */
+  /** Host steps in the liveness phase; 0 if there was none. */
   readonly livenessSteps: number;
-  /** Simulated milliseconds of the same. */
+  /** Simulated milliseconds in the liveness phase. */
   readonly livenessMs: number;
   readonly faultsFired: FaultsFired;
   /** How often the `reboot` fault struck; absent unless the run may draw it. */
   readonly reboots?: number;
-  /** Crashes of durable nodes that were tried beside the run, each at a call to the disk. */
+  /** The number of crash recoveries that were tested on copies of the disks. */
   readonly crashPoints: number;
-  /** Of the expensive checks that apply to the system, whether the run made each. */
+  /** For each expensive check that applies to the system, whether the run made it. */
   readonly checks?: Readonly<Partial<Record<ExpensiveCheck | 'provedModules', boolean>>>;
   /** If the run was checked against proved modules, the protocol steps that the link of each covered. */
   readonly linkedSteps?: Readonly<Record<string, LinkedSteps>>;
@@ -98,15 +101,15 @@ export interface RunResult {
   /** SHA-256 over every step of every node, in order: equal for equal runs. */
   readonly traceHash: string;
   readonly found: Found | undefined;
-  /** Nodes in which the protocol acted in the host's place at the end. */
+  /** The number of nodes on which the protocol had taken over from the host at the end. */
   readonly understudies: number;
-  /** Why a check has no answer, where one ran into its limits. */
+  /** The reason, if a check hit its limits without a verdict. */
   readonly inconclusive?: string | undefined;
-  /** Whether something in the run did not end: to find that out took long, and does so again. */
+  /** Whether a step or a check hung. Reproducing that takes another full timeout. */
   readonly endless?: boolean;
 }
 
-/** A run that was given up because its time was over: it has shown nothing. */
+/** A run passed its deadline, and has no verdict. */
 export class OutOfTime extends Error {
   override readonly name = 'OutOfTime';
 }

@@ -1,4 +1,4 @@
-/** Steps in words, for traces and people. */
+/** Formats host steps for traces. */
 
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { Codec } from '../../network/codec/codec.js';

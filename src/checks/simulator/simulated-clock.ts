@@ -7,7 +7,7 @@ interface Timer {
   cancel: () => void;
 }
 
-/** Below one millisecond, so that a timer that is due is not taken for one that is not because of rounding. */
+/** Absorbs floating-point error, so that the clock never reads less than the time of a timer that has fired. */
 const roundingMs = 1e-6;
 
 /**
@@ -28,7 +28,7 @@ export class SimulatedClock {
     this.#clockMs = offsetMs;
   }
 
-  /** What the host reads, in whole milliseconds. */
+  /** The clock reading, in whole milliseconds. */
   readonly nowMs = (): number => Math.floor(this.#exactMs() + roundingMs);
 
   /** Calls back when the clock shows `timeMs`; the result cancels it. */

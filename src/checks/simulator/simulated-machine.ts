@@ -39,7 +39,7 @@ export class SimulatedMachine {
     this.#random = random;
   }
 
-  /** What the incarnation `life` reads. Its date is right if it has to rely on it, which is a documented limit. */
+  /** The time that the incarnation `life` sees. The date is right if the node must rely on it: a documented limit. */
   read(life: number, mayLeap: boolean): MachineTime {
     return this.#reading(mayLeap || this.#offsetInThisBoot(life) !== undefined);
   }

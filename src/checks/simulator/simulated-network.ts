@@ -8,7 +8,7 @@ import { openTransport, type Transport, type TransportOptions } from '../../netw
 import { addressOf, type EndPoint, endPoint, joinAddress, portOf } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 
-/** A datagram on its way. Nobody writes to `bytes`: all deliveries of it share them. */
+/** A datagram in flight. Do not modify `bytes`: all deliveries share them. */
 export interface SimulatedDatagram {
   readonly source: EndPoint;
   readonly target: EndPoint;
@@ -41,7 +41,7 @@ class SimulatedSocket extends EventEmitter {
   }
 
   bind(options: dgram.BindOptions): this {
-    // As in Node, whoever waits for the outcome may subscribe after the call.
+    // As in Node, the caller may add its listeners after calling `bind`.
     queueMicrotask(() => {
       if (this.#closed) return;
       const bound = this.#network.claim(this, options.address ?? '127.0.0.1', options.port ?? 0);
@@ -80,9 +80,9 @@ class SimulatedSocket extends EventEmitter {
   }
 }
 
-/** The sockets of a simulation, by where they are bound. */
+/** The sockets of a simulation, by address. */
 export class SimulatedNetwork {
-  /** What a socket calls with each datagram that it sends: the simulator's, which later calls `deliver`, or not. */
+  /** Called with each sent datagram. The simulator decides whether and when to `deliver` it. */
   readonly onSend: (datagram: SimulatedDatagram) => void;
   readonly #bound = new Map<EndPoint, EventEmitter>();
   #nextEphemeralPort = ephemeralPortMin;
@@ -91,7 +91,7 @@ export class SimulatedNetwork {
     this.onSend = onSend;
   }
 
-  /** What a transport takes as `dgram`: of that module it has `createSocket` only. */
+  /** A replacement for a transport's `dgram` module. It implements only `createSocket`. */
   get dgram(): typeof dgram {
     return { createSocket: () => new SimulatedSocket(this) } as unknown as typeof dgram;
   }
@@ -103,7 +103,7 @@ export class SimulatedNetwork {
     return opened.right;
   }
 
-  /** Hands a datagram to the socket at its target at once; `false` where nobody listens there. */
+  /** Delivers a datagram synchronously. Returns `false` if no socket listens at its target. */
   deliver(datagram: SimulatedDatagram): boolean {
     const socket = this.#bound.get(datagram.target);
     if (socket === undefined) return false;
@@ -112,7 +112,7 @@ export class SimulatedNetwork {
     return socket.emit('message', bytes, from);
   }
 
-  /** For sockets: binds `socket`, port 0 standing for any; `undefined` where the end point is taken. */
+  /** Binds `socket`, to any free port if `port` is 0. Returns `undefined` if the address is taken. */
   claim(socket: EventEmitter, address: string, port: number): EndPoint | undefined {
     const wanted = endPoint(joinAddress(address, port === 0 ? this.#nextEphemeralPort++ : port));
     if (this.#bound.has(wanted)) return port === 0 ? this.claim(socket, address, port) : undefined;
@@ -120,7 +120,7 @@ export class SimulatedNetwork {
     return wanted;
   }
 
-  /** For sockets: frees an end point, so that it can be bound again. */
+  /** Frees an address, so that it can be bound again. */
   release(bound: EndPoint): void {
     this.#bound.delete(bound);
   }

@@ -235,7 +235,7 @@ export class SimulatedNode<T extends HostTypes> {
     return this.#transport.pending;
   }
 
-  /** Messages that left the host since its last step began, to the network or through a door. */
+  /** Messages released since the host's last step began, to the network or to in-process clients. */
   get released(): number {
     return this.#releases.count;
   }
@@ -255,7 +255,7 @@ export class SimulatedNode<T extends HostTypes> {
     this.#node.receiveInput(packet);
   }
 
-  /** Stops the node and frees its end point. */
+  /** Stops the node and frees its address. */
   async close(): Promise<void> {
     this.#node.close();
     await this.#transport.close();
@@ -267,7 +267,7 @@ export class SimulatedNode<T extends HostTypes> {
     this.store?.end();
     const gate = new HostGate();
     const { time, random } = this.#parts;
-    // Ids of large messages do not recur.
+    // A new process must not reuse the IDs of large messages.
     const transport = this.#transport.successor({
       messageIdBase: random.int(1, 2 ** 47),
       after: (delayMs, callback) => time.after(delayMs, () => gate.pass(callback)),

@@ -1,7 +1,4 @@
-/**
- * What a system adds to be simulated: how a seed draws a cluster, who its clients are, and what a campaign must have
- * reached.
- */
+/** The interface that a system implements for simulation: cluster generation, clients and coverage goals. */
 
 import type * as fc from 'fast-check';
 import type { NetworkSemantics } from '../../protocol/network.js';
@@ -29,21 +26,21 @@ import type { ParameterChoices, Steering } from './steering.js';
 import type { StoreUnderTest } from './store-checks.js';
 import type { WithSystemOptions } from './system-options.js';
 
-/** What a client of the simulation may do. */
+/** A simulated client's access to the network, time and randomness. */
 export interface ClientIo<M> {
   readonly me: EndPoint;
   readonly random: Random;
   nowMs(): number;
-  /** False where the message was not taken, which only the host that the client is `beside` may say. */
+  /** Returns false if the message was refused. Only the in-process host (`beside`) can refuse. */
   send(target: EndPoint, message: M): boolean;
   after(delayMs: number, callback: () => void): void;
 }
 
-/** A client: asks, retries, and listens. */
+/** A simulated client. */
 export interface ClientProgram<M> {
-  /** Where the client sends from; by default anywhere. */
+  /** The client's address. By default, it gets an ephemeral port. */
   readonly bind?: EndPoint;
-  /** The host in whose process it is, if any: between the two nothing is lost, repeated or reordered. */
+  /** The host whose process the client shares, if any. Their messages are never lost, duplicated or reordered. */
   readonly beside?: EndPoint | undefined;
   /** The client's address as that host sees it, such as `libraryCaller`. By default, that of its socket. */
   readonly source?: EndPoint | undefined;
@@ -51,55 +48,54 @@ export interface ClientProgram<M> {
   receive(packet: Packet<M>): void;
 }
 
-/** What the clients of a run asked and were told. `S` are the hosts' protocol states. */
+/** The requests and replies of a run's clients. `S` is the hosts' protocol state. */
 export interface ClientHistory<M, S = unknown> {
-  /** Called for each packet of someone who is no host and no client: nobody sees the replies. */
+  /** Called with each packet from the unauthorized sender, whose replies are not observed. */
   strangerSent(packet: Packet<M>): void;
-  /** A host took a step: it may tell when a request took effect. A hint, which `judge` must not believe. */
+  /** Called with each protocol step, as a hint of when requests took effect. `judge` must verify any such hint. */
   handled?(change: Change<S, M>): void;
   /**
-   * Asked once, at the end of a run without a violation. Reads no clock: equal runs have equal answers. `evenClocks`:
-   * all clocks ran equally fast, though some may have jumped ahead.
+   * Called once, at the end of a run without a violation. It must be deterministic, so it may not read a clock.
+   * `evenClocks` means that all clocks ran at the same rate, though some may have jumped ahead.
    */
   judge(evenClocks: boolean): HistoryVerdict;
-  /** Adds what no order explains, for a canary: `judge` must say so then. */
+  /** Makes the history non-linearizable, for a self-test. `judge` must then report a violation. */
   spoil(): void;
 }
 
 /**
- * The clients of a scheduled run. They have no program: what they asked and were told follows from their packets. A
- * request is asked when it is first received by a host, which is no earlier than it was in the run; that leaves a
- * history fewer orders.
+ * Reconstructs the client history of a scheduled run from its packets. A request counts as invoked when a host first
+ * receives it. That is no earlier than in the original run, so the history allows fewer orders.
  */
 export interface ScheduledClients<M> {
   /**
-   * Someone who is no host sends a packet; told once, when it is first received. False for what no client could have
-   * sent, such as another request under a number that it used before: the packet then does not exist.
+   * Called once per packet from a non-host, when it is first received. Return false to discard a packet that no client
+   * could have sent, such as a different request with a reused sequence number.
    */
   sends(packet: Packet<M>): boolean;
-  /** A packet reaches a client; false where it takes no notice of it. */
+  /** Delivers a packet to a client. Returns false if the client ignores it. */
   receives(packet: Packet<M>): boolean;
-  /** Asked once, at the end. */
+  /** Checks the history. Called once, at the end. */
   judge(): HistoryVerdict;
 }
 
-/** Counts what no single step shows. A campaign prints these beside its goals, and demands none of them. */
+/** Counts events that span several steps. A campaign prints the counts with its goals, but does not require them. */
 export interface Tally<T extends HostTypes> {
-  /** Told each protocol step, and whether links between hosts are cut just then. */
+  /** Called with each protocol step, and with whether any link between hosts is cut. */
   readonly observe: (transition: Transition<T>, isPartitioned: boolean) => void;
-  /** By name, each above 0; asked once, at the end. */
+  /** The nonzero counts, by name. Called once, at the end. */
   readonly counts: () => Readonly<Record<string, number>>;
 }
 
 /** Which hosts may be lost for good, by a crash or a damaged disk, within what the system claims to tolerate. */
 export interface Losses<S> {
-  /** Whether the cluster can do without `host` too. `stateOf`: what each host would come back with. */
+  /** Whether the cluster can also tolerate losing `host`. `stateOf` returns a host's durable state. */
   canSpare(host: EndPoint, stateOf: (host: EndPoint) => S): boolean;
   /** `host` is lost, or may be at any time from now on. */
   lose(host: EndPoint): void;
 }
 
-/** A cluster as a seed draws it. */
+/** The cluster that was generated for a seed. */
 export interface SimulatedCluster<T extends HostTypes> {
   readonly constants: T['constants'];
   readonly hosts: readonly EndPoint[];
@@ -113,7 +109,7 @@ export interface SimulatedCluster<T extends HostTypes> {
    */
   readonly libraries?: readonly EndPoint[] | undefined;
   readonly clients: readonly ClientProgram<T['message']>[];
-  /** Called once the faults have healed: what is demanded from then on. Without it a run has no liveness phase. */
+  /** Called once the faults have healed, to get the liveness goal. Without it, the system's liveness is not checked. */
   readonly progress?: (healed: Healed<T['state']>) => Progress;
   /** For a cluster whose members change; without it, less than half of all hosts may be lost. */
   readonly losses?: Losses<T['state']> | undefined;
@@ -137,14 +133,14 @@ export interface SimulatedCluster<T extends HostTypes> {
   readonly isolatesLeader?: boolean | undefined;
 }
 
-/** Options of a system's own, such as the number of nodes. */
+/** Options for generating a cluster, such as the number of nodes. */
 export interface DrawOptions extends WithSystemOptions {
   readonly nodes: number | undefined;
-  /** Requests of all clients together in a simulated second. */
+  /** Total client requests per simulated second. */
   readonly rate?: number | undefined;
-  /** Clients, for a system that has some. */
+  /** The number of clients, if the system has any. */
   readonly clients?: number | undefined;
-  /** Requests of each client before the heal, at most. */
+  /** The maximum number of requests per client before the faults heal. */
   readonly requests?: number | undefined;
   /** The highest protocol version that the cluster may switch to. By default, the system's current version. */
   readonly holdVersion?: number | undefined;
@@ -166,16 +162,16 @@ export interface DrawOptions extends WithSystemOptions {
 export const drawNodes = (random: Random, options: DrawOptions, least: number, most: number): readonly EndPoint[] =>
   Array.from({ length: options.nodes ?? random.int(least, most) }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));
 
-/** Under which networks a system claims what. */
+/** The networks under which a system claims safety and liveness. */
 export interface Claims {
   readonly safeUnder: readonly NetworkSemantics[];
-  /** Under the others no progress is demanded of it. */
+  /** Liveness is checked only under these networks. */
   readonly liveUnder: readonly NetworkSemantics[];
   /** Without it, the claims hold whatever the clocks do. */
   readonly clocks?: ClockBound;
 }
 
-/** A system as the simulator takes it: what runs, how a seed draws a cluster, and what is stated of it. */
+/** A system as the simulator sees it: its code, its cluster generator, and the properties to check. */
 export interface SimulatedSystem<T extends SystemTypes> {
   readonly definition: SystemDefinition<T>;
   readonly draw: (random: Random, options: DrawOptions) => SimulatedCluster<T>;
@@ -198,21 +194,21 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly model: (constants: T['constants']) => ModelOf<T>;
   /** Loads the proved modules against which runs are checked. */
   readonly proofs?: (() => Promise<readonly SystemProof<T>[]>) | undefined;
-  /** What host code owes beyond its protocol, such as when it wakes. */
+  /** The host's obligations beyond refinement, such as waking in time. */
   readonly conduct?: Conduct<T> | undefined;
-  /** What host code is handed beside a run, to be compared with its protocol over packets that no right peer sends. */
+  /** Differential tests, which compare host and protocol on packets that no correct peer sends. */
   readonly detours?: Detours<T> | undefined;
   /** The default checks that do not apply to this system, each with its reason. */
   readonly exceptions?: CheckExceptions | undefined;
   /** How a plant steers the simulator itself; set by `steered`. */
   readonly steering?: Steering | undefined;
-  /** Messages that someone who is no host may send. */
+  /** Generates the unauthorized sender's messages. */
   readonly strangers: fc.Arbitrary<T['message']>;
   /** Tags that nodes accept from any library. The unauthorized sender does not forge these: keys must keep it out. */
   readonly libraryMessages?: readonly string[] | undefined;
-  /** Names of what a campaign must reach, or it was vacuous. */
+  /** Coverage goals: the situations that a campaign must reach to be meaningful. */
   readonly goals: readonly string[];
-  /** Goals that one fault alone leads to: a campaign without it does not owe them. */
+  /** Maps a goal to the fault that it needs. A campaign without that fault need not reach the goal. */
   readonly goalsOfFaults?: Readonly<Record<string, FaultName>>;
   /** Faults that follow events. A run uses those whose kind of fault it allows. */
   readonly triggers?: readonly Trigger[] | undefined;

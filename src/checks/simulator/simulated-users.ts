@@ -1,6 +1,6 @@
 /**
- * Who uses clients in a simulation: users that each ask, wait for the outcome, think, and ask again, until they come to
- * rest with an answer.
+ * Simulated closed-loop users. Each sends a request, waits for the outcome, pauses, and repeats. After the faults heal,
+ * each stops once it gets one more reply.
  */
 import type { ClientEffects } from '../../client/session-port.js';
 import { showValue } from '../../refinement/values/index.js';
@@ -13,44 +13,42 @@ import type { ClientIo, ClientProgram } from './simulated-system.js';
 
 /** How the users of one client behave. */
 export interface UserHabits {
-  /** Each has one request under way. */
+  /** The number of users. Each has at most one request in flight. */
   readonly users: number;
   /** The time until the first request, at most. */
   readonly startMsMax: number;
   /** The time between an outcome and the next request, at most. */
   readonly thinkMsMax: number;
-  /** After which a request is given up, at least; up to twice that. */
+  /** The minimum request timeout. Each request gets a random timeout of up to twice this. */
   readonly timeoutMs: number;
   /**
-   * Unknown outcomes of all together, before they no longer give up: each may be that of a write, which costs the
-   * checks of what clients saw.
+   * After this many unknown outcomes in total, new requests have no timeout. Each may be a pending write, which makes
+   * the linearizability check more expensive.
    */
   readonly unknownMax: number;
-  /** Requests of all together before they stop by themselves. */
+  /** The maximum number of requests of all users before the faults heal. */
   readonly requestsMax: number;
-  /** The part of the outcomes after which another client takes over, as when a program ends and the next one begins. */
+  /** The probability that a new client replaces the current one after an outcome, as when a program restarts. */
   readonly changeShare: number;
 }
 
-/**
- * How a request ended for its user, who has an answer, or asks on. `unknown`: it may have been executed, or still be.
- */
+/** The outcome of a request. `unknown` means that it may have been executed, or may be executed later. */
 export type Ending = 'answered' | 'not executed' | 'unknown';
 
-/** The client of some users, as they ask it. `A` is what is asked. */
+/** The client interface that users call. `A` is the request type. */
 export interface UsedClient<M, A> extends DrivenClient<M> {
   request(nowMs: number, asked: A, timeoutMs: number): number;
 }
 
-/** What some users share. `A` is what they ask, `O` how that ends, `C` their client. */
+/** Configures the users of one client. `A` is the request type, `O` the outcome type, and `C` the client type. */
 export interface UsersParts<M, A, O, C extends UsedClient<M, A>> {
   readonly habits: UserHabits;
-  /** A client in the place of `before`, which it closes. */
+  /** Creates a client. It must close the previous client, `before`. */
   readonly client: (effects: ClientEffects<M, O>, random: Random, before: C | undefined) => C;
   readonly next: (random: Random) => A;
   /**
-   * Records that `user`, who has nothing else under way, is about to ask; what is returned records the outcome.
-   * `deadlineMs`: when the request is given up.
+   * Records the start of a request by `user`, which has no other in flight. Returns a function that records the
+   * outcome. The request times out at `deadlineMs`.
    */
   readonly record: (
     io: ClientIo<M>,
@@ -62,9 +60,9 @@ export interface UsersParts<M, A, O, C extends UsedClient<M, A>> {
 
 interface User {
   readonly name: string;
-  /** Whether it neither waits nor thinks. */
+  /** Whether the user has stopped at `requestsMax`. */
   idle: boolean;
-  /** Whether it has the answer to what it asked after it was to come to rest. */
+  /** Whether a request sent after `comeToRest` has been answered. */
   rests: boolean;
 }
 
@@ -72,7 +70,7 @@ interface UnderWay<O> {
   readonly user: User;
   readonly asked: unknown;
   readonly record: (outcome: O, nowMs: number) => Ending;
-  /** Whether its answer is the last that the user wants. */
+  /** Whether the user stops once this request is answered. */
   readonly last: boolean;
 }
 
@@ -154,7 +152,7 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
     if (last && ending === 'answered') user.rests = true;
     else this.#askWithin(user, this.#parts.habits.thinkMsMax);
     const changes = !this.#isPatient && this.#io.random.chance(this.#parts.habits.changeShare);
-    // From outside the client, which is about to go on.
+    // Deferred, because this callback runs inside the client that will be closed.
     if (changes) this.#io.after(0, () => (this.client = this.#newClient(this.client)));
   };
 
@@ -172,14 +170,14 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
   }
 }
 
-/** A machine with several clients, which share an end point, and their users. */
+/** A machine with several clients, which share an address, and their users. */
 export class SimulatedUsers<M, A, O, C extends UsedClient<M, A>> implements ClientProgram<M> {
   readonly beside: EndPoint | undefined;
   readonly #parts: readonly UsersParts<M, A, O, C>[];
   #groups: readonly Users<M, A, O, C>[] = [];
   #driven: DrivenClients<M> | undefined;
 
-  /** `parts`: those of the users of each client. */
+  /** `parts` has one entry per client. */
   constructor(parts: readonly UsersParts<M, A, O, C>[], beside?: EndPoint) {
     this.#parts = parts;
     this.beside = beside;
@@ -198,7 +196,7 @@ export class SimulatedUsers<M, A, O, C extends UsedClient<M, A>> implements Clie
     this.#driven?.receive(packet);
   }
 
-  /** From now on nothing is given up, and each user asks until it has the answer to one more request. */
+  /** Turns off timeouts for new requests. Each user stops once one more request has been answered. */
   comeToRest(): void {
     for (const group of this.#groups) group.comeToRest();
   }
@@ -208,26 +206,26 @@ export class SimulatedUsers<M, A, O, C extends UsedClient<M, A>> implements Clie
     return this.#groups.every((group) => group.rests);
   }
 
-  /** Who does not rest, in words. */
+  /** Describes the users that still wait for a reply. */
   toString(): string {
     return this.#groups.filter((group) => !group.rests).join('; ');
   }
 }
 
-/** Who comes to rest once it has what it asked for; in words, who it is. */
+/** A workload that can be asked to finish. Its string form appears in liveness reports. */
 export interface Resting {
   comeToRest(): void;
   readonly rests: boolean;
 }
 
 /**
- * The bounds of what is demanded after a heal, for systems whose own timeouts are seconds at most: far above what any
- * run needs, since they only tell the slow from what never happens.
+ * Liveness deadlines for systems whose timeouts are at most a few seconds. They are generous, because they only need to
+ * distinguish a slow run from a stuck one.
  */
 const withinMs = 30_000;
 const withinSteps = 50_000;
 
-/** Has `all` come to rest, and demands that they do, and whatever `also` says. */
+/** Asks `all` to finish. Returns the liveness goal that they do, combined with `also`. */
 export const answersTo = (
   all: readonly Resting[],
   also: Pick<Progress, 'reached' | 'waitingFor' | 'check'> = { reached: () => true, waitingFor: () => [] },

@@ -78,29 +78,23 @@ import { type Pace, Watchdog } from './watchdog.js';
 
 export { type Found, OutOfTime, type RunOptions, type RunResult } from './run-result.js';
 
-/** Protocol steps of the cluster between two judgements of everything from scratch, at least. */
+/** The minimum number of protocol steps between two full checks of the cluster. */
 const fullJudgementPeriod = 400;
 
-/**
- * As a part of the steps so far: a judgement from scratch costs as much as everything that was sent, so a long run has
- * fewer of them.
- */
+/** The interval grows by this fraction of the steps so far, because a full check visits every packet ever sent. */
 const fullJudgementGrowth = 0.5;
 
-/** Packets of a stranger in a simulated millisecond, and how many of those between hosts he remembers. */
+/** The unauthorized sender's packets per simulated millisecond, and the number of peer packets kept for replay. */
 const strangerRateMax = 0.05;
 const overheardMax = 8;
 
-/**
- * Simulated time without a step of any host after which a phase is over: faults and strangers alone would go on for
- * ever.
- */
+/** The cluster is idle after this much simulated time without a host step. Fault timers alone would run forever. */
 const idleMsMax = 10_000;
 
-/** Where a violation is that belongs to no single host. */
+/** The node name in violations that belong to no single host. */
 const wholeCluster = 'cluster' as EndPoint;
 
-/** One run of one seed. Throws `OutOfTime` where it was given up. */
+/** Runs one seed. Throws `OutOfTime` if the run passes its deadline. */
 export const simulate = async <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   options: RunOptions,
@@ -151,7 +145,7 @@ class Run<T extends SystemTypes> {
   readonly #quotas: QuotaOffers<T> | undefined;
   readonly #store: StoreChecks<T> | undefined;
   readonly #reached: Record<string, number> = {};
-  /** Nodes that were handed something of a stranger which no finished step has consumed. */
+  /** Nodes that may still hold an unconsumed packet from the unauthorized sender. */
   readonly #fromStranger = new Set<EndPoint>();
   /** The last packets from one host to another. */
   readonly #overheard: { readonly target: EndPoint; readonly bytes: Uint8Array }[] = [];
@@ -500,7 +494,7 @@ class Run<T extends SystemTypes> {
   }
 
   #conductOf(me: EndPoint, host: HostOf<T>): ConductJudge<T> | undefined {
-    // Such a run shows what real nodes make of a wrong host, and they have their judges alone.
+    // Such a run shows how real nodes handle a faulty host, and real nodes do not check obligations.
     if (this.#options.understudies === true) return undefined;
     const { definition, conduct, exceptions, steering } = this.#system;
     const defaults = steering?.withoutChecks?.includes('conduct')
@@ -567,7 +561,7 @@ class Run<T extends SystemTypes> {
     };
   }
 
-  /** Known once the step has returned, which is the last of the run: until then something of it may still leave. */
+  /** Call only after the refused step has returned. Until then, it could still release a packet. */
   #stoppedBeforeRelease({ check, node }: Pick<Found, 'check' | 'node'>): boolean | undefined {
     return stopsNode(check) ? (this.#nodes.get(node as EndPoint)?.released ?? 0) === 0 : undefined;
   }
@@ -604,7 +598,7 @@ class Run<T extends SystemTypes> {
       if (E.isLeft(check)) this.#onViolation(wholeCluster, check.left, undefined);
   }
 
-  /** What clients were told, once nothing else is wrong. */
+  /** Checks the clients' history, unless a violation was already found. */
   #judgeHistory(): void {
     if (this.#found !== undefined) return;
     const verdict = this.#cluster.history?.judge(this.#faults.fired.skew === 0 && this.#driftMs === 0);
@@ -619,7 +613,7 @@ class Run<T extends SystemTypes> {
     const fired = allFaultNames.filter((name) => this.#faults.fired[name] > 0);
     // A switchover drops packets even if no machine has rebooted.
     if (this.#start === 'full') fired.push('reboot');
-    // Whose disk was damaged may stay away for good.
+    // A node with a damaged disk may stay down permanently.
     if ([...this.#nodes.values()].some(({ isGone }) => isGone)) fired.push('crash');
     if (this.#found !== undefined || !claimsLiveness(this.#system.claims, fired)) return;
     if (this.#start !== 'at once') {
@@ -638,7 +632,7 @@ class Run<T extends SystemTypes> {
       const node = this.#nodes.get(host);
       return node?.gate.crashed === false && node.begun;
     });
-    // Of who runs, with the steps that are not on its disk yet: a client may have their answers.
+    // For a running node, include unsynced steps: a client may already have their replies.
     const stateOf = (host: EndPoint): T['state'] | undefined =>
       (running.includes(host) ? this.#nodes.get(host)?.state : undefined) ?? this.#judge.cluster.hosts.get(host);
     return { running, stateOf: (host) => stateOf(host) as T['state'] };
@@ -649,8 +643,8 @@ class Run<T extends SystemTypes> {
     let seenSteps = -1;
     let reached = false;
     yield* this.#runWhile(() => {
-      // Whoever waits for an answer has it by the time of the next step, or before hosts are idle. They may be so for
-      // long, and then do what they are asked for: a host's timers are its own affair.
+      // Evaluate the goal only after a step, or when the hosts are idle. Idleness does not end the wait, because a long
+      // timer may still lead to progress.
       if (seenSteps !== this.#steps || this.#idle) reached = progress.reached();
       seenSteps = this.#steps;
       const late = this.#steps - fromSteps > progress.withinSteps || this.#time.nextMs - fromMs > progress.withinMs;
@@ -671,7 +665,7 @@ class Run<T extends SystemTypes> {
   }
 
   #crash(host: EndPoint): boolean {
-    // A cluster that is not born yet would never be.
+    // A crash before bootstrap would keep the cluster from ever forming.
     const isBorn = this.#start === 'at once' || (this.#births.served && this.#births.canSpare(host));
     if (!isBorn || !this.#canSpare(host)) return false;
     this.#nodes.get(host)?.gate.crash();
@@ -687,7 +681,7 @@ class Run<T extends SystemTypes> {
   #canSpare(host: EndPoint): boolean {
     if (this.#isBootstrapping || !this.#roles.canLose(host)) return false;
     if (this.#storageLosses?.hasIntactMajorityWithout(host) === false) return false;
-    // The cluster's judge is told a step once that is on its disk.
+    // The cluster's judge sees a step only once it is durable.
     const stateOf = (other: EndPoint) => this.#judge.cluster.hosts.get(other) as T['state'];
     return this.#cluster.losses?.canSpare(host, stateOf) ?? true;
   }
@@ -702,7 +696,7 @@ class Run<T extends SystemTypes> {
     return this.#replaced(node, node.forgotten());
   }
 
-  /** Whether nodes have disks: only where something may happen to them, since records cost time. */
+  /** Nodes get disks only if a fault or trigger needs them, because writing a WAL slows the run. */
   get #isDurable(): boolean {
     if (this.#isLight) return false;
     const isNeeded = storageFaults.some((name) => this.#faults.strengths[name] > 0) || needDisks(this.#triggerList);
@@ -733,7 +727,7 @@ class Run<T extends SystemTypes> {
     };
   }
 
-  /** Whether the cluster can do without a host whose disk is damaged, as without one that crashed. */
+  /** Whether the cluster can tolerate losing `host` permanently to disk damage. */
   #canStayDown(host: EndPoint): boolean {
     const canSpare =
       this.#faults.strengths.crash === 0 && this.#cluster.hosts.length > 2 && this.#births.canSpare(host);
@@ -750,7 +744,7 @@ class Run<T extends SystemTypes> {
     return true;
   }
 
-  /** The node of a host whose process may end: clients that are beside it would end with it. */
+  /** Returns the node if it may be killed. A node with in-process clients may not, as they would die with it. */
   #endable(host: EndPoint): SimulatedNode<T> | undefined {
     const node = this.#nodes.get(host);
     const hasClients = this.#cluster.clients.some(({ beside }) => beside === host);
@@ -819,7 +813,7 @@ class Run<T extends SystemTypes> {
     // Spreading the transition would cost several percent of a light run.
     const change = { host, before, step, after, sends, consumed };
     this.#cluster.history?.handled?.(change);
-    // Where packets still wait, the stranger's may be among them.
+    // The unauthorized packet may still be queued unless the inbox is empty.
     if (this.#nodes.get(transition.host)?.pending === 0) this.#fromStranger.delete(transition.host);
     const version = this.#versions?.reached(transition);
     if (version !== undefined) this.#reached[version] = (this.#reached[version] ?? 0) + 1;

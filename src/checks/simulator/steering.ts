@@ -7,7 +7,7 @@ import type { SystemOptions } from './system-options.js';
 
 export type { OptionalCheck } from './optional-check.js';
 
-/** A fixed number, or one that each run draws from a list or from a range of integers (both ends included). */
+/** A fixed number, or a list or an inclusive integer range from which each run chooses. */
 export type NumberChoice =
   | number
   | { readonly oneOf: readonly number[] }

@@ -15,12 +15,12 @@ import { Random } from './random.js';
 /** The first protocol version of the stores under which no failover shortens a TTL. */
 export const exactTtlVersion = 3;
 
-/** What a store's simulation tells these checks. */
+/** Describes the simulated store to these checks. */
 export interface StoreUnderTest {
   readonly acknowledged: AcknowledgedKeys;
   /** How much of a TTL the store may lose in a run of `runMs` with perfect clocks, beyond rounding; by default none. */
   readonly slackMs?: ((runMs: number) => number) | undefined;
-  /** The remaining TTL of a key in what the system's snapshots export; `undefined` if the key is absent. */
+  /** A key's remaining TTL in an exported snapshot; `undefined` if the key is absent. */
   readonly leftMsIn: (exported: unknown, key: string) => number | undefined;
   readonly parameters: WrittenCluster['parameters'];
   /** Whether hosts have keys of their own. Those without a snapshot are then declared lost. */
@@ -29,14 +29,14 @@ export interface StoreUnderTest {
   readonly groupOf?: (host: EndPoint) => string | undefined;
 }
 
-/** What the checks see of a run. */
+/** The checks' view of a run. */
 export interface StoreRun<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly snapshots: SnapshotParts<T['state']> | undefined;
   readonly constants: T['constants'];
   readonly hosts: readonly EndPoint[];
   readonly seed: number;
-  /** What is on the host's disk. */
+  /** Returns the host's durable state. */
   readonly stateOf: (host: EndPoint) => T['state'];
   readonly isGone: (host: EndPoint) => boolean;
   readonly nowMs: () => number;
@@ -78,7 +78,7 @@ export class StoreChecks<T extends HostTypes> {
     this.#random = new Random(run.seed);
   }
 
-  /** What was checked, for a campaign's summary. */
+  /** Counts of the checks made, for a campaign's summary. */
   get counts(): Readonly<Record<string, number>> {
     const { comparisons } = this.#store.acknowledged;
     const runMs = this.#run.nowMs();

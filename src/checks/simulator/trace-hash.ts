@@ -1,11 +1,11 @@
-/** The hash of a run: over every step of every node, in order, so that equal runs and only they have equal hashes. */
+/** Hashes every step of every node, in order, to detect runs that differ. */
 import { createHash, type Hash } from 'node:crypto';
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 
 const mixed = (sum: number, value: number): number => Math.imul(sum ^ value, 0x01000193);
 
-/** SHA-256 over the steps that it is told of. */
+/** An incremental SHA-256 hash of steps. */
 export class TraceHash {
   readonly #hash: Hash = createHash('sha256');
   #checksum: number | undefined;

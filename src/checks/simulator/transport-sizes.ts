@@ -1,11 +1,11 @@
-/** How little the transports of a simulated cluster remember, so that they forget within a short run. */
+/** Shrinks the tables of simulated transports, so that evictions happen within a short run. */
 import type { TransportSizes } from '../../network/sizes.js';
 import { Random } from './random.js';
 
-/** Above all seeds of campaigns: a run's sizes come from a source of their own, and shift no other choice. */
+/** A seed offset. The sizes have their own random stream, so they do not change the run's other choices. */
 const apart = 2 ** 50;
 
-/** Those of the run with this seed. */
+/** The transport's table sizes for this seed. */
 export const drawTransportSizes = (seed: number): TransportSizes => {
   const random = new Random(apart + seed);
   const activeMax = random.pick([1, 2, 32]);
@@ -15,7 +15,7 @@ export const drawTransportSizes = (seed: number): TransportSizes => {
     sourcesMax: random.pick([1, 4, 16_384]),
     earlyMax: random.pick([16, 64]),
     lanesMax: random.pick([1, 4, 1024]),
-    // A sender asks again for what it has under way alone.
+    // A sender retransmits only the messages that it has in flight.
     finishedPerSourceMax: random.pick([4 * activeMax, 256]),
     finishedSourcesMax: random.pick([16, 1024]),
     sharesMax: random.pick([16, 1024]),

@@ -1,6 +1,6 @@
 /**
- * Checks TTLs against simulated time, which the spec and the linearizability checker know nothing about. One user sets
- * keys that nobody else writes, and keeps reading their remaining TTL (docs/clocks.md).
+ * Checks TTLs against simulated time, which the spec and the linearizability checker do not model. One user sets keys
+ * that no other client writes, and keeps reading their remaining TTL (docs/clocks.md).
  */
 import { type Check, holds, violated } from '../../spec/check.js';
 import type { AcknowledgedKeys } from './acknowledged-keys.js';

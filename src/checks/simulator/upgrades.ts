@@ -12,7 +12,7 @@ import type { Random } from './random.js';
 /** Members that all run and support a version agree on it within this simulated time. */
 const agreementMsMax = 3_000;
 
-/** What the check reads of a node. */
+/** The check's view of a node. */
 export interface UpgradingNode {
   readonly begun: boolean;
   readonly gate: { readonly crashed: boolean };

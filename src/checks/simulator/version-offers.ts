@@ -67,7 +67,7 @@ export class VersionOffers<T extends HostTypes> {
     return this.#current > baseVersion ? [versionGoal(this.#current)] : [];
   }
 
-  /** What an unauthorized sender imitates. */
+  /** The version messages that the unauthorized sender forges. */
   get inputs(): readonly T['message'][] {
     return [this.#switchover.message(this.#current)];
   }

@@ -1,4 +1,4 @@
-/** Watches a simulated run: ends a step that does not end by itself, and a run whose time is over. */
+/** Interrupts a simulated run if a step hangs or the deadline passes. */
 import { reportingWrites } from '../../protocol/purity/in-place.js';
 import { endsWithin, stepMsMaxDefault } from './ends-within.js';
 
@@ -7,24 +7,24 @@ export { stepMsMaxDefault } from './ends-within.js';
 /** Real time in milliseconds since 1970: the same in every thread of a process, and never set back. */
 export const realNowMs = (): number => performance.timeOrigin + performance.now();
 
-/** How long a run may take, in real time. */
+/** Real-time limits for a run. */
 export interface Patience {
-  /** One step, or its judgement: `stepMsMaxDefault` unless given, and never less than the run has taken so far. */
+  /** The limit for one step or its check; 10 s by default. It is never less than the run's elapsed time. */
   readonly stepMsMax?: number | undefined;
-  /** The run is given up then, whatever it does; on `realNowMs`. */
+  /** The deadline at which the run is aborted, on the `realNowMs` clock. */
   readonly untilMs?: number | undefined;
 }
 
-/** Why watched work ended before its end. */
+/** The reason why the watchdog interrupted the work. */
 export type Interruption = 'a step without an end' | 'out of time';
 
-/** What watched work yields between two steps: whether steps follow, or one thing that is long and known to end. */
+/** Announces the next slice of work: more steps, or a long, bounded task that is exempt from the step limit. */
 export type Pace = 'steps' | 'a long end';
 
-/** Time after which work has to yield, at most: the watch is set anew then, so that it watches few steps at a time. */
+/** Work yields at about this interval, so that the timeout is reset and covers only recent steps. */
 const sliceMsMax = 1_000;
 
-/** Steps between two looks at the clock: a power of two. */
+/** Steps between two clock readings. */
 const stepsPerLook = 16;
 
 /** Watches one run. */
@@ -41,19 +41,19 @@ export class Watchdog {
     this.#untilMs = untilMs;
   }
 
-  /** Asked after each step: whether the work has to yield. */
+  /** Whether the work must yield. Read it after each step. */
   get sliceIsOver(): boolean {
     if (++this.#looks % stepsPerLook !== 0) return false;
     this.#lookedMs = realNowMs();
     return this.#lookedMs >= this.#sliceEndMs;
   }
 
-  /** How long it is, in real time, that the work was seen to go on. */
+  /** The real time since the work was last seen to make progress. */
   get silentMs(): number {
     return realNowMs() - this.#lookedMs;
   }
 
-  /** Does the work to its end, or until it is interrupted; it is in no state to go on then. */
+  /** Runs `work` until it finishes or is interrupted. Interrupted work cannot be resumed. */
   watch(work: Iterator<Pace, void>): Interruption | undefined {
     let pace: Pace | undefined = 'steps';
     const goOn = (): void => {
@@ -66,7 +66,7 @@ export class Watchdog {
       this.#lookedMs = nowMs;
       const sliceMs = Math.min(sliceMsMax, this.stepMsMax);
       this.#sliceEndMs = nowMs + sliceMs;
-      // From scratch, a long run is judged at a cost that grows with it.
+      // The limit grows with the run, because the cost of a full check does.
       const stepMsMax = pace === 'steps' ? Math.max(this.stepMsMax, nowMs - this.#begunMs) : Number.POSITIVE_INFINITY;
       if (!reportingWrites(() => endsWithin(Math.min(sliceMs + stepMsMax, this.#untilMs - nowMs), goOn)))
         return realNowMs() >= this.#untilMs ? 'out of time' : 'a step without an end';

@@ -10,7 +10,7 @@ import type { ShownExecutedStep, ShownExecution } from '../counterexamples.js';
 import type { FoundInSchedule } from '../scheduled-run.js';
 import { ofClient, windowWords } from './itf.js';
 
-/** What the page says about where the execution comes from. */
+/** The origin of the execution, shown in the page's heading. */
 export interface PageFacts {
   /** The name of the counterexample's file. */
   readonly source: string;

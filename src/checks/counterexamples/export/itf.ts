@@ -1,6 +1,6 @@
 /**
- * Executions in the Informal Trace Format of Apalache and Quint (Apalache's ADR-015): one state after each host step,
- * integers as `#bigint`, maps and tuples tagged. Bytes are hexadecimal strings; what is absent is `None`.
+ * Exports executions in the Informal Trace Format of Apalache and Quint (Apalache's ADR-015), with one state per step.
+ * Integers are `#bigint`, maps and tuples are tagged, bytes are hex strings, and absent values are `None`.
  */
 
 import { itfNone as none, itfSome as some, toItf } from '../../../refinement/values/index.js';
@@ -69,7 +69,7 @@ export const windowWords = (window: ShownExecution['window'], shown: number): st
   return `; ${all} steps of the run are shown, and the faults healed after step ${healedAfter}`;
 };
 
-/** Whether a step is one of a client, which is told something. */
+/** Whether the step is a client receiving a packet. */
 export const ofClient = ({ after }: ShownExecutedStep): boolean => after === undefined;
 
 /** The protocol steps of a host step, by name. */

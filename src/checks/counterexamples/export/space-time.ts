@@ -22,14 +22,11 @@ export interface Arrow {
   readonly to: number;
   readonly source: EndPoint;
   readonly target: EndPoint;
-  /** None for bytes that are no message. */
+  /** `undefined` if the bytes do not decode. */
   readonly message: Tagged | undefined;
 }
 
-/**
- * What happened on a line: a step of a host, or of a client that is told something; or a send of someone outside, or
- * before the first step shown.
- */
+/** A step of a host or a client, or a send that no displayed step made: from outside, or before the first step. */
 export type SpaceTimeEvent =
   | { readonly tag: 'step'; readonly on: EndPoint; readonly step: ShownExecutedStep; readonly fails: boolean }
   | {

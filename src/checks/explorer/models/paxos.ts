@@ -11,7 +11,7 @@ import { type ActionModel, always, noDeadlock, sometimes } from '../index.js';
 /** A vote of an acceptor; `null`: it has not voted. */
 export type Vote = { readonly ballot: number; readonly value: string } | null;
 
-/** What an acceptor did. */
+/** An acceptor's state, and the messages that it has sent. */
 export interface PaxosAcceptor {
   /** The highest ballot that it heard of; -1 before the first. */
   readonly ballot: number;

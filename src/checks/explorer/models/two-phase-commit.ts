@@ -8,7 +8,7 @@
  */
 import { always, noDeadlock, type SuccessorModel, sometimes } from '../index.js';
 
-/** The lowest digit: what the transaction manager decided and sent to all. */
+/** The lowest digit: the decision that the transaction manager has broadcast. */
 const decisions = ['init', 'committed', 'aborted'] as const;
 const [init, commitSent, abortSent] = [0, 1, 2] as const;
 
@@ -68,7 +68,7 @@ const successors =
 /** The lowest bit of every digit of a part. */
 const ones = 0x1111111;
 
-/** Of the low bits of all digits: where a manager is aborted, and where committed. */
+/** Tests all managers at once. In each digit, bit 1 means decided, and bit 0 then distinguishes abort from commit. */
 const isConsistent = (state: number): boolean => {
   const high = Math.floor(state / lowSize);
   const low = (state - high * lowSize) & ~15;

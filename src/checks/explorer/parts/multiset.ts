@@ -9,23 +9,23 @@ export interface Multiset<T> {
 /** The multiset of `items`. */
 export const multisetOf = <T>(items: Iterable<T> = []): Multiset<T> => ({ multiset: [...items].sort(valueOrder) });
 
-/** With each of `items` once more: in a network, to send. */
+/** Adds one copy of each of `items`. In a network, this sends them. */
 export const withItems = <T>({ multiset }: Multiset<T>, ...items: readonly T[]): Multiset<T> =>
   multisetOf([...multiset, ...items]);
 
-/** With `item` once less; the same where it has none. */
+/** Removes one copy of `item`, if present. */
 export const withoutItem = <T>(items: Multiset<T>, item: T): Multiset<T> => {
   const at = items.multiset.findIndex((one) => valueOrder(one, item) === 0);
   return at < 0 ? items : { multiset: items.multiset.toSpliced(at, 1) };
 };
 
-/** What a network does with a message on its way. `repeat` delivers it, and keeps it to deliver it again. */
+/** A network's action on a message in flight. `repeat` delivers the message and keeps it in flight. */
 export interface NetworkAction<M> {
   readonly tag: 'deliver' | 'lose' | 'repeat';
   readonly message: M;
 }
 
-/** All that a network with these faults may do next, in any order: once for each different message. */
+/** The enabled actions of an unordered network with these faults, for each distinct message. */
 export const networkActions = <M>(
   { multiset }: Multiset<M>,
   faults: readonly ('lose' | 'repeat')[] = [],
@@ -34,6 +34,6 @@ export const networkActions = <M>(
     .filter((message, i) => i === 0 || valueOrder(message, multiset[i - 1]) !== 0)
     .flatMap((message) => ['deliver' as const, ...faults].map((tag) => ({ tag, message })));
 
-/** What is on its way after `action`. */
+/** The messages in flight after the action. */
 export const networkAfter = <M>(network: Multiset<M>, { tag, message }: NetworkAction<M>): Multiset<M> =>
   tag === 'repeat' ? network : withoutItem(network, message);

@@ -1,4 +1,4 @@
-/** Symmetry sets, as TLC has them for model values: names of which it does not matter which is which. */
+/** Symmetry sets of interchangeable names, like TLC's for model values. */
 import { OrderedMap } from '../../../protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { kindOf } from '../../../protocol/values/kind.js';
@@ -30,9 +30,9 @@ const renamed = (part: unknown, names: ReadonlyMap<unknown, unknown>): unknown =
 };
 
 /**
- * A model's `canonical`, where the names within each set are interchangeable. A name is exchanged where it is a whole
- * text, as a value or as a key: it must mean nothing else, and nothing may depend on the order of names. Every
- * permutation is tried for every state, so sets are to be small. Throws where a name is given twice.
+ * Builds a model's `canonical` from sets of interchangeable names. Every string value or key that equals a name is
+ * permuted, so a name must have no other meaning, and nothing may depend on the order of names. Keep the sets small:
+ * every permutation is tried for every state. Throws if a name appears twice.
  */
 export const symmetrySets = (...sets: readonly Names[]): (<S>(state: S) => S) => {
   const names = sets.flat();

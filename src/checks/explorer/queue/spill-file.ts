@@ -26,7 +26,7 @@ interface Segment {
   unread: number;
 }
 
-/** Where a block is stored. */
+/** The location of a stored block. */
 export interface Extent {
   readonly segment: Segment;
   readonly position: number;

@@ -1,4 +1,4 @@
-/** Campaigns: many seeds, their sums, and whether they reached what makes them worth something. */
+/** A campaign runs many seeds, adds up their results, and reports which coverage goals they reached. */
 
 import { Guide } from '../guidance/guide.js';
 import { OutOfTime, type RunOptions } from '../run-result.js';
@@ -14,7 +14,7 @@ export { type Shard, seedsOf } from './plan.js';
 export { type Simulation, simulationOf } from './simulation.js';
 export { type CampaignResult, CampaignSums } from './sums.js';
 
-/** What a campaign is asked for. */
+/** Options for a campaign. */
 export interface CampaignOptions extends RunOptions, Seeds, Mix {
   /** Real time after which the campaign ends, incomplete. */
   readonly timeLimitMs?: number | undefined;
@@ -27,11 +27,11 @@ export interface CampaignOptions extends RunOptions, Seeds, Mix {
   readonly guided?: boolean | undefined;
   /** Skips the self-tests if this build has passed them. Without it, they always run. */
   readonly selfTestCache?: SelfTestCache | undefined;
-  /** Told after each run how far the sums are. */
+  /** Called after each run with the totals so far. */
   readonly onRun?: (sums: CampaignSums) => void;
 }
 
-/** Runs the canaries, then seeds until a violation or the end, in this thread. Throws `CampaignFailure`. */
+/** Runs the checker self-tests, then the seeds up to the first violation, in this thread. Throws `CampaignFailure`. */
 export const campaign = async (simulation: Simulation, options: CampaignOptions): Promise<CampaignResult> => {
   const patience = patienceOf(options);
   const guide = options.guided === true ? new Guide() : undefined;
@@ -50,7 +50,7 @@ export const campaign = async (simulation: Simulation, options: CampaignOptions)
       guide?.add(place, run, done.result.coverage);
       options.onRun?.(sums);
       if (sums.complete) break;
-      // Lets signals in.
+      // Yield to the event loop, so that signal handlers can run.
       await new Promise(setImmediate);
     }
   } catch (error) {

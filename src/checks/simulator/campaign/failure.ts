@@ -1,13 +1,13 @@
-/** Campaigns that show nothing. */
+/** Errors that leave a campaign without a verdict. */
 
-/** A campaign that shows nothing: a worker ended, a run did not, or a canary was not reported. */
+/** The campaign has no verdict: a worker died, a run threw, or a checker self-test failed. */
 export class CampaignFailure extends Error {
   override readonly name: string = 'CampaignFailure';
 }
 
-/** Canaries that no check reported. */
+/** The checks missed bugs that their self-tests injected. */
 export class SilentCanaries extends CampaignFailure {
-  /** One sentence for each. */
+  /** One sentence per missed bug. */
   readonly canaries: readonly string[];
 
   constructor(canaries: readonly string[]) {

@@ -5,7 +5,7 @@ import { type Patience, realNowMs } from '../watchdog.js';
 import { SilentCanaries } from './failure.js';
 import { type Mix, runAt } from './mix.js';
 
-/** A part of a campaign: of every `count` seeds the one at `index`, from 0. */
+/** Selects every `count`-th seed of a campaign, starting at the zero-based `index`. */
 export interface Shard {
   readonly index: number;
   readonly count: number;
@@ -18,23 +18,23 @@ export interface Seeds {
   readonly shard?: Shard | undefined;
 }
 
-/** The seeds of a campaign, in their order. Shards of one campaign have no seed in common, and together all of them. */
+/** The seeds of a campaign, in order. Its shards partition the seeds. */
 export const seedsOf = ({ seed, runs, shard = { index: 0, count: 1 } }: Seeds): readonly number[] => {
   const seeds: number[] = [];
   for (let i = shard.index; i < runs; i += shard.count) seeds.push(seed + i);
   return seeds;
 };
 
-/** The patience of every run of a campaign that begins now. */
+/** The time limits for every run of a campaign that starts now. */
 export const patienceOf = (options: Patience & { readonly timeLimitMs?: number | undefined }): Patience => ({
   stepMsMax: options.stepMsMax,
   untilMs: options.timeLimitMs === undefined ? options.untilMs : realNowMs() + options.timeLimitMs,
 });
 
 /**
- * The runs of a campaign after its canaries. Where the unchanged system violates something in their clusters, the
- * campaign is all but over: only its first seed is run, which may be asked for by itself; and not even that where the
- * violation is a step without an end, since it would take as long again. Throws `SilentCanaries`.
+ * The runs that follow the self-tests. If the unmodified system failed during the self-tests, only the first seed is
+ * run, since the user may have asked for that seed. If the failure was a hung step, no seed is run, to avoid another
+ * timeout. Throws `SilentCanaries`.
  */
 export const runsOf = (
   options: Seeds & RunOptions & Mix,

@@ -1,4 +1,4 @@
-/** One run of a campaign, done twice where its determinism is in question. */
+/** Executes one run of a campaign, optionally twice to check determinism. */
 import { OutOfTime, type RunOptions, type RunResult } from '../run-result.js';
 import { CampaignFailure } from './failure.js';
 import type { Simulation } from './simulation.js';
@@ -12,7 +12,7 @@ export interface RunOrder {
 }
 
 /**
- * Runs a seed. If it drew its checks and failed, it is repeated with all of them: one that it had left out may report
+ * Runs a seed. A run that fails with a subset of the checks is repeated with all of them. An omitted check may report
  * the bug closer to its cause, and a failing seed then has the same result in both modes.
  */
 export const runConfirmed = async ({ run }: Simulation, options: RunOptions): Promise<RunResult> => {
@@ -23,7 +23,7 @@ export const runConfirmed = async ({ run }: Simulation, options: RunOptions): Pr
   return thorough.found === undefined ? result : thorough;
 };
 
-/** Runs a seed. An exception, other than that it is out of time, says which seed it was. */
+/** Runs a seed. Wraps any exception except `OutOfTime` in a `CampaignFailure` that names the seed. */
 export const runOnceOrTwice = async (
   simulation: Simulation,
   { options, twice }: RunOrder,

@@ -11,14 +11,14 @@ import type { CanaryReport } from '../canary.js';
 import type { Patience } from '../watchdog.js';
 import type { Simulation } from './simulation.js';
 
-/** Where passed self-tests are remembered. */
+/** The location and key of cached self-test results. */
 export interface SelfTestCache {
   readonly directory: string;
   /** Whatever selects the simulation among those of the loaded code, such as the system's name. A JSON value. */
   readonly subject: unknown;
 }
 
-/** What the self-tests showed. */
+/** The result of the self-tests. */
 export interface SelfTestReport extends CanaryReport {
   /** Whether they were skipped, because this build has passed them before. */
   readonly cached: boolean;

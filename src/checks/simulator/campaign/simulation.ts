@@ -1,4 +1,4 @@
-/** A system's simulation with its types closed: what campaigns, tables and worker threads hold. */
+/** A type-erased simulation, for use by campaigns, tables and worker threads. */
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import { type CanaryReport, tryCanaries } from '../canary.js';
 import { sureOfTheEnd } from '../endless.js';
@@ -8,10 +8,10 @@ import type { Claims, SimulatedSystem } from '../simulated-system.js';
 import { simulate } from '../simulator.js';
 import type { Patience } from '../watchdog.js';
 
-/** Runs seeds of one system. Every run throws `OutOfTime` where it is given up. */
+/** Runs seeds of one system. A run throws `OutOfTime` if it passes its deadline. */
 export interface Simulation {
   readonly run: (options: RunOptions) => Promise<RunResult>;
-  /** Shows whether the checks look. */
+  /** Runs the checker self-tests. */
   readonly tryCanaries: (patience?: Patience) => Promise<CanaryReport>;
   readonly claims: Claims;
   /** The events that can trigger a fault. */

@@ -1,9 +1,9 @@
-/** The sums of a campaign, taken in the order of the seeds, so that they do not depend on which run ended first. */
+/** Adds up a campaign's results in seed order, so that the totals do not depend on which run finished first. */
 import type { LinkedSteps } from '../../../refinement/cluster/proved-module.js';
 import type { GuidanceResult } from '../guidance/guide.js';
 import type { Found, RunOptions, RunResult } from '../run-result.js';
 
-/** What a campaign showed. */
+/** The result of a campaign. */
 export interface CampaignResult {
   readonly runs: number;
   /** How many of the runs were light; absent if none was. */
@@ -12,7 +12,7 @@ export interface CampaignResult {
   readonly stepsChecked: number;
   readonly specSteps: number;
   readonly simulatedMs: number;
-  /** Crashes of durable nodes that were tried beside the runs. */
+  /** The number of crash recoveries that were tested on copies of the disks. */
   readonly crashPoints: number;
   /** The longest liveness phase: host steps, and simulated milliseconds, from the heal to the goal. */
   readonly livenessStepsMax: number;
@@ -29,7 +29,7 @@ export interface CampaignResult {
   readonly found: readonly Found[];
   /** The run that ended the campaign early: one of its seeds, or a run of the self-tests. */
   readonly foundIn: RunOptions | undefined;
-  /** Goals that no run reached: what the campaign shows about them is nothing. */
+  /** Coverage goals that no run reached. The campaign did not test these situations. */
   readonly unreached: readonly string[];
   /** Actions of the protocol that no run took. */
   readonly unreachedActions?: readonly string[];
@@ -41,28 +41,27 @@ export interface CampaignResult {
   readonly inconclusive?: string;
   /** Absent unless the campaign was guided. */
   readonly guidance?: GuidanceResult;
-  /** Of the single run of a campaign of one. */
+  /** Set only if the campaign made exactly one run. */
   readonly traceHash: string | undefined;
   /** Whether every run that was asked for ended, or those up to a violation did. */
   readonly complete: boolean;
   /** Seeds whose second run took other steps than the first. */
   readonly differing: readonly number[];
-  /** Seeds of which a check had no answer, and why. */
+  /** Seeds for which a check was inconclusive, with the reason. */
   readonly undecided: readonly { readonly seed: number; readonly why: string }[];
-  /** Checks that no canary could try, each in a sentence. */
+  /** One sentence for each self-test that could not be run. */
   readonly untried: readonly string[];
-  /** Where the campaign was when its time was over. */
+  /** The runs that were in progress when the time limit expired. */
   readonly givenUpIn: readonly string[];
 }
 
-/** A run, and whether doing it again gave the same trace; `undefined` where it was done once. */
+/** A finished run. `same` says whether a repeat had the same trace, and is `undefined` without a repeat. */
 export interface CampaignRun {
   readonly options: RunOptions;
   readonly result: RunResult;
   readonly same: boolean | undefined;
 }
 
-/** What is added up. */
 const summed = ['steps', 'stepsChecked', 'specSteps', 'simulatedMs', 'crashPoints'] as const;
 
 const addTo = (sums: Record<string, number>, more: Readonly<Record<string, number>>): void => {
@@ -109,7 +108,7 @@ export class CampaignSums {
     this.#untried = untried;
   }
 
-  /** Runs that count: all before the first that is missing, or up to a violation. */
+  /** The number of runs added so far, up to the first gap or violation. */
   get runs(): number {
     return this.#runs;
   }
@@ -141,14 +140,14 @@ export class CampaignSums {
     }
   }
 
-  /** The time is over, and this is where a thread was. */
+  /** Records the run that a thread was executing when the time limit expired. */
   giveUp(where: string): void {
     this.#givenUpIn.push(where);
   }
 
   result(): CampaignResult {
     const reached = this.#reached;
-    // Where the campaign was given up, runs before a violation may be missing: it is one all the same.
+    // After a timeout, earlier runs may be missing. A violation in a later run must still be reported.
     const early = [...this.#early].sort(([a], [b]) => a - b).map(([, run]) => run);
     const last = this.#violating ?? early.find(({ result }) => result.found !== undefined);
     const timedOut = timeoutOfCheck(last?.result);

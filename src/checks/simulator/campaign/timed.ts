@@ -36,7 +36,7 @@ export const timedCampaign = async (
     sums.add(place, { ...done, options: run });
     guide.add(place, run, done.result.coverage);
     options.onRun?.(sums);
-    // Lets signals in.
+    // Yield to the event loop, so that signal handlers can run.
     await new Promise(setImmediate);
   }
   if (sums.complete) return sums.result();
@@ -52,7 +52,7 @@ export interface FailingRun {
   readonly found: Found;
 }
 
-/** Shrinking takes little time from here. */
+/** A run of this length shrinks quickly. */
 const stepsShortEnough = 60;
 const stepsFirstTried = 200;
 

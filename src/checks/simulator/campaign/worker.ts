@@ -1,4 +1,4 @@
-/** A worker thread of a campaign: tries the canaries with the code that it loaded, then runs what it is handed. */
+/** A campaign's worker thread. It runs the self-tests on the code that it loaded, then the seeds that it is sent. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { type Found, OutOfTime, type RunOptions, type RunResult } from '../run-result.js';
 import { type Patience, realNowMs } from '../watchdog.js';
@@ -8,33 +8,33 @@ import { runSelfTests, type SelfTestCache } from './self-test-cache.js';
 import type { Simulation } from './simulation.js';
 import type { CampaignRun } from './sums.js';
 
-/** Where a worker finds the simulation: a module that exports, as `name`, a function that makes one of `args`. */
+/** Tells a worker how to create the simulation: import `module`, and call its export `name` with `args`. */
 export interface SimulationSource {
   readonly module: string;
   readonly name: string;
   readonly args: readonly unknown[];
 }
 
-/** What a worker is started with. */
+/** The `workerData` of a worker. */
 export interface WorkerStart {
   readonly source: SimulationSource;
   readonly patience: Patience;
   readonly selfTestCache?: SelfTestCache | undefined;
 }
 
-/** A run as a worker tells of it. */
+/** A run's result, in a form that can be sent between threads. */
 export interface ToldRun {
   readonly result: Omit<RunResult, 'found'>;
   readonly violated: boolean;
   /**
-   * The violation where something did not end, which took long to find out. Another's values need not survive the way
-   * between threads, so that only its presence is told.
+   * Set only for a hung step, which is slow to reproduce. The evidence of other violations may not survive structured
+   * cloning, so the main thread reruns their seeds.
    */
   readonly found: Found | undefined;
   readonly same: boolean | undefined;
 }
 
-/** What a worker answers: to its start, and to each order, in their order. */
+/** A worker replies once after startup, and once per assigned run. */
 export type WorkerAnswer =
   | {
       readonly tag: 'ready';
@@ -48,7 +48,7 @@ export type WorkerAnswer =
   | { readonly tag: 'late'; readonly where: string | undefined }
   | { readonly tag: 'failed'; readonly message: string };
 
-/** What a worker is asked: the run at a place of the campaign. */
+/** Assigns the run at index `place` of the campaign to a worker. */
 export interface WorkerOrder extends RunOrder {
   readonly place: number;
 }
@@ -61,7 +61,7 @@ const failed = (error: unknown): void => {
   else answer({ tag: 'failed', message: error instanceof Error ? (error.stack ?? error.message) : String(error) });
 };
 
-/** What the module loads may be the user's, and fail here alone. */
+/** The module may load user code that fails only in a worker thread. */
 const load = async ({ module, name, args }: SimulationSource): Promise<Simulation> => {
   try {
     const loaded = (await import(module)) as Readonly<
@@ -91,7 +91,7 @@ const told = ({ result: { found, ...result }, same }: Omit<CampaignRun, 'options
 
 const serve = async ({ source, patience, selfTestCache }: WorkerStart): Promise<void> => {
   const simulation = await load(source);
-  // Whoever listens lives, until it is dismissed: also where the time was over before the canaries were.
+  // Listen first. The listener keeps the thread alive until it is terminated, even if the self-tests time out.
   parentPort?.on('message', (order: WorkerOrder) => {
     take(simulation, order).catch(failed);
   });

@@ -10,10 +10,10 @@ import type { Simulation } from './simulation.js';
 import { type CampaignResult, CampaignSums } from './sums.js';
 import type { SimulationSource, ToldRun, WorkerAnswer, WorkerOrder, WorkerStart } from './worker.js';
 
-/** Runs that a thread has at hand, so that it does not wait for its next order. */
+/** Runs queued per worker, so that it never waits for the next assignment. */
 const ordersAhead = 2;
 
-/** Threads say themselves that their time is over; one that has not after this long is not waited for. */
+/** Workers report their own timeouts. The campaign waits this long past the limit for those reports. */
 const graceMs = 2_000;
 
 /**
@@ -38,9 +38,9 @@ class Crew {
   readonly #simulation: Simulation;
   readonly #options: CampaignOptions;
   readonly #patience: Patience;
-  /** What each worker is at, and what comes next: its start, then seeds. */
+  /** Each worker's outstanding tasks, in order: startup, then seeds. */
   readonly #atHand = new Map<Worker, string[]>();
-  /** Whether a worker has tried the canaries: then it is known what is to be run. */
+  /** Whether a worker has finished the self-tests, whose result determines the runs. */
   #begun = false;
   /** Plain seeds, each replaced by the guide's plan when it is handed out. */
   #runs: RunOptions[] = [];
@@ -91,7 +91,7 @@ class Crew {
     worker.on('message', (answer: WorkerAnswer) => {
       this.#take(worker, answer).catch(this.#fail);
     });
-    // Workers end only when they are dismissed: whatever else ends one, its runs have not passed.
+    // A worker never exits by itself. If it does, its outstanding runs must not count as passed.
     const lost = (how: string, cause?: unknown): void => {
       const message = `a simulation worker ${how}, in ${this.#atHand.get(worker)?.[0] ?? 'no run'}`;
       this.#fail(new CampaignFailure(message, { cause }));
@@ -119,7 +119,7 @@ class Crew {
     this.#goOn();
   }
 
-  /** Each worker says the same of the canaries, unless a check of its own is broken: the first decides. */
+  /** The first worker's self-test report determines the runs. A missed bug in any report fails the campaign. */
   async #begin({ silent, untried, violating, cached }: Extract<WorkerAnswer, { tag: 'ready' }>): Promise<void> {
     const runs = runsOf(this.#options, silent, violating);
     if (this.#begun) return;
@@ -135,7 +135,7 @@ class Crew {
     if (violating !== undefined) await this.#count(runs.length, violating.options, violating);
   }
 
-  /** Hands out what is left to run; the campaign ends where nothing is, or where the time is over. */
+  /** Assigns the remaining runs. Ends the campaign once it is complete or all workers are idle. */
   #goOn(): void {
     if (!this.#sums.complete) for (const worker of this.#atHand.keys()) this.#order(worker);
     const idle = this.#again === 0 && [...this.#atHand.values()].every((orders) => orders.length === 0);

@@ -1,4 +1,4 @@
-/** The canaries: one change of a system for each check that must report it. */
+/** The checker self-tests: for each check, an injected bug that it must report. */
 import type { StepIo } from '../../../host/step/step-io.js';
 import type { Successor } from '../../../protocol/protocol.js';
 import { isPlainObject } from '../../../protocol/values/kind.js';
@@ -11,22 +11,22 @@ import type { Occasions } from './occasions.js';
 import { RegisterHistory, spoiled } from './spoiled-history.js';
 import { losingSends, receivingAfterSends, silentUnlessAsked, steppingOver } from './step-io.js';
 
-/** A changed system. */
+/** A system with an injected bug. */
 export interface Canary<System> {
   readonly planted: string;
   /** The codes of which one must be reported. */
   readonly codes: readonly string[];
-  /** Whether the change makes a difference in the cluster at hand. */
+  /** Whether the current seed can trigger the bug. */
   readonly occasion: boolean;
   readonly changed: System;
   /** Replaces options of the unchanged system's run. */
   readonly options?: Partial<RunOptions>;
 }
 
-/** Protocol steps after which the planted invariant is broken, where a run has so many. */
+/** The injected invariant fails at this protocol step, or at the last step of a shorter run. */
 const stepsBeforeBreach = 20;
 
-/** Every canary of `system`, for a cluster in which it did, unchanged, what `occasions` and `run` say. */
+/** The self-tests for one seed. `occasions` and `run` describe the unmodified system's run of that seed. */
 export const canariesOf = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   occasions: Occasions,
@@ -77,8 +77,8 @@ const hostCanaries = <T extends SystemTypes>(
     },
   });
   const { protocol } = definition.refinement;
-  // The real state goes on out of sight. Otherwise a later action of the same step would be refused as not enabled,
-  // and the comparison of states, which this canary tests, would never run.
+  // The real state advances in this map. Otherwise a later action of the same step would be refused as not enabled, and
+  // the state comparison under test would never run.
   const hidden = new WeakMap<object, T['state']>();
   const resting: typeof protocol = {
     ...protocol,
@@ -173,7 +173,7 @@ const serviceCanaries = <T extends SystemTypes>(
     {
       planted: 'a service that takes no step',
       codes: ['SPEC_STEP_REFUSED'],
-      // Where hosts did all that was demanded of them, the service took steps, whatever its judge says.
+      // If the hosts met the liveness goal, the spec must have taken steps, even if a broken judge counted none.
       occasion: specSteps > 0 || livenessSteps > 0,
       changed: withService({ next: () => O.none }),
     },

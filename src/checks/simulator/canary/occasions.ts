@@ -1,6 +1,6 @@
 /**
- * What an unchanged system does in a cluster, and so whether a canary can be noticed there: a host that loses what it
- * sends is like any other where nobody sends. Taken from what hosts do, not from what checks look at.
+ * Observes the unmodified system to decide which injected bugs a seed can trigger. For example, dropped sends go
+ * unnoticed if no host sends. It observes the hosts, not the checks under test.
  */
 import type { StepIo } from '../../../host/step/step-io.js';
 import { ProtocolRunner } from '../../../refinement/run/protocol-runner.js';
@@ -10,7 +10,7 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 import type { SimulatedSystem } from '../simulated-system.js';
 import { delegating, steppingOver } from './step-io.js';
 
-/** Of one run. */
+/** The activity observed in one run. */
 export class Occasions {
   /** Whether a host sent something. */
   sends = false;
@@ -25,7 +25,7 @@ export class Occasions {
   hasHostCode = false;
   readonly #asked = new Set<EndPoint>();
 
-  /** `system`, watched: for one run. */
+  /** Returns an instrumented `system`, for a single run. */
   watch<T extends SystemTypes>(system: SimulatedSystem<T>): typeof system {
     const { definition, reached } = system;
     return {

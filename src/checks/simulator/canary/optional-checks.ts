@@ -1,4 +1,4 @@
-/** Self-tests of the checks that only some systems, tiers or seeds have. Each exists only where its check applies. */
+/** Self-tests of the checks that apply only to some systems, tiers or seeds. */
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { moduleStepRefused } from '../../../refinement/cluster/proved-module.js';
 import type { Component } from '../../../refinement/host/host-refinement.js';

@@ -1,4 +1,4 @@
-/** Histories of clients that no order explains. */
+/** Non-linearizable client histories for the self-tests. */
 import {
   type Call,
   HistoryRecorder,
@@ -8,7 +8,7 @@ import {
 } from '../../linearizability/index.js';
 import type { ClientHistory } from '../simulated-system.js';
 
-/** What the clients of a run recorded, and more that no order explains: the judge is the one that judges the runs. */
+/** Makes a run's history non-linearizable just before its regular checker judges it. */
 export const spoiled = <M, S>(history: ClientHistory<M, S>): ClientHistory<M, S> => ({
   strangerSent: (packet) => history.strangerSent(packet),
   handled: (change) => history.handled?.(change),
@@ -19,12 +19,12 @@ export const spoiled = <M, S>(history: ClientHistory<M, S>): ClientHistory<M, S>
   },
 });
 
-/** The history of a register that nobody used, for systems whose clients record none. */
+/** An empty register history, for systems whose clients record no history. */
 export class RegisterHistory<M> implements ClientHistory<M> {
   readonly #recorder = new HistoryRecorder<Call, Result>(() => 0);
 
   strangerSent(): void {
-    // Strangers do not use it either.
+    // Unauthorized packets do not affect this register.
   }
 
   /** One client writes, and then reads that nothing was written. */

@@ -1,8 +1,8 @@
-/** Hosts whose steps get another IO: watched, or with a fault that a canary plants. */
+/** Wraps a host's step IO, to observe it or to inject a bug for a self-test. */
 import type { Host } from '../../../host/host.js';
 import type { StepIo } from '../../../host/step/step-io.js';
 
-/** The host itself, whose steps get another IO. Its state is where the abstraction function looks for it. */
+/** Patches `next` in place. A wrapper object would hide the host's state from the abstraction function. */
 export const steppingOver = <H extends Host<M, W>, M, W>(host: H, change: (io: StepIo<M, W>) => StepIo<M, W>): H => {
   const next = host.next.bind(host);
   return Object.defineProperty(host, 'next', { value: (io: StepIo<M, W>) => next(change(io)) });
@@ -26,7 +26,7 @@ export const losingSends = <M, W>(io: StepIo<M, W>): StepIo<M, W> => ({
   broadcast: () => undefined,
 });
 
-/** A step in which no packet came shows nothing but the state that it left. */
+/** Drops the sends and recorded actions of any step that received no packet. */
 export const silentUnlessAsked = <M, W>(io: StepIo<M, W>): StepIo<M, W> => {
   const plain = delegating(io);
   let asked = false;
@@ -50,7 +50,7 @@ export const silentUnlessAsked = <M, W>(io: StepIo<M, W>): StepIo<M, W> => {
   };
 };
 
-/** Listens again after each send. */
+/** Receives after each send, which breaks the reduction obligation. */
 export const receivingAfterSends = <M, W>(io: StepIo<M, W>): StepIo<M, W> => {
   const send: typeof io.send = (target, message) => {
     io.send(target, message);

@@ -1,8 +1,8 @@
-/** Faults of single datagrams: each meets its fate by chance, as over UDP. */
+/** Faults that hit individual datagrams at random, as over UDP. */
 import type { Random } from '../random.js';
 import type { ActiveFault, Fault, FaultWorld } from './fault.js';
 
-/** Of datagrams, at full strength. */
+/** Probabilities per datagram, at full strength. */
 export const lossMax = 0.25;
 export const duplicateMax = 0.25;
 const delayMax = 0.1;
@@ -42,7 +42,7 @@ const delayed = (world: FaultWorld, probability: number, delayMsMax: number): Ac
   },
 });
 
-/** A datagram takes long, so that what it says is old when it arrives. */
+/** A datagram is delayed long enough to be stale when it arrives. */
 export const delay: Fault = {
   share: 2 / 3,
   begin: (world) => delayed(world, world.strength * delayMax, longDelayMsMax),

@@ -1,4 +1,4 @@
-/** What a fault is: a value that says how it is drawn, and how it begins in a world of hosts, links and clocks. */
+/** The interface between a fault and the hosts, links and clocks that it acts on. */
 
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Random } from '../random.js';
@@ -17,24 +17,24 @@ export interface HostControl {
   pause(host: EndPoint): void;
   /** Ends a pause; says whether a step had been held back. */
   resume(host: EndPoint): boolean;
-  /** Stops a host for good; false where the cluster cannot do without it yet. */
+  /** Stops a host permanently. Returns false if the cluster cannot tolerate the loss. */
   crash(host: EndPoint): boolean;
   /**
-   * Ends a host's process, whose memory is lost; the result starts it again. `undefined` where the cluster cannot do
-   * without what it remembers.
+   * Kills a host and erases its state. Returns a function that restarts it, or `undefined` if the cluster cannot
+   * tolerate the loss.
    */
   forget(host: EndPoint): (() => void) | undefined;
   /**
-   * Ends the process of a durable host, and its power where `losesPower`; the result starts one that goes on from what
-   * is on the disk. `undefined` where that is not possible. With `isClean`, the node shuts down first.
+   * Kills a durable host, with a power failure if `losesPower`. With `isClean`, the node shuts down first. Returns a
+   * function that restarts it from its disk, or `undefined` if the host cannot be restarted.
    */
   restart(host: EndPoint, losesPower: boolean, isClean?: boolean): (() => void) | undefined;
   /**
-   * Something is wrong with a host's disk from now on; the result mends it, and starts the host again if it had ended.
-   * `undefined` where that is not possible.
+   * Injects a disk fault. Returns a function that clears the fault and restarts the host if it has exited, or
+   * `undefined` if the fault cannot be injected.
    */
   spoil(host: EndPoint, fault: DiskFault): (() => void) | undefined;
-  /** Alters bytes on the disk of a host that ended; whether it had any, and the cluster can do without the host. */
+  /** Corrupts a host's disk. Returns false if there is nothing to corrupt, or the cluster cannot lose the host. */
   damage(host: EndPoint): boolean;
   /**
    * Copies the disk of a running host. The result kills the host and puts the copy back, and its result starts the host
@@ -51,26 +51,26 @@ export interface HostControl {
   reboot(host: EndPoint, random: Random): void;
 }
 
-/** What a fault acts on. */
+/** The parts of a run that a fault acts on. */
 export interface FaultWorld {
   readonly hosts: readonly EndPoint[];
   readonly control: HostControl;
   readonly time: VirtualTime;
-  /** The fault's own choices. */
+  /** The fault's own random stream. */
   readonly random: Random;
-  /** How strong this seed drew the fault: above 0, at most 1. */
+  /** The fault's strength, above 0. Seeds choose at most 1, but steering may exceed that. */
   readonly strength: number;
   /** Whether every disk fault corrupts stored data. */
   readonly alwaysCorruptsDisks?: boolean | undefined;
-  /** Sends a datagram on that the fault had taken out. */
+  /** Forwards a datagram that the fault had held back. */
   readonly release: (datagram: SimulatedDatagram) => void;
   /** Counts that the fault really did something. */
   readonly fired: () => void;
 }
 
-/** A fault at work. What it leaves out it does not touch. */
+/** The hooks of an enabled fault. */
 export interface ActiveFault {
-  /** Whether it takes a datagram out, for good or for a while. */
+  /** Returns true to intercept a datagram, which is lost unless the fault releases it later. */
   readonly takes?: (datagram: SimulatedDatagram) => boolean;
   /** Whether it has cut some link just now. */
   readonly cuts?: () => boolean;
@@ -78,13 +78,13 @@ export interface ActiveFault {
   readonly copies?: () => number;
   /** Changes one copy. */
   readonly alters?: (flight: Flight) => void;
-  /** Undoes what lasts, and begins nothing more. Only a crash cannot be undone. */
+  /** Ends the fault and its lasting effects. Crashed hosts stay down. */
   readonly heal?: () => void;
 }
 
 /** A fault as a value. */
 export interface Fault {
-  /** The share of seeds in which it is on, where it is allowed (swarm testing). */
+  /** The fraction of seeds that enable the fault, if the run allows it (swarm testing). */
   readonly share: number;
   readonly begin: (world: FaultWorld) => ActiveFault;
 }
@@ -95,15 +95,15 @@ export interface Span {
   readonly maxMs: number;
 }
 
-/** A schedule: the wait before each spell, for a fault at full strength, and how long it lasts. */
+/** The wait before each episode of a fault at full strength, and the episode's duration. */
 export interface Schedule {
   readonly wait: Span;
   readonly spell: Span;
 }
 
 /**
- * Begins spells of a fault on a schedule, one at a time; `begin` answers with what ends the spell. The result ends the
- * current one and all.
+ * Runs episodes of a fault, one at a time. `begin` starts an episode, and returns a function that ends it. The returned
+ * function ends the current episode and cancels the schedule.
  */
 export const onSchedule = (world: FaultWorld, { wait, spell }: Schedule, begin: () => () => void): (() => void) => {
   const { time, random, strength } = world;

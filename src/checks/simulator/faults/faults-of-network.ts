@@ -3,9 +3,7 @@ import type { NetworkSemantics } from '../../../protocol/network.js';
 import type { Claims } from '../simulated-system.js';
 import type { AnyFaultName, FaultName } from './faults.js';
 
-/**
- * How fast hosts and clocks run is free in every network, and so is what strangers say. A clogged link keeps the order.
- */
+/** No network model restricts host speed, clock speed or unauthorized packets. A clogged link preserves order. */
 const always: readonly FaultName[] = ['clog', 'pause', 'skew', 'jump', 'stranger'];
 
 /** The faults that may happen in a network. What fails its checksum is lost, so corruption comes with drops. */
@@ -14,7 +12,7 @@ export const faultsOf = (network: NetworkSemantics): readonly FaultName[] => [
   ...(network.reorders ? (['delay', 'reorder'] as const) : []),
   ...(network.drops ? (['loss', 'corrupt'] as const) : []),
   ...(network.duplicates ? (['duplicate'] as const) : []),
-  // A node that comes back lost what it had not taken, and may take again a large message that it had.
+  // A restarted node loses its inbox, and may receive a large message a second time.
   ...(network.drops && network.duplicates
     ? (['restart', 'power', 'disk', 'date', 'rollback', 'truncate'] as const)
     : []),

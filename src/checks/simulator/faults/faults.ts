@@ -1,7 +1,6 @@
 /**
- * The faults of a simulation, as values that compose: each seed draws its own subset and strengths (swarm testing,
- * Groce et al., ISSTA 2012), and every fault has a source of choices of its own, so that leaving one out does not shift
- * the others.
+ * Combines the faults of a simulation. Each seed chooses its own subset and strengths (swarm testing, Groce et al.,
+ * ISSTA 2012). Every fault has its own random stream, so disabling one does not change the others' choices.
  */
 
 import type { EndPoint } from '../../../spec/endpoint.js';
@@ -69,7 +68,7 @@ export const selectFaults = (names: readonly AnyFaultName[]): FaultSelection => 
 export const selectedFaults = ({ faults, reboots }: FaultSelection): readonly AnyFaultName[] =>
   reboots === true ? [...faults, 'reboot'] : faults;
 
-/** Those in which something happens to a disk, or is read from it again: with any of them hosts are durable. */
+/** Faults that damage a disk or recover from it. Enabling any of them makes the hosts durable. */
 export const storageFaults: readonly AnyFaultName[] = [
   'restart',
   'power',
@@ -83,13 +82,13 @@ export const storageFaults: readonly AnyFaultName[] = [
 /** How many times each fault really happened. */
 export type FaultsFired = Record<FaultName, number>;
 
-/** How strong a seed drew each fault: above 0, at most 1; 0 for a fault that is off. */
+/** The strength that a seed chose for each fault, up to 1. A disabled fault has 0. */
 export type FaultStrengths = Readonly<Record<FaultName, number>>;
 
-/** A stranger sends by itself, to hosts that behave: it is no fault of the network, and only drawn here. */
+/** The fraction of seeds with an unauthorized sender. `Environment` runs it; only its strength is chosen here. */
 const strangerShare = 2 / 3;
 
-/** Those that act on datagrams, links, hosts and clocks. A datagram meets them in this order. */
+/** The faults of datagrams, links, hosts and clocks. They are applied to a datagram in this order. */
 const faults: Readonly<Record<Exclude<AnyFaultName, 'stranger'>, Fault>> = {
   partition,
   'one-way': oneWay,
@@ -113,7 +112,7 @@ const faults: Readonly<Record<Exclude<AnyFaultName, 'stranger'>, Fault>> = {
   reboot,
 };
 
-/** Nothing of each. */
+/** Zero for every fault. */
 export const noFaults = (): PerFault =>
   Object.fromEntries(allFaultNames.map((name) => [name, 0])) as Record<AnyFaultName, number>;
 
@@ -156,7 +155,6 @@ export const steerStrengths = (
   return steered;
 };
 
-/** What the faults of a run act on. */
 export interface FaultParts {
   readonly alwaysCorruptsDisks?: boolean | undefined;
   readonly strengths: PerFault;
@@ -255,10 +253,7 @@ export class Faults {
     for (let i = 0; i < copies; i++) this.#schedule(datagram);
   }
 
-  /**
-   * Ends every fault that can end: from now on every datagram arrives once, soon and unchanged. What is on its way
-   * already still arrives.
-   */
+  /** Ends every temporary fault. Later datagrams arrive once, promptly and intact. Those in flight still arrive. */
   heal(): void {
     const active = this.#active;
     this.#healed = true;

@@ -3,7 +3,7 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 import type { DiskFault } from '../storage/simulated-disk.js';
 import { type Fault, type FaultWorld, onSchedule } from './fault.js';
 
-/** A host takes no step for a while, as in a long collection of garbage or a migration, and then goes on. */
+/** A host stalls for a while, as in a long GC pause or a VM migration. */
 export const pause: Fault = {
   share: 1 / 2,
   begin: (world) => ({
@@ -20,7 +20,7 @@ export const pause: Fault = {
 /** Simulated time by which a crash has happened, for a fault at full strength. */
 const crashMsMax = 600;
 
-/** Some hosts, never as many as half of them, stop for good. */
+/** A minority of the hosts stops permanently. */
 export const crash: Fault = {
   share: 1 / 3,
   begin: ({ hosts, random, strength, time, control, fired }) => {
@@ -43,9 +43,7 @@ export const crash: Fault = {
   },
 };
 
-/**
- * A host ends, and is started again without its memory, as a supervisor does: often while the cluster is being born.
- */
+/** A host is killed and restarts without its state, often during bootstrap. */
 export const forget: Fault = {
   share: 1 / 4,
   begin: (world) => ({
@@ -94,7 +92,7 @@ export const power: Fault = {
 
 const diskFaults: readonly DiskFault[] = ['EIO', 'ENOSPC', 'stall'];
 
-/** The disk of a durable host refuses to sync or to write, or takes long; or a bit of what it held is another. */
+/** A durable host's disk fails syncs or writes, stalls, or corrupts stored data. */
 export const disk: Fault = {
   share: 1 / 4,
   begin: (world) => ({

@@ -1,4 +1,4 @@
-/** Faults of the links between hosts, which last for a while: partitions in both ways and in one, and clogged links. */
+/** Temporary link faults: symmetric partitions, one-way partitions and clogged links. */
 
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Random } from '../random.js';
@@ -9,7 +9,7 @@ const schedule: Schedule = { wait: { minMs: 30, maxMs: 600 }, spell: { minMs: 30
 
 const linkOf = (source: EndPoint, target: EndPoint): string => `${source} ${target}`;
 
-/** Two groups of hosts: one host alone, or any split. The second is empty where there is one host, and so no link. */
+/** Isolates one host, or splits the hosts at random. In a single-host cluster, the second group is empty. */
 const split = ({ hosts, random }: FaultWorld): readonly [readonly EndPoint[], readonly EndPoint[]] => {
   const alone = random.pick(hosts);
   const anyHow = random.chance(0.5);
@@ -25,7 +25,7 @@ const linksFrom = (sources: readonly EndPoint[], targets: readonly EndPoint[]): 
 const linkBetween = (random: Random, sources: readonly EndPoint[], targets: readonly EndPoint[]): string | undefined =>
   targets.length === 0 ? undefined : linkOf(random.pick(sources), random.pick(targets));
 
-/** Cuts links between hosts in spells; clients reach everyone. A spell counts once it has swallowed a datagram. */
+/** Periodically cuts links between hosts, but not to clients. An episode counts once it has dropped a datagram. */
 const cutting = (world: FaultWorld, draw: () => readonly string[]): ActiveFault => {
   let cut: ReadonlySet<string> = new Set();
   let counted = true;
@@ -48,7 +48,7 @@ const cutting = (world: FaultWorld, draw: () => readonly string[]): ActiveFault 
   };
 };
 
-/** Two groups of hosts do not hear each other. */
+/** Two groups of hosts cannot reach each other. */
 export const partition: Fault = {
   share: 1 / 2,
   begin: (world) =>
@@ -58,7 +58,7 @@ export const partition: Fault = {
     }),
 };
 
-/** One group of hosts does not hear the other, which hears it; or a single link is dead in one direction. */
+/** Traffic is lost in one direction only, between two groups of hosts or on a single link. */
 export const oneWay: Fault = {
   share: 1 / 2,
   begin: (world) =>

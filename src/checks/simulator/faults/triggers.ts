@@ -9,7 +9,7 @@ import type { VirtualTime } from '../virtual-time.js';
 import type { HostControl } from './fault.js';
 import type { FaultName } from './faults.js';
 
-/** What a trigger can do to a node, and the fault that it counts as in claims and reports. */
+/** Maps each effect of a trigger to the fault that it counts as in claims and reports. */
 export const triggeredFaults = {
   isolate: 'partition',
   restart: 'restart',

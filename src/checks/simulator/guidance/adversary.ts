@@ -15,7 +15,6 @@ const weapons = ['partition', 'partition', 'partition', 'partition', 'restart', 
 
 type Weapon = (typeof weapons)[number];
 
-/** What an adversary acts on. */
 export interface AdversaryParts {
   readonly time: VirtualTime;
   readonly hosts: readonly EndPoint[];

@@ -2,10 +2,10 @@
 import type { Packet } from '../../../spec/packet.js';
 import { type AbstractStep, hashOf, mix } from './abstraction.js';
 
-/** Hashes of what a run reached, each with the protocol step that first reached it, counted from 0. */
+/** Coverage hashes, each with the zero-based protocol step that first reached it. */
 export type Features = readonly (readonly [hash: number, at: number])[];
 
-/** What a run reached. */
+/** The coverage of one run. */
 export interface Coverage {
   /** An action with the kind of message that it consumed, and one kind that it sent or one field that it changed. */
   readonly outcomes: Features;

@@ -1,4 +1,4 @@
-/** What a light run's seed decides before the run starts: its faults, its cluster, and whether it checks liveness. */
+/** Derives a light run's faults and cluster from its seed, and whether it checks liveness. */
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import { choicesOf, type ParameterTable } from '../../../spec/constants.js';
 import { type AnyFaultName, noFaults, type PerFault } from '../faults/faults.js';

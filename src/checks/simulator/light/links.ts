@@ -4,7 +4,7 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 import type { FaultParts, PerFault } from '../faults/faults.js';
 import type { SimulatedDatagram } from '../simulated-network.js';
 
-/** What the links act on. They inject a fault only if its strength is above 0. */
+/** A fault is injected only if its strength is above 0. */
 export interface LinkParts extends Pick<FaultParts, 'strengths' | 'random' | 'time' | 'deliver'> {
   readonly fired: PerFault;
   /** The nodes and libraries. Every other address is a client. */

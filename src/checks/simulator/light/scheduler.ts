@@ -13,7 +13,7 @@ import type { SimulatedDatagram } from '../simulated-network.js';
 import { type Cut, Links } from './links.js';
 import { kindOf } from './message-kind.js';
 
-/** What the scheduler has seen of a node or a library. */
+/** The observed activity of a node or a library. */
 interface Activity {
   steps: number;
   /** Packets sent in this epoch. The busiest node is usually the leader. */

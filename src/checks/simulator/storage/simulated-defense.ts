@@ -1,6 +1,6 @@
 /**
- * The simulator's own account of what a node's storage guard and witness must find. It rests only on the faults that
- * were injected and on the messages that were delivered.
+ * An independent oracle for a node's storage guard and witness. It uses only the injected faults and the delivered
+ * messages.
  */
 import { isAhead, type WalPosition, witnessMessageIn } from '../../../birth/witness.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
@@ -23,7 +23,7 @@ export interface DiskCopy {
   readonly position: WalPosition;
 }
 
-/** The peers that know of progress beyond a copy, each with a function that says whether it still does. */
+/** The peers that have seen progress beyond a copy, each with a function that says whether it still remembers. */
 export type Witnesses = ReadonlyMap<EndPoint, () => boolean>;
 
 /** A guard for `parts`, whose disk is `disk`, to try a recovery without a node. */
@@ -65,7 +65,7 @@ export class SimulatedDefense {
     this.#delivered = new Map();
   }
 
-  /** `undefined` unless this node was told of progress beyond `copy`. The result says whether it still has to know. */
+  /** If this node received a report beyond `copy`, returns a function that says whether it must still remember it. */
   knowsBeyond({ life, position }: DiskCopy): (() => boolean) | undefined {
     const delivered = this.#delivered;
     const known = delivered.get(life);

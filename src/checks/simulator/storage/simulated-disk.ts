@@ -1,48 +1,48 @@
 /**
- * A disk in memory that does to files what real ones do: what was not synced may be lost, cut off or leave a hole when
- * the power fails, names as well; and a sync that failed has lost what it was to bring to the disk, although it can
- * still be read (Rebello et al., Can Applications Recover from fsync Failures?, ATC 2020).
+ * An in-memory disk with realistic failures. A power failure can drop, truncate or leave holes in unsynced data, and
+ * can undo unsynced directory changes. After a failed sync, the data is still readable but is not durable (Rebello et
+ * al., Can Applications Recover from fsync Failures?, ATC 2020).
  */
 import { dirname } from 'node:path';
 import type { Disk } from '../../../host/disk.js';
 import type { Random } from '../random.js';
 
-/** What a file holds. Files are written at their end, except by `overwrite`. */
+/** A file's contents. All writes append, except `overwrite`. */
 interface Inode {
   bytes: Buffer;
   length: number;
-  /** Where the zeros end that follow, if that is behind `length`. */
+  /** The end of the preallocated zeros, if greater than `length`. */
   zerosEnd: number;
-  /** Bytes from the start that are on the disk. */
+  /** The length of the synced prefix. */
   synced: number;
-  /** Bytes from the start that a sync before the last one brought there. */
+  /** The length of the prefix that was already synced before the latest sync. */
   settled: number;
-  /** Parts below `synced` that are not, since a sync failed that was to bring them there. */
+  /** Ranges below `synced` that are not durable, because their sync failed. */
   readonly lost: (readonly [from: number, end: number])[];
-  /** What the disk holds of a file that was overwritten since its last sync. */
+  /** The durable contents, if the file was overwritten since its last sync. */
   stale?: Buffer | undefined;
 }
 
-/** Names that were given or taken away at once, which may not be on the disk yet. */
+/** An atomic change of directory entries, which may not be durable yet. */
 type NameChange = ReadonlyMap<string, Inode | undefined>;
 
-/** The choices that a failure of the power needs. */
+/** The randomness needed to simulate a power failure. */
 export type Chances = Pick<Random, 'int' | 'chance'>;
 
-/** What a disk does to those who use it, as a simulation wants it. */
+/** Hooks that control a disk's latency and errors. */
 export interface DiskManners {
   /** Calls back when a sync has ended. */
   readonly afterSync: (callback: () => void) => void;
-  /** The system's word for why a call fails; `undefined` where it does not. */
+  /** The error code with which a call fails, or `undefined` if it succeeds. */
   readonly refusal: (call: 'write' | 'sync') => 'EIO' | 'ENOSPC' | undefined;
-  /** Told before and after each call that changes something. */
+  /** Called before and after each mutating call, except `preallocate`. */
   readonly onCall?: (call: string, when: 'before' | 'after') => void;
 }
 
 /** How a disk may fail its node: its syncs or its writes are refused, or a sync takes long. */
 export type DiskFault = 'EIO' | 'ENOSPC' | 'stall';
 
-/** A disk without faults, on which a sync has ended when it was asked for. */
+/** A disk without faults, whose syncs complete immediately. */
 export const goodManners: DiskManners = { afterSync: (callback) => callback(), refusal: () => undefined };
 
 const sectorBytes = 512;
@@ -53,7 +53,7 @@ const failure = (code: string): NodeJS.ErrnoException => Object.assign(new Error
 
 export class SimulatedDisk implements Disk {
   manners: DiskManners;
-  /** What each path holds now, and what it holds on the disk. */
+  /** The visible directory entries, and the durable ones. */
   readonly #now: Map<string, Inode>;
   readonly #onDisk: Map<string, Inode>;
   /** Changes of names that are not on the disk yet, in their order. */
@@ -143,7 +143,7 @@ export class SimulatedDisk implements Disk {
     });
   }
 
-  // It stands between a write and a sync, whose crash points are its own.
+  // Needs no crash points of its own: those of the preceding write and the following sync cover it.
   preallocate(file: number, written: number, length: number): void {
     const inode = this.#inode(file);
     this.#refuse('write');
@@ -158,7 +158,7 @@ export class SimulatedDisk implements Disk {
 
   syncLater(file: number, done: (error: NodeJS.ErrnoException | null) => void): void {
     const inode = this.#inode(file);
-    // What is written from now on may miss it.
+    // This sync does not cover later writes.
     const { length } = inode;
     this.manners.afterSync(() => {
       try {
@@ -193,13 +193,13 @@ export class SimulatedDisk implements Disk {
     this.#changing('remove', () => this.#name(new Map([[path, undefined]])));
   }
 
-  /** What is left when the process ends now: everything. On a disk of its own. */
+  /** A copy of the disk after a process crash, which loses nothing. */
   afterProcessEnd(): SimulatedDisk {
     const copy = (inode: Inode): Inode => ({ ...inode, bytes: Buffer.from(inode.bytes), lost: [...inode.lost] });
     return new SimulatedDisk(goodManners, new Map([...this.#now].map(([path, inode]) => [path, copy(inode)] as const)));
   }
 
-  /** What is left when the process ends now and the system then writes everything back. On a disk of its own. */
+  /** A copy of the disk after a process crash and a complete write-back of the page cache. */
   afterWriteBack(): SimulatedDisk {
     const disk = this.afterProcessEnd();
     for (const inode of disk.#now.values()) Object.assign(inode, { synced: inode.length, lost: [], stale: undefined });
@@ -218,10 +218,10 @@ export class SimulatedDisk implements Disk {
     bytes[at] = (bytes[at] as number) ^ (1 << bit);
   }
 
-  /** What is left when the power fails now, on a disk of its own. */
+  /** A copy of the disk after a power failure. */
   afterPowerLoss(random: Chances): SimulatedDisk {
     const files = new Map(this.#onDisk);
-    // Most file systems write changes of names in their order, as far as they came; none promises it.
+    // Most file systems persist a prefix of the directory changes, but that order is not guaranteed.
     const came = random.int(0, this.#changes.length);
     const inOrder = random.chance(0.5);
     for (const [i, change] of this.#changes.entries())
@@ -235,9 +235,8 @@ export class SimulatedDisk implements Disk {
   }
 
   /**
-   * Alters what one sync had brought to the disk before another one ended: one bit, or a sector, which gets what was
-   * meant for another (a misdirected write). Which file it was, `undefined` where there is none. Damage to the very
-   * last write looks like one that the power cut off.
+   * Flips a bit, or overwrites a sector with another (a misdirected write). Returns the damaged file's path, if any.
+   * The data of the latest sync is spared, because damage there looks like a torn write.
    */
   damage(random: Random): string | undefined {
     const files = [...this.#now].filter(([, { settled }]) => settled > 0);
@@ -296,7 +295,7 @@ const rename = (names: Map<string, Inode>, change: NameChange): void => {
   }
 };
 
-/** What a file holds after a failure of the power: of what was not synced anything, nothing, or zeros in its place. */
+/** A file after a power failure. Unsynced data may be kept, truncated or zeroed. */
 const afterPowerLoss = (inode: Inode, random: Chances): Inode => {
   const { bytes: before, length, zerosEnd, synced, settled, lost, stale } = inode;
   const whole = random.chance(0.3);

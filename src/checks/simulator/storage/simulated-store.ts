@@ -1,7 +1,6 @@
 /**
- * What a durable node of a simulation has besides one in memory: its disk, and the steps that the cluster has not heard
- * of. A step takes place when its records are on the disk; what a crash takes away never happened (docs/reduction.md,
- * "Durability").
+ * A simulated durable node's disk, and its steps that the cluster's judge has not seen yet. A step takes effect when
+ * its WAL records are durable; a step lost in a crash never happened (docs/reduction.md, "Durability").
  */
 
 import type { StepRecord } from '../../../host/step/step-io.js';
@@ -48,7 +47,7 @@ interface Waiting<T extends HostTypes> {
   readonly after: T['state'];
 }
 
-/** Whose store it is, and who hears of its steps. */
+/** The configuration and callbacks of a store. */
 export interface SimulatedStoreParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly constants: T['constants'];
@@ -56,21 +55,21 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   readonly hosts: readonly EndPoint[];
   readonly start: 'full' | 'bootstrap' | 'at once';
   readonly random: Random;
-  /** Of the node's clock, which goes on while no process runs. */
+  /** The machine's clock, which keeps running between processes. */
   readonly wallMs: () => number;
   readonly onTransition: (transition: Transition<T>) => Check;
-  /** Whether what took place so far justifies a packet to a client. */
+  /** Checks that the durable steps so far justify a packet to a client. */
   readonly isJustified: (packet: Packet<T['message']>) => Check;
-  /** At which calls to the disk it is asked whether the node would come back from there. */
+  /** The disk calls at which crash recovery is tested. */
   readonly crashPoints: 'all' | 'some' | 'none';
-  /** The protocol version that the members have agreed on by now; absent where it stays 1. */
+  /** Returns the protocol version that the members have agreed on. Absent if the simulator does not drive upgrades. */
   readonly agreedVersion?: (() => number) | undefined;
   readonly withoutChecks: readonly OptionalCheck[];
   /** Present if the node guards its storage against data loss. */
   readonly guarded?: GuardedStoreParts<T['state']> | undefined;
 }
 
-/** What a store that is guarded reports. */
+/** The settings and callbacks of a store with a storage guard. */
 export interface GuardedStoreParts<S> {
   readonly mayRejoin: boolean;
   readonly onGoal: (goal: string) => void;
@@ -83,24 +82,24 @@ type Loss =
   | { readonly fault: 'truncate' }
   | { readonly fault: 'rollback'; readonly witnesses: Witnesses; readonly original: SimulatedDisk };
 
-/** What one process lends to its store. */
+/** The callbacks of the process that has mounted the store. */
 export interface ProcessParts<W> {
   /** Calls back after a while, unless the process has ended. */
   readonly after: (delayMs: number, callback: () => void) => void;
   readonly onViolation: (violation: Violation, record: StepRecord<W> | undefined) => void;
 }
 
-/** How long a sync takes, on a good disk and on one that stalls. */
+/** Sync latency on a healthy disk and on a stalled disk. */
 const syncMs = { good: { from: 0.05, to: 3 }, stalled: { from: 50, to: 800 } } as const;
 
-/** The share of calls to the disk at which a crash is tried, where not all are. */
+/** The fraction of disk calls at which crash recovery is tested, when sampling. */
 const sampledCalls = 1 / 100;
 
 const folder = '/node';
 
 /**
- * Bytes of records after which a state is written; steps that may wait for the disk, and bytes of them that are not
- * handed to it; zeros behind the records: few, so that each often happens.
+ * WAL bytes between checkpoints, limits on the steps and bytes that wait for the disk, and preallocated bytes. They are
+ * small, so that short runs hit them often.
  */
 const limits = [
   { recordBytesMax: 4_000, heldMax: 1, heldBytesMax: 100, preallocatedBytes: 0 },
@@ -109,35 +108,35 @@ const limits = [
 ] as const;
 
 export class SimulatedStore<T extends HostTypes> {
-  /** The node's, which stands on the disk while no process runs, too; 0 before the first one. */
+  /** The incarnation ID, which persists between processes; 0 before the first start. */
   life = 0;
   /** The last clock reading in a durable step of this incarnation. */
   lastReadingMs = 0;
-  /** Crashes that were tried. */
+  /** The number of crash recoveries tested. */
   crashPoints = 0;
-  /** What is wrong with the disk at the moment. */
+  /** The active disk fault. */
   fault: DiskFault | undefined;
-  /** Whether what it holds was damaged: the node may refuse to come back. */
+  /** Whether stored data was damaged, which allows the node to refuse to start. */
   isSpoiled = false;
   /** Absent unless the store is guarded. */
   readonly defense: SimulatedDefense | undefined;
   #disk = new SimulatedDisk();
   #loss: Loss | undefined;
   #countedLoss: Loss | undefined;
-  /** What the running process has recovered. */
+  /** The state that the running process recovered. */
   #resumed: T['state'] | undefined;
   /** The first state that a node with `--join` has tried to store. */
   #rejoinState: T['state'] | undefined;
   /** The incarnations in which the node has begun. */
   readonly #lives = new Set<number>();
-  /** The last steps of the running process that were appended, and that took place. */
+  /** The running process's last appended step, and its last durable step. */
   #appendedStep = 0;
   #durableStep = 0;
   /** The disk as it was when the power failed, until a process has recovered from that failure. */
   #cut: SimulatedDisk | undefined;
   readonly #parts: SimulatedStoreParts<T>;
   readonly #limits: Pick<KeptParts<T>, 'recordBytesMax' | 'heldMax' | 'heldBytesMax' | 'preallocatedBytes'>;
-  /** The node's state after its last step that took place. */
+  /** The node's state after its last durable step. */
   #state: T['state'];
   #waiting: Waiting<T>[] = [];
   #kept: KeptNode<T> | undefined;
@@ -150,7 +149,7 @@ export class SimulatedStore<T extends HostTypes> {
     this.#state = parts.definition.refinement.protocol.init(parts.constants, parts.me);
   }
 
-  /** What the process that runs keeps. Throws where none does. */
+  /** The running process's storage. Throws if no process is running. */
   get kept(): KeptNode<T> {
     if (this.#kept === undefined) throw new Error('the node is not running');
     return this.#kept;
@@ -352,7 +351,7 @@ export class SimulatedStore<T extends HostTypes> {
     };
   }
 
-  /** Whether the node would come back if it ended now, and `left` were left of its disk. Changes nothing. */
+  /** Checks that the node would recover from `left`, a copy of the disk `cut` after a crash. */
   #crashOn(cut: SimulatedDisk, left: SimulatedDisk): void {
     // A run must not depend on whether it tests its crash points, so a skipped recovery still draws its guard's random
     // number. A recovery without a stored identity draws more, but it has nothing to replay and is never skipped.
@@ -366,7 +365,7 @@ export class SimulatedStore<T extends HostTypes> {
     if (E.isLeft(check)) this.#onViolation(check.left, undefined);
   }
 
-  /** What a process would find on `disk`. */
+  /** The state that a new process would recover from `disk`. */
   #recovered(disk: SimulatedDisk): E.Either<string, T['state'] | undefined> {
     let resumed: T['state'] | undefined;
     const resume = (state: T['state']): void => {
@@ -388,7 +387,7 @@ export class SimulatedStore<T extends HostTypes> {
    * both without its unsynced writes and with all of them. Otherwise the WAL had a gap before, and data is lost.
    */
   #refusal(why: string, cut: SimulatedDisk | undefined): E.Either<Violation, never> {
-    // A file that is gone is lost, and nothing that was left.
+    // A missing file is data loss, not a torn write.
     const isTorn =
       cut !== undefined &&
       !why.includes(isMissing) &&
@@ -404,7 +403,7 @@ export class SimulatedStore<T extends HostTypes> {
     // A real node has pinned its data directory before any step under a new version.
     const agreed = this.#parts.agreedVersion?.() ?? 0;
     if (agreed > this.kept.store.versions.agreed) this.kept.store.raiseVersions({ pinned: agreed, agreed });
-    // Also a step whose keeping fails may be on the disk.
+    // Queue the step first: it may reach the disk even if the write throws.
     this.#waiting.push(step);
     this.#appendedStep = record.step;
     write();
@@ -418,8 +417,8 @@ export class SimulatedStore<T extends HostTypes> {
   }
 
   /**
-   * A packet leaves the node: `bytes` as the step had sent them. Before its step takes place, only what the cluster
-   * could say without that step.
+   * Checks an outgoing packet. If its step is not durable yet, the durable state alone must justify it. `bytes` must be
+   * the same array that the step sent.
    */
   leaves(target: EndPoint, bytes: Uint8Array): Check {
     const early = this.#waiting.find(({ record }) =>
@@ -441,14 +440,14 @@ export class SimulatedStore<T extends HostTypes> {
     this.#resumed = undefined;
   }
 
-  /** Damages what is on the disk, which a later process finds; whether there was anything. */
+  /** Corrupts stored data for a later process to find. Returns whether the disk is now damaged. */
   damage(): boolean {
     this.isSpoiled ||= this.#disk.damage(this.#parts.random) !== undefined;
     this.defense?.forgetReports();
     return this.isSpoiled;
   }
 
-  /** The power fails, too. */
+  /** Applies a power failure to the disk. */
   losePower(): void {
     this.defense?.forgetReports();
     this.#cut = this.#disk;
@@ -464,7 +463,7 @@ export class SimulatedStore<T extends HostTypes> {
     return holds;
   }
 
-  /** Of the steps that waited, those up to the state in which the node came back took place; the others never did. */
+  /** Commits the waiting steps up to the recovered state, and discards the rest. */
   #comeBack(resumed: T['state'] | undefined): Check {
     const allowed = this.#isAllowed(resumed);
     if (E.isLeft(allowed)) return allowed;
@@ -476,7 +475,7 @@ export class SimulatedStore<T extends HostTypes> {
     return holds;
   }
 
-  /** How many of the steps that wait had led to `resumed`; -1 where none did. */
+  /** The number of waiting steps that lead to `resumed`, or -1 if no prefix does. */
   #placeOf(resumed: T['state'] | undefined): number {
     const { definition, constants, me } = this.#parts;
     const { strip } = definition.refinement.trace;
@@ -499,7 +498,7 @@ export class SimulatedStore<T extends HostTypes> {
   }
 }
 
-/** The store on a disk, if what stands there can be gone on from. */
+/** Opens the store, and validates its WAL header. */
 const opened = <T extends HostTypes>(parts: KeptParts<T>): E.Either<StorageProblem, NodeStore<T>> => {
   const store = NodeStore.open(parts);
   if (E.isLeft(store)) return store;
@@ -507,7 +506,7 @@ const opened = <T extends HostTypes>(parts: KeptParts<T>): E.Either<StorageProbl
   return E.isLeft(header) ? header : store;
 };
 
-/** Of what was not synced nothing is left. */
+/** The choices with which a power failure loses all unsynced data. */
 const nothingMore = { int: (min: number): number => min, chance: (): boolean => false };
 
 const cleared = (disk: SimulatedDisk): SimulatedDisk => disk.afterPowerLoss(nothingMore);

@@ -1,6 +1,6 @@
 /** The coverage goals of the `rollback` and `truncate` faults. */
 
-/** What the simulator counts in `reached`. A system can list these among its goals. */
+/** Keys in a result's `reached`. A system can list them among its goals. */
 export const storageGoals = {
   rollback: 'rollback detected by a peer',
   truncate: 'damaged end of a WAL detected',

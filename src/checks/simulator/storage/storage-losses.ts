@@ -29,7 +29,6 @@ export const withoutCompetingLosses = (strengths: PerFault, hasMembershipChanges
 export const faultsBeside = (faults: readonly FaultName[], hasMembershipChanges: boolean): readonly FaultName[] =>
   hasMembershipChanges ? faults.filter((fault) => fault !== 'rollback' && fault !== 'truncate') : faults;
 
-/** What the faults need of their run. */
 export interface StorageLossParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly nodes: ReadonlyMap<EndPoint, SimulatedNode<T>>;
