@@ -1,4 +1,4 @@
-/** Asks the members of a cluster what they take part in, whatever their system: for `status`. */
+/** Queries the bootstrap status of a cluster's nodes, for `status`. It works with every system. */
 
 import { AsideLane } from '../birth/aside-lane.js';
 import { drawNumber } from '../birth/draw.js';
@@ -10,8 +10,8 @@ import { E } from '../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from './cluster-file/cluster-file.js';
 
 /**
- * What a member said: the id of the birth that it takes part in, 0 for none, whom it waits for, by index, and whether
- * its protocol acts in the place of its host code.
+ * A node's bootstrap status: its cluster ID (`birth`, 0 if it has none), the indexes of the nodes that it waits for,
+ * and whether the protocol has taken over from its host code.
  */
 export type Condition = Pick<Message<'condition'>, 'birth' | 'missing' | 'understudy'>;
 

@@ -1,4 +1,4 @@
-/** Clients of a system without sessions, from one description: the command's, and the simulated users. */
+/** Sends single requests to a system without sessions, using the system's `clients` part. */
 
 import type { Result } from '../checks/linearizability/index.js';
 import type { ClientParts } from '../checks/simulator/users/service.js';
@@ -9,7 +9,7 @@ import { type ClusterConfig, clientSocketFor } from './cluster-file/cluster-file
 
 export type { ClientParts };
 
-/** What came of a request; `known` is what is known of one without an answer. */
+/** The result of a request, or the reason why it failed. */
 export type Told = E.Either<{ readonly message: string }, Result>;
 
 type ConstantsOf<C> = (cluster: ClusterConfig) => E.Either<readonly string[], C>;
@@ -27,7 +27,10 @@ export const liveFirst = async <M>(
   return { ...parts, targets: [...new Set([up.right, ...parts.targets])] };
 };
 
-/** Asks a cluster of `system` once for each call. `Left`: what is asked is not known, or no socket is to be had. */
+/**
+ * Returns a function that sends one request to a cluster of `system`. That function returns `Left` if the configuration
+ * or the request is invalid, or if no socket can be opened.
+ */
 export const askOnceOf =
   <C, M>(
     system: string,

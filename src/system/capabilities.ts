@@ -1,4 +1,4 @@
-/** What a system offers to operators and clients. The test contract and the manual's table follow from it. */
+/** The features that a system offers to operators and clients. The test contract and the manual's table use them. */
 import { letsForgottenIn } from '../refinement/definition.js';
 import { ModuleFault } from './modules.js';
 

@@ -27,7 +27,7 @@ import type { ShortSimulation } from './short-simulation.js';
 
 type Networks = readonly (NetworkName | NetworkSemantics)[];
 
-/** What a system promises. `S` is the state of one node. */
+/** The guarantees that a system claims. `S` is the state of one node. */
 export interface Promises<S> {
   /** What must hold after every step, over the states of all nodes. */
   readonly invariants?: Predicates<ReadonlyMap<EndPoint, S>>;

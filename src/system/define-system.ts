@@ -1,6 +1,6 @@
 /**
- * A system as one value: from what it states once come its nodes, their status, its clients, and every check. What is
- * heavy is loaded when it is used; host code too, so that a node which runs its protocol by itself has none.
+ * Builds a `System` from its parts, and derives its nodes, clients and checks. Large modules are loaded on demand. That
+ * includes host code, which a node does not need in order to run the protocol directly.
  */
 
 import type { AuditedSystem, Audits } from '../checks/audit/index.js';
@@ -66,10 +66,10 @@ import type { Snapshots } from './snapshots/snapshots.js';
 import { askStatus, type StatusFields, type StatusWords } from './status.js';
 import type { SystemTools } from './tools/tools.js';
 
-/** Who acts in a node: its host code, or its protocol by itself. */
+/** Whether a node runs the host code, or runs the protocol directly. */
 export type Runner = 'host' | 'protocol';
 
-/** The types of a system, from one type for each of them. */
+/** Groups a system's type parameters into one type. */
 export interface Bundle<C, H, S, M, Step, G, Spec, SpecStep> {
   readonly constants: C;
   readonly host: H;
@@ -82,7 +82,7 @@ export interface Bundle<C, H, S, M, Step, G, Spec, SpecStep> {
   readonly specStep: SpecStep;
 }
 
-/** What only a simulation needs; `goals` are by default all actions of the protocol but `ignore`. */
+/** The parts that only the simulator needs. `goals` defaults to all protocol actions except `ignore`. */
 export type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, 'draw' | 'claims'> &
   Partial<
     Pick<
@@ -99,7 +99,7 @@ export type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, 'd
       | 'workloadVersion'
     >
   > & {
-    /** Where it is another than that of the system. */
+    /** Overrides the system's `plain` part. */
     readonly plain?: PlainConstants<T['constants']>;
   };
 
@@ -135,9 +135,9 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly libraries?: { readonly messages: readonly string[] };
   readonly status?: StatusWords<T['message']>;
   readonly gateway?: GatewayParts<T>;
-  /** How new clusters begin from snapshots of its nodes; absent where they cannot. */
+  /** How to save snapshots and restore a new cluster from them. Omit it if the system has no snapshots. */
   readonly snapshots?: SnapshotParts<T['state']>;
-  /** How its members change while it runs; absent where they do not. */
+  /** Loads the admin commands for membership changes. Omit it if the membership is fixed. */
   readonly members?: () => Promise<MemberOffice>;
   /**
    * Guarantees that no other part shows (`deadlines`, `ttls`), and exceptions with their reasons. `contractSuite` tests
@@ -164,7 +164,10 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly claims?: Claims;
   /** How clients turn each of `asks` into a message, and how they recognize the reply. */
   readonly clients?: (constants: T['constants']) => ClientParts<T['message']>;
-  /** What a client of a story sends who says `words`, where it is none of `asks`; `undefined` for no such words. */
+  /**
+   * Turns the text of a scenario's `send` command into a message, unless it is one of `asks`. Return `undefined` to
+   * have the text parsed as YAML.
+   */
   readonly said?: (words: string) => T['message'] | undefined;
   /**
    * The clusters that the simulator generates. A function loads a full simulation; its `application` is the module that
@@ -173,7 +176,7 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly simulation: ShortSimulation<T> | ((application?: string) => Promise<SimulationParts<T>>);
   /** Options of its simulation that `ironkeel simulate --option` can set. */
   readonly simulationOptions?: SimulationOptions;
-  /** How a counterexample's file holds the constants; without it, runs are kept whole. */
+  /** Serializes the constants for a counterexample file. Without it, shrinking cannot remove nodes. */
   readonly plain?: PlainConstants<T['constants']>;
   /** `withoutInvariants` names the invariants that need the steps of libraries, which write no journals. */
   readonly audit?: () => Promise<
@@ -186,34 +189,35 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly explorations?: ShortExploration<T> | ((models: Models<T>) => Readonly<Record<string, ExplorationEntry>>);
 }
 
-/** A system, its types hidden. */
+/** A system with its type parameters erased. */
 export interface System extends SystemShape, StoredMessages {
-  /** Whether its host code is written. */
+  /** Whether the system has host code. */
   readonly hosted: boolean;
   /** For cluster-wide settings that come from a source file, such as the labels of a spec: the `file:line` of each. */
   readonly settingPlaces?: ReadonlyMap<string, string>;
   /** For a deployed spec: likely mistakes in a valid cluster of this size, which `config check` and `serve` report. */
   readonly warnings?: (nodeCount: number) => readonly string[];
-  /** What the system itself asks of a cluster; `Left`: one sentence for each mistake. */
+  /** Validates a configuration against the system's own requirements. `Left` has one message per error. */
   check(config: ClusterConfig): E.Either<readonly string[], void>;
   /**
-   * Starts a node of a cluster that passed `check`: it begins to ask who takes part, and acts once it does. `Left`: one
-   * sentence. Throws an `InitViolation` where the host's first state is not the protocol's.
+   * Starts a node. `config` must have passed `check`. The node contacts its peers, and takes steps once it has joined
+   * the cluster. `Left` is an error message. Throws an `InitViolation` if the host's initial state differs from the
+   * protocol's.
    */
   serve(config: ClusterConfig, options: ServeOptions, runner: Runner): Promise<E.Either<string, ServedNode>>;
-  /** Why no node of this cluster can have a gateway, in one sentence; `undefined` where each can. */
+  /** Why this cluster cannot have a Redis gateway, or `undefined` if it can. */
   gatewayProblem(config: ClusterConfig, runner: Runner): string | undefined;
-  /** Judges the steps of a trace of this system again. `Left`: one sentence. */
+  /** Checks the steps of a node trace against the protocol again. `Left` is an error message. */
   replay(trace: NodeTrace, onStep?: OnReplayedStep): Promise<E.Either<string, Replayed>>;
   /**
-   * What each node says of itself, in the file's order, `undefined` where it does not answer. `Left`: no socket. Absent
-   * if the system has no `status` part.
+   * Queries each node's status, in configuration order. An entry is `undefined` if the node does not reply. Returns
+   * `Left` if no socket can be opened. Absent if the system has no `status` part.
    */
   readonly status?: (
     config: ClusterConfig,
     timeoutMs: number,
   ) => Promise<E.Either<string, readonly (StatusFields | undefined)[]>>;
-  /** Asks once what `operation` names; absent where clients need a session. `Left`: one sentence. */
+  /** Sends one request. `Left` says why it could not be sent. Absent if the system has no `clients` part. */
   readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, Told>>;
   /** The service that it implements, if it declares one. */
   readonly api?: AnyService;
@@ -225,9 +229,9 @@ export interface System extends SystemShape, StoredMessages {
   tools?(): Promise<SystemTools>;
   /** Loads its proved modules. Absent if it declares none. */
   readonly proofs?: () => Promise<readonly ProvedModule[]>;
-  /** Absent where it has none. */
+  /** Loads the operations that save and restore snapshots. Absent if the system has none. */
   readonly snapshots?: () => Promise<Snapshots>;
-  /** Whether a node that has forgotten may be let in again. */
+  /** Whether a node that has lost its state can rejoin. */
   readonly letsForgottenIn: boolean;
   /** The capabilities that the system declares, and those that its parts implement. */
   readonly capabilities?: Capabilities;
@@ -235,37 +239,40 @@ export interface System extends SystemShape, StoredMessages {
   readonly protocolVersion?: number;
   /** For a system with groups: its codec, as far as administrators of groups use it. */
   readonly groupCodec?: Codec<GroupMessage>;
-  /** Absent where its members never change. In a system with groups, these members are the groups. */
+  /** Loads the membership commands. Absent if the membership is fixed. With groups, each group is one member. */
   readonly members?: () => Promise<MemberOffice>;
   /**
-   * `application`: the absolute path of a module that the cluster replicates, for systems that take one. Throws a
-   * `ModuleFault` where it has none.
+   * Loads the simulation. `application` is the absolute path of the module to replicate, for systems that take one.
+   * Throws a `ModuleFault` if that module exports no application.
    */
   simulation(runner: Runner, application?: string, steering?: Steering): Promise<Simulation>;
   /** The options that its simulation declares. */
   readonly simulationOptions?: SimulationOptions;
   counterexamples(application?: string, steering?: Steering): Promise<Counterexamples>;
-  /** The text of a scenario with what its commands lead to. Throws a `ScenarioFault`. */
+  /** Runs a scenario, and returns its text with each command's output. Throws a `ScenarioFault` if it is invalid. */
   scenario(text: string): Promise<string>;
-  /** The audits of a cluster as its journals name it: all together, and `each` by itself, with fewer nodes perhaps. */
+  /**
+   * Loads the journal audits. `cluster` combines the configurations in all journals. `each` holds the individual
+   * configurations, which may list fewer nodes.
+   */
   audits(cluster: WrittenCluster, each?: readonly WrittenCluster[]): Promise<Audits>;
   readonly explorations: Readonly<Record<string, ExplorationEntry>>;
 }
 
-/** A system whose types are known: for its own models, for transformers, and for tests that change a part of it. */
+/** A system that keeps its type parameters, for its own models, transformers, and tests that replace a part. */
 export interface TypedSystem<T extends ActionTypes & SystemTypes> extends System, Models<T> {
-  /** What it was made of. */
+  /** The parts that define the system. */
   readonly parts: SystemParts<T>;
-  /** Its explorations, of models that `models` makes. */
+  /** The system's explorations, built with the given model factories. */
   explorationsOf(models: Models<T>): Readonly<Record<string, ExplorationEntry>>;
   definition(): Promise<SystemDefinition<T>>;
   simulated(application?: string): Promise<SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'>>;
 }
 
-/** The types of a system. */
+/** Extracts the type bundle of a `TypedSystem`. */
 export type TypesOf<S> = S extends TypedSystem<infer T> ? T : never;
 
-/** Without each of these there is no system; what it is, for who forgot it. */
+/** The required parts, each with a description for the error that reports it missing. */
 const needed = {
   protocol: 'the result of protocolOf',
   schema: 'the schema of its messages',
@@ -438,7 +445,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     }
   }
 
-  /** Traces hold protocol states and packets alone: host code is needed for its records only. */
+  /** Replay checks recorded steps against the protocol, so it does not load the host code. */
   async replay(trace: NodeTrace, onStep?: OnReplayedStep): Promise<E.Either<string, Replayed>> {
     const refusal = whyNotJudged(this, trace.version);
     return refusal === undefined ? replayNodeTrace(alone(this.#nodes), trace, onStep) : E.left(refusal);
@@ -449,7 +456,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const { steered } = await import('../checks/simulator/steered.js');
     const simulated = steered(await this.simulated(application ?? steering?.application), steering);
     if (runner === 'host') return simulationOf(simulated);
-    // Of all parts, the definition alone knows whose steps are taken.
+    // Only the definition depends on whether the host or the protocol runs.
     return simulationOf({ ...simulated, definition: alone(this.#nodes) } as unknown as SimulatedSystem<T>);
   }
 
@@ -504,7 +511,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
         ...inputs.flatMap((input) => input?.tag ?? []),
       ],
     };
-    // An audit does not wait, and constants may have to be loaded.
+    // An audit looks up constants synchronously, so they are loaded in advance.
     const loaded = new Map<string, typeof constants>();
     for (const one of each.map(clusterIn))
       loaded.set(JSON.stringify(one.nodes), await definition.constantsFor(one, 'judge'));
@@ -519,7 +526,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     });
     if (hosted !== undefined && (typeof hosted.createHost !== 'function' || !Array.isArray(hosted.components)))
       throw new ModuleFault(`the host code of ${this.name} must export createHost and components`);
-    // Without host code the protocol's runner stands in for it.
+    // Without host code, the protocol runs directly.
     return hosted === undefined
       ? (alone(this.#nodes) as unknown as SystemDefinition<T>)
       : hostedBy(this.#nodes, hosted);
@@ -594,7 +601,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   }
 }
 
-/** As `defineSystem`, where the types are in one bundle already. */
+/** Like `defineSystem`, but takes the type parameters as one bundle. */
 export const systemOf = <T extends ActionTypes & SystemTypes>(parts: SystemParts<T>): TypedSystem<T> =>
   new DefinedSystem(parts);
 

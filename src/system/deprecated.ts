@@ -1,4 +1,4 @@
-/** What the deprecated names of several systems have in common. Only their `deprecated.ts` files import this one. */
+/** Helpers for the deprecated exports of several systems. Only their `deprecated.ts` files import this one. */
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { ParameterTable } from '../spec/constants.js';

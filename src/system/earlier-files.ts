@@ -1,4 +1,4 @@
-/** What a system can do with journals and node traces of version 1, whose messages are of wire version 2. */
+/** Support for journals and node traces of version 1, whose messages use wire version 2. */
 import type { Audits, ClusterJournals } from '../checks/audit/index.js';
 import { E } from '../spec/prelude.js';
 

@@ -1,4 +1,4 @@
-/** Models as the command line takes them: by name, with a few whole numbers. */
+/** Describes models to the command line, which selects one by name and sizes it with a few integers. */
 import type { ActionValue, InductionResult, StateModel } from '../checks/explorer/index.js';
 import type { NetworkSemantics } from '../protocol/network.js';
 
@@ -10,12 +10,12 @@ export interface ModelNumber {
   readonly default: number;
 }
 
-/** A model by its name. */
+/** A model that `ironkeel explore` can check, and its settings. */
 export interface ExplorationEntry {
   readonly size: ModelNumber;
-  /** How far the model goes; none where it is finite by itself. */
+  /** The bound that keeps the model finite, or `undefined` if it needs none. */
   readonly bound: ModelNumber | undefined;
-  /** Operations of a log, or sessions; none where the model has none. */
+  /** The number of operations, such as log entries or sessions. Absent if the model has no such setting. */
   readonly operations?: ModelNumber;
   /** Larger numbers for the random behaviors of `ironkeel check`, which need not visit every state. */
   readonly sampled?: { readonly size?: number; readonly bound?: number; readonly operations?: number };
@@ -27,13 +27,13 @@ export interface ExplorationEntry {
     bound: number,
     operations: number,
   ) => Promise<StateModel<never, ActionValue> | undefined>;
-  /** Small clusters of the system's real host code: `--hosts`. */
+  /** A model that runs the system's real host code, for `--hosts`. */
   readonly hosts?: {
     readonly size: ModelNumber;
     readonly bound: ModelNumber;
     readonly make: (size: number, bound: number) => Promise<StateModel<never, ActionValue>>;
   };
-  /** Judges whether its invariants are inductive, by default up to `bound`; none where that is not stated. */
+  /** Checks whether the invariants are inductive. `bound` is the default bound. Absent if unsupported. */
   readonly induction?: {
     readonly bound: number;
     readonly judge: (size: number, bound: number) => Promise<InductionResult>;
@@ -42,12 +42,12 @@ export interface ExplorationEntry {
 
 type Hosts = NonNullable<ExplorationEntry['hosts']>;
 
-/** Hides the types of a model of host code. */
+/** Erases the type parameters of a host code model. */
 export const hosts = <S, A extends ActionValue>(
   parts: Omit<Hosts, 'make'> & { readonly make: (size: number, bound: number) => Promise<StateModel<S, A>> },
 ): Hosts => parts as unknown as Hosts;
 
-/** Hides the types of a model. */
+/** Erases the type parameters of a model. */
 export const entry = <S, A extends ActionValue>(
   parts: Omit<ExplorationEntry, 'make'> & {
     readonly make: (size: number, bound: number, operations: number) => Promise<StateModel<S, A>>;

@@ -1,4 +1,4 @@
-/** The file of a secret key: base64 of 32 bytes, for its owner's eyes only. */
+/** Secret key files. Each holds 32 bytes in base64, and only its owner should be able to read it. */
 import { randomBytes } from 'node:crypto';
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,10 +8,10 @@ import { readTextFile } from '../text/file.js';
 import { fileKinds } from '../text/limits.js';
 import { TextError } from '../text/text-error.js';
 
-/** Where the node `id` has its secret key unless told: beside the cluster's file. */
+/** The default path of a node's secret key, next to the cluster configuration `file`. */
 export const nodeKeyFile = (file: string, id: string): string => join(dirname(file), `${id}.key`);
 
-/** The key in a file; `Left`: why there is none, in one sentence. */
+/** Reads a secret key and derives its key pair. `Left` is an error message. */
 export const readKeyFile = (path: string): E.Either<string, KeyPair> => {
   const noise = loadNoise();
   if (E.isLeft(noise)) return noise;
@@ -27,7 +27,7 @@ export const readKeyFile = (path: string): E.Either<string, KeyPair> => {
   return E.left(`${path} does not contain a secret key; generate one with ironkeel keys new`);
 };
 
-/** Draws a key into a new file that its owner alone may read; the public half. `Left`: why not, in one sentence. */
+/** Writes a new secret key to a new file with mode 0600, and returns the public key. `Left` is an error message. */
 export const newKeyFile = (path: string): E.Either<string, string> => {
   const noise = loadNoise();
   if (E.isLeft(noise)) return noise;
@@ -36,7 +36,7 @@ export const newKeyFile = (path: string): E.Either<string, string> => {
     writeFileSync(path, `${secret.toString('base64')}\n`, { mode: 0o600, flag: 'wx' });
   } catch (error) {
     const { code, syscall } = error as NodeJS.ErrnoException;
-    // Only a failed write has made the file; an empty one would stand in the way of the next try.
+    // If the write failed, this call created the file. Remove it, or a retry would fail with EEXIST.
     if (syscall === 'write') rmSync(path, { force: true });
     const why = code === 'EEXIST' ? 'already exists, and a key is never overwritten' : `cannot be written (${code})`;
     return E.left(`${path} ${why}`);
@@ -44,10 +44,10 @@ export const newKeyFile = (path: string): E.Either<string, string> => {
   return E.right(keyPairOf(secret).publicKey.toString('base64'));
 };
 
-/** Who else can read a key's file, as a sentence; `undefined` where nobody can, or where there is no such file. */
+/** A warning if other users have access to the key file. `undefined` if the file is private or missing. */
 export const readersOf = (path: string): string | undefined => {
   const mode = statSync(path, { throwIfNoEntry: false })?.mode ?? 0;
-  // Windows has no such bits.
+  // Windows has no POSIX permission bits.
   if (process.platform === 'win32' || (mode & 0o077) === 0) return undefined;
   return `${path} contains a secret key, and other users of this machine can read it: run chmod 600 ${path}`;
 };

@@ -1,6 +1,6 @@
 /**
- * The word that a node in memory leaves on disk when it takes part in a cluster. Where it is started again, it knows by
- * it that it has forgotten what it promised, even where nobody is left to tell (src/birth/README.md).
+ * The marker file that an in-memory node writes when it joins a cluster. After a restart, the marker shows that the
+ * node has lost its state, even if no surviving peer can report that (src/birth/README.md).
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import * as t from 'io-ts';
@@ -8,10 +8,10 @@ import { E } from '../spec/prelude.js';
 
 const record = t.type({ cluster: t.string, node: t.string, birth: t.number, life: t.number, since: t.string });
 
-/** What a node took part in, and since when. */
+/** The contents of a marker. `birth` is the cluster ID, `life` the incarnation ID, and `since` the time of joining. */
 export type LifeRecord = t.TypeOf<typeof record>;
 
-/** What the file at `path` says; `undefined` where there is none. Throws where it cannot be read. */
+/** Reads the marker, or returns `undefined` if it does not exist. Throws on any other read error. */
 export const readLife = (path: string): LifeRecord | undefined => {
   let text: string;
   try {
@@ -24,13 +24,13 @@ export const readLife = (path: string): LifeRecord | undefined => {
     const read = record.decode(JSON.parse(text));
     if (E.isRight(read)) return read.right;
   } catch {
-    // Said below: a file that was cut off by a crash still says that somebody took part.
+    // A marker that a crash truncated still shows that the node joined, so fall through to a placeholder.
   }
   return { cluster: '', node: '', birth: 0, life: 0, since: '' };
 };
 
-/** Leaves word. Throws where the file cannot be written. */
+/** Writes the marker. Throws if that fails. */
 export const leaveLife = (path: string, life: LifeRecord): void => writeFileSync(path, `${JSON.stringify(life)}\n`);
 
-/** Removes it. Throws where that is not possible. */
+/** Removes the marker if it exists. Throws if that fails. */
 export const removeLife = (path: string): void => rmSync(path, { force: true });

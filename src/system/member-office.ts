@@ -1,25 +1,22 @@
-/** What `ironkeel member` asks of a system whose members can change while it runs. */
+/** The interface between `ironkeel member` and a system that supports membership changes. */
 import type { EndPoint } from '../spec/endpoint.js';
 import type { E } from '../spec/prelude.js';
 import type { ClusterConfig } from './cluster-file/cluster-file.js';
 
-/** Who belongs to a cluster, by those who answered. */
+/** A cluster's membership, as reported by the nodes that replied. */
 export interface MembersTold {
-  /** Counted from 1; each change begins another one. */
+  /** The configuration number. It starts at 1 and increases with each change. */
   readonly configuration: number;
   readonly members: readonly EndPoint[];
-  /** Who was added, and does not count yet. */
+  /** Nodes that were added but are not voting members yet. */
   readonly awaited: readonly EndPoint[];
   /** The members that answered. */
   readonly answered: readonly EndPoint[];
-  /** The parameters that can change while the cluster runs, as they are; none where there are none. */
+  /** The current values of the parameters that can change at run time. Absent if there are none. */
   readonly parameters?: Readonly<Record<string, number>>;
 }
 
-/**
- * Who is to become a member, with its public key where the cluster has keys, who is to be none any more, and new values
- * of parameters.
- */
+/** A node to add (with its public key, if the cluster uses keys), a node to remove, and new parameter values. */
 export interface MemberChange {
   readonly add: { readonly address: EndPoint; readonly key: string } | null;
   readonly remove: EndPoint | null;
@@ -27,12 +24,13 @@ export interface MemberChange {
 }
 
 /**
- * Why a change is not ordered: who is to go is no member, who is to come is one, nobody would be left, an earlier
- * change is under way, those that would be left and answer are no majority, or all is so already.
+ * Why a change is rejected. `unknown`: the node to remove is not a member. `known`: the node to add already is. `last`:
+ * no current member would remain. `under way`: an earlier change is in progress. `standstill`: the remaining members
+ * would have no reachable majority. `no change`: the change would have no effect.
  */
 export type Objection = 'unknown' | 'known' | 'last' | 'under way' | 'standstill' | 'no change';
 
-/** What speaks against `change` where the members are as `told`; `undefined` where nothing does. */
+/** Validates a change against the reported membership. Returns `undefined` if the change is allowed. */
 export const objectionTo = (
   told: MembersTold,
   { add, remove, parameters = {} }: MemberChange,
@@ -49,21 +47,21 @@ export const objectionTo = (
   return add === null && remove === null && isSo ? 'no change' : undefined;
 };
 
-/** How far a change came: it is done, or `late`: it was ordered, and may yet be carried out. */
+/** The outcome of a change. If `late` is true, it was submitted but timed out, and may still take effect. */
 export interface ChangeEnd {
   readonly told: MembersTold;
   readonly late: boolean;
-  /** What is left to do of a late one, in words; it goes on by itself where there are none. */
+  /** Describes the work that remains after a timeout. Absent if the change continues without the operator. */
   readonly rest?: string;
 }
 
-/** One optional part of a system (`defineSystem`). */
+/** The admin commands for membership changes. A system's optional `members` part loads them. */
 export interface MemberOffice {
-  /** Asks all that `config` names. `Left`: one sentence. */
+  /** Queries the membership from all nodes in `config`. `Left` is an error message. */
   readonly ask: (config: ClusterConfig, timeoutMs: number) => Promise<E.Either<string, MembersTold>>;
   /**
-   * Orders a change of the members that were told, and waits until it is done: who is added counts, and who is removed
-   * is not needed any more. `Left`: one sentence, and nothing was changed.
+   * Submits a change to the membership `told`. Waits until the added node is a voting member and the removed node is no
+   * longer needed. `Left` is an error message, and means that nothing changed.
    */
   readonly order: (
     config: ClusterConfig,

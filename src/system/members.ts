@@ -1,4 +1,4 @@
-/** The constants of a cluster that needs to know no more than its members and its parameters. */
+/** Helpers for systems whose constants are only the nodes, their roles and the parameters. */
 import type { PlainConstants } from '../checks/counterexamples/plain-constants.js';
 import type { ClusterDescription } from '../refinement/definition.js';
 import { defaultsIn, type Members, memberMistakes, type ParameterTable, parameterMistakes } from '../spec/constants.js';

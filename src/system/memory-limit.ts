@@ -29,13 +29,13 @@ export interface ProcessLimits {
   readonly containerBytes: number;
 }
 
-/** What a node may use, in bytes. */
+/** A node's memory limits, in bytes. */
 export interface MemoryBudget {
   /** The resident memory that the node stays below. */
   readonly residentBytes: number;
   /** The default of `--max-memory`. */
   readonly storeBytes: number;
-  /** What the connections of a gateway hold together. */
+  /** The total for all connections of a gateway. */
   readonly clientBytes: number;
   /** Each queue between the socket and the log: the inbox, held requests and reads, and undecided batches. */
   readonly queueBytes: number;

@@ -1,7 +1,7 @@
 /**
- * Modules of the user's, in JavaScript or TypeScript (docs/adr/0015-modules-from-outside.md). They may be loaded more
- * than once, each time with all that they load in turn: what one copy draws or keeps, another does not know. What
- * Ironkeel itself is made of is loaded once, and so are modules of Node.
+ * Loads user modules, in JavaScript or TypeScript (docs/adr/0015-modules-from-outside.md). A module can be loaded as
+ * several isolated copies, each with its own imports, so that the copies share no module state. Ironkeel's own modules
+ * and Node's built-in modules are shared.
  */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -13,13 +13,13 @@ import { registerModuleHooks } from './modules/in-thread.js';
 import { noticingSloppyFiles } from './modules/strict-mode.js';
 import { importChecked } from './modules/twin.js';
 
-/** What a module exports, by name. */
+/** A module's exports, by name. */
 export type Exports = Readonly<Record<string, unknown>>;
 
 const { cache } = createRequire(import.meta.url);
 let isRegistered = false;
 
-/** What is wrong with a module of the user's: one sentence without its full stop, which says what to mend. */
+/** An error in a user module. The message says what to fix, in one sentence without a final period. */
 export class ModuleFault extends Error {
   override readonly name = 'ModuleFault';
 }
@@ -27,17 +27,17 @@ export class ModuleFault extends Error {
 /** Whether `name` is a Modular PlusCal spec or its cluster configuration, which can stand for a system's module. */
 export const isDeployed = (name: string): boolean => /\.(tla|ya?ml)$/.test(name);
 
-/** Whether `name` is the path of a module, perhaps with `#` and the name of an export, and not a name. */
+/** Whether `name` is a module path, with an optional `#export`, as opposed to a system or package name. */
 export const isModulePath = (name: string): boolean =>
   name.startsWith('file:') || /^\.{0,2}\//.test(name) || /\.m?[jt]s(#|$)/.test(name) || isDeployed(name);
 
-/** `name` where it is no path, and else that path made absolute, as seen from `folder`. */
+/** Resolves a module path relative to the directory `folder`. Returns any other name unchanged. */
 export const placeFrom = (folder: string, name: string): string => {
   if (!isModulePath(name)) return name;
   return name.startsWith('file:') ? fileURLToPath(name) : resolve(folder, name);
 };
 
-/** The file of the package `name`, as modules in `folder` find it; `undefined` where there is none. */
+/** Resolves the package `name` from the directory `folder`. Returns `undefined` if that fails. */
 export const packageFile = (folder: string, name: string): string | undefined => {
   try {
     return createRequire(join(folder, 'any.js')).resolve(name);
@@ -46,11 +46,11 @@ export const packageFile = (folder: string, name: string): string | undefined =>
   }
 };
 
-/** Why a module cannot be loaded: one line, and the place in the user's code that the error names. */
+/** Formats a load error as one line, with its location if that is in the user's code. */
 export const whyOf = (error: unknown): string => {
   if (!(error instanceof Error)) return String(error);
   const line = (error.message.split('\n')[0] ?? '').replace(/^Error transforming \S+: /, '');
-  // Without the message, which may name any file.
+  // Remove the message first, because a path in it could be mistaken for a stack frame.
   const stack = error.stack?.replace(error.message, '') ?? '';
   const [, file = '', at] = /(?:file:\/\/|\(|at )(\/[^\s()?:]+)(?:\?[^\s():]*)?:(\d+)/.exec(stack) ?? [];
   const isTheirs = file !== '' && !file.includes('/node_modules/') && !pathToFileURL(file).href.startsWith(ownFolder);
@@ -71,19 +71,20 @@ const load = async (href: string, path: string): Promise<E.Either<string, Export
   }
 };
 
-/** What the module at the absolute path `file` exports. `Left`: why it cannot be loaded, in one sentence. */
+/** Imports the module at the absolute path `file`. `Left` is an error message. */
 export const importModule = async (file: string): Promise<E.Either<string, Exports>> =>
   existsSync(file) ? load(pathToFileURL(file).href, file) : E.left(`${file} does not exist`);
 
 /**
- * The same in the copy `copy`. CommonJS is refused: there, writing into what is frozen fails without a word.
+ * Like `importModule`, but loads the isolated copy named `copy`. CommonJS is rejected, because outside strict mode a
+ * write to a frozen object fails silently.
  */
 export const importApart = async (file: string, copy: string): Promise<E.Either<string, Exports>> => {
   if (!existsSync(file)) return E.left(`${file} does not exist`);
   const known = new Set(Object.keys(cache));
   const loaded = await load(`${pathToFileURL(file).href}?apart=${copy}`, file);
   const isCommonJs = Object.hasOwn(cache, file);
-  // CommonJS modules know no copies: the next one loads them anew.
+  // The CommonJS cache ignores the copy's name. Evict the new entries, so that the next copy reloads them.
   for (const name of Object.keys(cache)) if (!known.has(name)) delete cache[name];
   return isCommonJs && E.isRight(loaded)
     ? E.left(`${file} is a CommonJS module: write it as an ES module, with "export default"`)

@@ -134,7 +134,7 @@ const openSocket = <T extends HostTypes>(
     clusterName: wireName(config.cluster, definition.wireName ?? definition.name),
     codec: definition.refinement.codec,
     ...config.network,
-    // Grows from one incarnation to the next, by more than a node can chunk in between.
+    // Avoids reusing IDs after a restart, provided that a node chunks fewer than 16 messages per millisecond.
     messageIdBase: Date.now() * 16,
     nowMs: realTime.nowMs,
     member: true,

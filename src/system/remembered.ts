@@ -1,6 +1,6 @@
 /**
- * A node that has no memory asks whether it took part before, where its cluster's birth cannot tell it: nodes that
- * joined are in no birth (src/birth/README.md, "Nodes that join later").
+ * Detects lost state by querying the peers. Bootstrap alone cannot always detect it, because nodes that joined later
+ * are not in the bootstrap record (src/birth/README.md, "Nodes that join later").
  */
 
 import { systemDisk } from '../host/disk.js';
@@ -20,7 +20,10 @@ export interface WithMembers {
 
 const answerTimeoutMs = 1000;
 
-/** One that joined and takes part: the cluster has begun, and with another life of each founder than a new one. */
+/**
+ * The ID of a running node that joined after bootstrap. If there is one, the cluster was bootstrapped with earlier
+ * incarnations of its initial nodes.
+ */
 const joinedThatRuns = async (config: ClusterConfig): Promise<string | undefined> => {
   const nodes = config.nodes.filter(({ joined }) => joined === true);
   const said = nodes.length === 0 ? E.right([]) : await askConditions({ ...config, nodes }, answerTimeoutMs);
@@ -34,8 +37,9 @@ const isMember = async (config: ClusterConfig, system: WithMembers, me: EndPoint
 };
 
 /**
- * That the node has forgotten, and what to do, in one sentence without its first words; `undefined` where it has a
- * folder, or nobody who answers within a second remembers it. Asked before the node makes a folder, or says anything.
+ * Returns an error with advice if the peers show that this node has lost its state. Returns `undefined` if the data
+ * directory has an identity, or if no such reply arrives within a second. Call it before the node initializes its data
+ * directory or starts to bootstrap.
  */
 export const rememberedByOthers = async (
   config: ClusterConfig,
@@ -48,7 +52,7 @@ export const rememberedByOthers = async (
   const forgotten = 'it has lost its state';
   const advice = canRejoin ? 'Restart it with --join to rejoin' : 'Restart it with its original data directory';
   if (isNewAmong(config.nodes, me)) {
-    // Who is let in again does not begin in its old place.
+    // A node that can rejoin enters as a new incarnation, so its earlier membership does no harm.
     if (canRejoin || !(await isMember(config, system, me))) return undefined;
     return `it is already a member of cluster "${config.cluster}", but ${forgotten}. The other nodes continue without it. ${advice}`;
   }

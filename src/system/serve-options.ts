@@ -1,4 +1,4 @@
-/** How a node of `serve` is to be run, and what it tells who runs it. */
+/** The options and callbacks of a node that `serve` runs. */
 
 import type * as dgram from 'node:dgram';
 import type { Refusal } from '../birth/host.js';
@@ -10,40 +10,40 @@ import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { ReportSource } from './monitoring/report-server.js';
 
-/** How a node is to be run, and what it tells. */
+/** A node's settings and event callbacks. */
 export interface ServeOptions extends NodeEvents {
   readonly me: EndPoint;
   readonly check: CheckLevel;
   /** Another resolver for host names, and a callback for their events. */
   readonly names?: Pick<NameOptions, 'resolve' | 'onEvent'>;
-  /** Another dgram module, where datagrams travel otherwise. */
+  /** Replaces `node:dgram`, to send datagrams over another transport. */
   readonly dgram?: typeof dgram;
-  /** Whether the protocol goes on in the host's place once a step of it was refused; else the node stops. */
+  /** Whether the protocol takes over after the judge rejects a host step. Otherwise the node stops. */
   readonly understudy?: boolean;
-  /** The folder in which the node keeps what it must remember; none for a node in memory. */
+  /** The data directory. Omit it for an in-memory node. */
   readonly dataDir?: string | undefined;
-  /** Whether the node lost its folder, and asks the others to let it in again. */
+  /** Whether the node asks to join a running cluster, for example after losing its data directory. */
   readonly join?: boolean;
-  /** The folder into which the node writes its journal, if it does. */
+  /** The directory for the audit journal. Without it, the node writes none. */
   readonly journal?: string | undefined;
   /**
-   * Asked once the node's address is its own: that it took part before and has forgotten, and why it then cannot start,
-   * in one sentence. It starts all the same where its system lets it in again.
+   * Called once the node has bound its address. Returns an error message if the node was a member before and has lost
+   * its state. The node then refuses to start, unless it can rejoin.
    */
   readonly objection: () => string | undefined | Promise<string | undefined>;
   /**
-   * The node cannot take part: it has forgotten, or differs. Called once, and then nothing else is. `mayJoin`: whether
-   * the others would let it in with `join`.
+   * Called if the node cannot join, because it has lost its state or its settings differ from the cluster's. No other
+   * callback follows. `mayJoin` says whether it could rejoin with `join`.
    */
   readonly onExcluded: (refusal: Refusal, mayJoin: boolean) => void;
   /**
-   * Its folder cannot be written now that it is to take part, and why. Called once; the caller ends the node. Without
-   * it `onRefused` is told, as of a disk that fails later.
+   * Called once if the data directory cannot be written when the node is about to join. The caller must stop the node.
+   * By default the error goes to `onRefused`, like a later disk failure.
    */
   readonly onFolderFault?: (why: string) => void;
-  /** Nothing but the node's address keeps a second process out of its folder. */
+  /** Called if the data directory cannot be locked. Only the bound address then keeps a second process out. */
   readonly onUnlocked?: (message: string) => void;
-  /** Somebody runs a build that this one does not understand (`TransportOptions.onOtherBuild`). */
+  /** Called if a sender runs an incompatible build (`TransportOptions.onOtherBuild`). */
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
   /** The highest protocol version that this node proposes to the cluster; by default that of its build. */
   readonly holdVersion?: number | undefined;
@@ -55,15 +55,15 @@ export interface ServeOptions extends NodeEvents {
   readonly versionMin?: number | undefined;
   /** How much a key-value store may hold on this node (docs/memory.md). By default it follows the heap limit. */
   readonly memoryBytesMax?: number | undefined;
-  /** What the node tells monitoring tools. Without it, their requests are dropped. */
+  /** Produces the node's report for monitoring tools. Without it, their requests are dropped. */
   readonly report?: ReportSource;
-  /** Where the node counts how long its work takes, if it does. */
+  /** Histograms in which the node records its latencies. */
   readonly times?: NodeTimes | undefined;
-  /** A durable node could not write its state, and why. It goes on, and its records grow until it can. */
+  /** Called if a checkpoint fails. The node keeps running, and its WAL grows until a checkpoint succeeds. */
   readonly onStateNotWritten: (message: string) => void;
 }
 
-/** A first state that the protocol does not start in: the node must not start. */
+/** Thrown if the host's initial state differs from the protocol's. The node must not start. */
 export class InitViolation extends Error {
   override readonly name = 'InitViolation';
   readonly violation: Violation;

@@ -1,4 +1,4 @@
-/** A node in this process, its system's types hidden. */
+/** Runs a node in this process, behind an interface that is independent of the system's types. */
 
 import type { Understudy } from '../birth/messages.js';
 import type { Peer } from '../birth/peer-watch.js';
@@ -29,14 +29,14 @@ export type { RefusedStep, TakenPart } from '../node/node-events.js';
 export type { CheckLevel } from '../node/node-judge.js';
 export { InitViolation, type ServeOptions } from './serve-options.js';
 
-/** What a node counted so far. */
+/** A node's counters. */
 export interface NodeStats {
   readonly steps: number;
   readonly stepsChecked: number;
   readonly violations: number;
-  /** Processor time that this process used since its start. */
+  /** The CPU time that this process has used. */
   readonly cpuMs: number;
-  /** What the system counts, by name. */
+  /** The system's own counters, by name. */
   readonly host: Readonly<Record<string, number>>;
   readonly network: Readonly<Record<string, number>>;
 }
@@ -44,26 +44,26 @@ export interface NodeStats {
 /** A node in this process. */
 export interface ServedNode {
   stats(): NodeStats;
-  /** What its operators are told; of a system that tells nothing, what is known of every node. */
+  /** The node's current status, for monitoring. `health` is `undefined` if the system reports none. */
   observed(): ObservedNode;
-  /** Asks the other members how they are: what they answer is in `observed`. */
+  /** Probes the other members. Their replies appear in `observed`. */
   askPeers(): void;
-  /** The node is about to stop: it hands over what it leads. Whether it does lead something. */
+  /** Starts to transfer leadership before a shutdown. Returns whether the node has anything to transfer. */
   handOver(): boolean;
-  /** Takes no further requests of clients but those of its own gateway; whether it still owes an answer. */
+  /** Stops accepting client requests, except from the node's own gateway. `owes` is true while replies are pending. */
   turnClientsAway(): void;
   readonly owes: boolean;
   /**
-   * Stops stepping, ends the journal and compares everything once more; the verdict. The socket stays open until
-   * `close`.
+   * Stops the node, ends its journal, and returns the result of a final full state comparison. The socket stays open
+   * until `close`.
    */
   halt(): Check;
   close(): Promise<void>;
   /** Applies the keys and administrators of a checked configuration. `Left`: one sentence, and nothing has changed. */
   readonly reload?: (config: ClusterConfig) => E.Either<string, void>;
   /**
-   * Opens what stands behind a gateway of the Redis protocol, once the node takes part; `Left`: one sentence. Absent
-   * where the system has none.
+   * Opens the store behind the Redis gateway. Call it after the node has joined. `Left` is an error message. Absent if
+   * the system has no gateway.
    */
   readonly openRespStore?: (timeoutMs: number) => Promise<E.Either<string, RespStore>>;
   /** Like `openRespStore`, for the etcd gateway. Its `figures` become part of the node's health. */
@@ -73,11 +73,11 @@ export interface ServedNode {
   ) => Promise<E.Either<string, { readonly service: LocalService; readonly steps: JudgedSteps }>>;
 }
 
-/** A node as its operators see it. */
+/** A node's status, for monitoring. */
 export interface ObservedNode {
   readonly health: NodeHealth | undefined;
   readonly peers: readonly Peer[];
-  /** Whether the protocol acts in the place of host code that was refused a step. */
+  /** Whether the protocol has taken over from faulty host code. */
   readonly isUnderstudy: boolean;
   /** Why and since when. */
   readonly understudy?: Understudy | undefined;
@@ -91,28 +91,28 @@ const cpuMs = (): number => {
   return Math.round((user + system) / 1000);
 };
 
-/** What a system's gateway is made of. */
+/** The parts of a node that its gateway can use. */
 export interface RespStoreParts<T extends HostTypes> {
   readonly config: ClusterConfig;
   readonly constants: T['constants'];
   readonly host: T['host'];
-  /** Whether `host` still acts: once an understudy does in its place, `host` changes no longer. */
+  /** Whether `host` still runs. After the protocol takes over, `host` is no longer updated. */
   readonly hostActs: () => boolean;
   /** The protocol's state after the last step; `undefined` if host code runs with `--check off`. */
   readonly state?: () => T['state'] | undefined;
   /** The protocol version that this node has switched to. */
   readonly activeVersion?: () => number;
-  /** For whatever asks `host`. */
+  /** Wrap every call to `host` in this guard, which catches its exceptions. */
   readonly guard: HostGuard;
   readonly me: EndPoint;
   readonly openDoor: OpenDoor<T['message']>;
-  /** After which a command without an answer is given up. */
+  /** How long a command waits for its reply. */
   readonly timeoutMs: number;
 }
 
-/** What stands behind a system's gateway of the Redis protocol. */
+/** Connects a system to the gateways. */
 export interface GatewayParts<T extends HostTypes> {
-  /** Opens it; `Left`: one sentence. */
+  /** Opens the store behind the Redis gateway. `Left` is an error message. */
   readonly open: (parts: RespStoreParts<T>) => Promise<E.Either<string, RespStore>>;
   /** Opens the replicated application for the etcd gateway; `Left`: one sentence. */
   readonly service?: (parts: RespStoreParts<T>) => Promise<E.Either<string, LocalService>>;
@@ -123,7 +123,7 @@ export interface GatewayParts<T extends HostTypes> {
     parts: RespStoreParts<T>,
     queueBytes: number,
   ) => ((message: T['message']) => boolean) | undefined;
-  /** Why a cluster can have none all the same. */
+  /** Why this configuration cannot have a Redis gateway, or `undefined` if it can. */
   readonly problem?: (config: ClusterConfig) => string | undefined;
 }
 
@@ -157,7 +157,7 @@ const filterInbox = <T extends HostTypes>(
   if (admits !== undefined) inbox.filter((message, source) => doors.has(source) || admits(message));
 };
 
-/** Starts a node, its types hidden. `Left`: one sentence. */
+/** Starts a node and erases its type parameters. `Left` is an error message. */
 export const serveNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   shape: SystemShape & WithMembers,

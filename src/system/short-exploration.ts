@@ -1,4 +1,4 @@
-/** Models for the explorer of which a system states little: small clusters of its protocol, and of its host code. */
+/** Derives models of the protocol and of the host code from the short form of `explorations`. */
 import type { ProtocolModelParts } from '../checks/explorer/protocol-model.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import { type EndPoint, endPoint } from '../spec/endpoint.js';
@@ -36,7 +36,7 @@ export interface ShortExploration<T extends SystemTypes> {
   };
 }
 
-/** Steps of one host, where host code is explored. */
+/** The default number of steps per host in a model of host code. */
 const stepsMaxDefault = 6;
 
 /** The addresses of an explored cluster. */
@@ -49,7 +49,7 @@ export const requestsOf = <M>(asks: readonly string[], { targets, request }: Cli
     targets.map((target) => ({ source: endPoint(`10.0.1.${i + 1}:9000`), target, message: request(asked, 1) })),
   );
 
-/** The long form. */
+/** Expands a `ShortExploration` into the system's table of models. */
 export const shortExploration = <T extends SystemTypes>(
   system: string,
   models: Pick<Models<T>, 'protocolModel' | 'hostModel'>,

@@ -1,4 +1,4 @@
-/** A simulation of which a system states little: its clients are those that it describes. */
+/** Derives a full simulation, including its clients, from the short form of `simulation`. */
 
 import type { ClockBound } from '../checks/simulator/clock-bound.js';
 import type { CheckExceptions } from '../checks/simulator/exceptions.js';
@@ -59,7 +59,7 @@ export const shortGoals = <T extends SystemTypes>(
   };
 };
 
-/** All that has to happen. */
+/** Requires both progress conditions, within the sum of their limits. */
 const both = (one: Progress, other: Progress): Progress => ({
   withinSteps: one.withinSteps + other.withinSteps,
   withinMs: one.withinMs + other.withinMs,
@@ -67,7 +67,7 @@ const both = (one: Progress, other: Progress): Progress => ({
   waitingFor: () => [...one.waitingFor(), ...other.waitingFor()],
 });
 
-/** The long form. Throws where the parameters drawn are none that the system allows. */
+/** Expands a `ShortSimulation`. Its `draw` throws if the system rejects the generated configuration. */
 export const shortSimulation = <T extends SystemTypes>(
   constantsOf: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>,
   service: Omit<SimulatedService<T['message']>, 'clients'>,

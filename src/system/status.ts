@@ -1,26 +1,26 @@
-/** How nodes are asked what they say of themselves, where one message tells it. */
+/** Queries the nodes of a system that reports its status in a single message. */
 import { askAll } from '../client/ask-all.js';
 import { openClientSocket } from '../client/session-port.js';
 import type { Codec } from '../network/codec/codec.js';
 import { E } from '../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from './cluster-file/cluster-file.js';
 
-/** What a node says of itself, by name. `belongs: false`: it answers, and does not count until it is let in again. */
+/** A node's status fields. `belongs: false` means that the node is up, but does not vote until it has rejoined. */
 export type StatusFields = Readonly<Record<string, string | number | boolean>> & {
   readonly belongs?: boolean;
-  /** How many count, where that changes, and since which change. */
+  /** The number of voting members as of `configuration`, if the membership can change. */
   readonly members?: number;
   readonly configuration?: number;
 };
 
-/** The question and its answer. */
+/** How to build a status request and read its reply. */
 export interface StatusWords<M> {
   readonly request: (nonce: number) => M;
-  /** The fields of an answer to the request of `nonce`; `undefined` for any other message. */
+  /** The fields of the reply to the request with `nonce`, or `undefined` for any other message. */
   readonly fieldsIn: (message: M, nonce: number) => StatusFields | undefined;
 }
 
-/** Asks each node of a cluster of `system`. */
+/** Returns a function that queries the status of every node in a cluster of `system`. */
 export const askStatus =
   <M>(system: string, codec: Codec<M>, words: StatusWords<M>) =>
   async (

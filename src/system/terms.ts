@@ -1,6 +1,6 @@
 /**
- * What the members of a cluster must agree on, from its file: whatever decides what is executed. What is a node's own
- * business, such as a timer, may differ.
+ * The cluster-wide settings, which affect execution and must be identical on every node. Node-local settings, such as
+ * timeouts, may differ.
  */
 import { hash } from 'node:crypto';
 import { type Term, termsMax } from '../birth/messages.js';
@@ -17,8 +17,8 @@ const bounded = (value: string, endPoints: readonly EndPoint[]): string =>
   value.length <= termsMax.value || endPoints.every(isIpv4EndPoint) ? value : `sha256 ${hash('sha256', value)}`;
 
 /**
- * The terms of a cluster, ascending by name. `agreed`: what the system adds (`NodeDefinition`). `snapshots`: the digest
- * of those from which a node begins, if it does.
+ * The cluster-wide settings, sorted by name. `agreed` holds those that the system adds (`NodeDefinition`). `snapshots`
+ * is the digest of the snapshots that the node was restored from, if any.
  */
 export const termsOf = (
   { system, nodes, administrators, parameters }: ClusterConfig,
@@ -28,7 +28,7 @@ export const termsOf = (
 ): readonly Term[] => {
   const terms: Term[] = [
     { name: 'system', value: system },
-    // Who joined later the cluster itself knows.
+    // Only the initial nodes are compared. The cluster's own state tracks those that joined later.
     ...foundersOf(nodes).map(({ id, address, roles, group }, i) => ({
       name: `nodes[${i}]`,
       value: bounded(

@@ -1,4 +1,4 @@
-/** Who may talk to a running node: its keys and its administrators, which a reload changes (docs/adr/0016-keys.md). */
+/** Access control for a running node: its keys and administrators, which a reload changes (docs/adr/0016-keys.md). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { realTime } from '../../host/real-time.js';
 import { MemberKeys } from '../../network/sealed/member-keys.js';
@@ -65,7 +65,7 @@ export class NodeAccess<T extends HostTypes> {
       });
   }
 
-  /** Who may read reports and copy the data directory now. */
+  /** The current access rules for reading reports and copying the data directory. */
   readonly readers = (): Readers => ({
     ...this.#config,
     members: () => nodesIn(this.#node?.recoveredHealth),

@@ -4,7 +4,7 @@ import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { AccessMessage } from './access-messages.js';
 
-/** What a `RemovalWatch` works on. */
+/** The dependencies of a `RemovalWatch`. */
 export interface RemovalParts {
   readonly me: EndPoint;
   readonly founders: readonly EndPoint[];

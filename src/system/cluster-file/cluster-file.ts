@@ -1,7 +1,4 @@
-/**
- * Reads the YAML file that describes a cluster. Every mistake is told in one sentence that says where it is and what to
- * mend.
- */
+/** Parses and validates the YAML cluster configuration. Each error gives its location and how to fix it. */
 import { dirname, resolve } from 'node:path';
 import * as t from 'io-ts';
 import type { ClientSocketOptions } from '../../client/session-port.js';
@@ -21,37 +18,37 @@ import { clusterFileOf, isPath, oneOf, type SystemShape } from './schema.js';
 
 export type { SystemShape } from './schema.js';
 
-/** Sizes of a node's network side. */
+/** Size limits of a node's transport. */
 export interface NetworkLimits {
-  /** Bytes of the largest datagram that is sent; larger messages travel in chunks. */
+  /** The largest datagram to send, in bytes. Larger messages are split into chunks. */
   readonly datagramBytesMax: number;
-  /** Messages that wait for a step before further ones are dropped. */
+  /** The most messages that can wait for a step. Further messages are dropped. */
   readonly inboxMessagesMax: number;
 }
 
-/** A cluster as its file describes it; every field is checked. */
+/** A validated cluster configuration. */
 export interface ClusterConfig extends ClusterDescription {
   readonly cluster: string;
   readonly system: string;
   /** The name in the system's datagrams, if that is not `system`. */
   readonly wireName?: string;
   readonly network: NetworkLimits;
-  /** Absent where its nodes trust the network. `own`: that of the program that read the file. */
+  /** Absent if the nodes trust the network. `own` is the key pair of the program that read the file. */
   readonly keys?: ClientKeys & KeyRing;
-  /** Who may use the gateways of its nodes, with the SHA-256 of each password; absent: everybody who reaches them. */
+  /** The gateway's users, with the SHA-256 hash of each password. If absent, gateways require no password. */
   readonly users?: ReadonlyMap<string, string>;
   /** How the clients of the program that read the file treat host names. */
   readonly names?: NameOptions;
 }
 
-/** A loopback interface carries large datagrams whole; across networks 1200 bytes pass without fragments. */
+/** Loopback carries large datagrams whole. On other networks, 1200 bytes avoids IP fragmentation. */
 const datagramBytesMaxOf = (cluster: Pick<ClusterDescription, 'nodes'>): number => (isLocal(cluster) ? 8192 : 1200);
 
-/** Whether all of the cluster is on one machine. */
+/** Whether every node has a loopback address. */
 export const isLocal = ({ nodes }: Pick<ClusterDescription, 'nodes'>): boolean =>
   nodes.every((n) => isLoopback(addressOf(n.address)));
 
-/** The socket of a client of the cluster on this machine. */
+/** The socket options for a client of the cluster. */
 export const clientSocketFor = (config: ClusterConfig): ClientSocketOptions => ({
   cluster: config.cluster,
   // The family of any other cluster is known only once a target is resolved, so the client chooses then.
@@ -91,12 +88,12 @@ const pathText = (path: Path): string =>
 const pathOf = (context: t.Context): Path =>
   context.map((c) => (/^\d+$/.test(c.key) ? Number(c.key) : c.key)).filter((key) => key !== '');
 
-/** Distinct sentences: io-ts reports a value once for each type that refuses it. */
+/** Formats errors and removes duplicates, because io-ts reports a value once for each type that rejects it. */
 const sentencesOf = (errors: t.Errors, where: (path: Path) => string): readonly string[] => {
   const sentences = errors.map((error) => {
     const path = pathOf(error.context);
     const message = error.message ?? 'is not valid';
-    // Messages about keys name them; messages about values follow the name of the value.
+    // A message about a key is complete. A message about a value needs the value's path as its subject.
     const whole = message.startsWith('unknown key') || message.includes('is missing:') || message.startsWith('"');
     const at = pathText(message.startsWith('unknown key') ? path.slice(0, -1) : path);
     const prefix = at === '' ? '' : `${at}: `;
@@ -105,7 +102,7 @@ const sentencesOf = (errors: t.Errors, where: (path: Path) => string): readonly 
   return [...new Set(sentences)];
 };
 
-/** Those that joined stand behind all others, wherever the file names them. */
+/** Puts the initial nodes before those that joined later, regardless of their order in the file. */
 const inOrder = (nodes: readonly ClusterNode[]): readonly ClusterNode[] => [
   ...foundersOf(nodes),
   ...nodes.filter(({ joined }) => joined === true),
@@ -144,7 +141,7 @@ const familyMistakes = (nodes: readonly ClusterNode[], where: (path: Path) => st
   ];
 };
 
-/** An application's module lies beside the file that names it. */
+/** Resolves the path of an application module relative to the configuration file. */
 const placeOf = (application: string, file: string): string =>
   isPath(application) ? resolve(dirname(file), application) : application;
 
@@ -160,15 +157,15 @@ const systemOf = (value: unknown, names: readonly string[]): string | undefined 
 /** Whether the `system` of a configuration is a Modular PlusCal spec, which needs a deployment section. */
 export const isSpecPath = (system: string): boolean => system.endsWith('.tla');
 
-/** The system that a file's text selects among `names`; `undefined` where it is no text, or names none. */
+/** The system that a configuration selects, or `undefined` if the YAML is invalid or has no `system`. */
 export const systemIn = (text: string, names: readonly string[] = []): string | undefined => {
   const document = documentIn(text, '');
   return E.isRight(document) ? systemOf(document.right.value, names) : undefined;
 };
 
 /**
- * Reads a file's text. `name` is how the file is called in sentences, `names` are those of all systems, of which
- * `systems` has at least the one that the file names, or any where it names none.
+ * Parses and validates a configuration. `name` is the file name for error messages, and `names` lists all valid system
+ * names. `systems` must include the system that the file selects, or any system if it selects none.
  */
 export const parseConfig = (
   text: string,
@@ -181,7 +178,7 @@ export const parseConfig = (
   const { value, lineOf } = document.right;
   const where = (path: Path): string => `${name}:${lineOf(path)}: `;
   const system = systemOf(value, names);
-  // Of a system that is not known nothing else can be judged.
+  // The schema depends on the system, so nothing else can be validated if the system is unknown.
   const systemName =
     typeof system === 'string' ? oneOf(names).validate(system, [{ key: 'system', type: t.unknown }]) : undefined;
   if (systemName !== undefined && E.isLeft(systemName)) return E.left(sentencesOf(systemName.left, where));
@@ -242,7 +239,7 @@ export const locateMistake = (mistake: string, text: string, name: string, { par
   return `${placeIn(name, first === undefined ? undefined : lineOf(['parameters', first]))}: ${mistake}${defaults.join('')}`;
 };
 
-/** The text of the file at `path`. */
+/** Reads the configuration file without parsing it. */
 export const readConfig = (path: string): E.Either<readonly string[], string> => {
   const text = attempt(path, () => readTextFile(path, fileKinds.configuration).text);
   return E.isRight(text) ? text : E.left([`${text.left[0]}; pass the cluster configuration file with --config`]);

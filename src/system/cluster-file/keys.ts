@@ -1,11 +1,11 @@
-/** The keys that a cluster's file names, and what must be right about them as a whole. */
+/** Validates the public keys in a cluster configuration against each other. */
 import { createPublicKey, diffieHellman, generateKeyPairSync } from 'node:crypto';
 import type { KeyRing, PublicKey } from '../../network/sealed/key-ring.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { Path } from '../../text/yaml.js';
 
-/** What the file says of keys. */
+/** The parts of a configuration that concern keys. */
 export interface WrittenKeys {
   readonly nodes: readonly { readonly id: string; readonly address: EndPoint; readonly key?: PublicKey | undefined }[];
   readonly keys?:
@@ -20,7 +20,7 @@ export interface WrittenKeys {
 const setOf = (named: Readonly<Record<string, PublicKey>> = {}): ReadonlySet<PublicKey> =>
   new Set(Object.values(named));
 
-/** Whether no secret key has it for its public half, as with a placeholder of zeros (RFC 7748, section 6.1). */
+/** Whether `key` is a low-order point, such as all zeros, which no secret key yields (RFC 7748, section 6.1). */
 const isOfLowOrder = (key: PublicKey): boolean => {
   const x = Buffer.from(key, 'base64').toString('base64url');
   const publicKey = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x } });
@@ -29,7 +29,7 @@ const isOfLowOrder = (key: PublicKey): boolean => {
   );
 };
 
-/** The keys; `undefined` where no node has one. `Left`: what to mend; `where` begins a sentence about a place. */
+/** Builds the key ring, or returns `undefined` if no node has a key. `where` formats the location of an error. */
 export const keyRingOf = (
   { nodes, keys, administrators = [] }: WrittenKeys,
   where: (path: Path) => string,

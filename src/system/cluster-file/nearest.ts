@@ -1,4 +1,4 @@
-/** The known name that a mistyped one was probably meant to be. */
+/** Suggests a correction for a mistyped name. */
 
 const distance = (a: string, b: string): number => {
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
@@ -14,8 +14,8 @@ const distance = (a: string, b: string): number => {
 };
 
 /**
- * The entry of `known` within a third of its length in edits (at least two) of `word`, whatever the case of letters;
- * `undefined` if none is near.
+ * The entry of `known` with the smallest edit distance from `word`, ignoring case. An entry qualifies if the distance
+ * is at most 2, or a third of the entry's length. Returns `undefined` if none qualifies.
  */
 export const nearest = (word: string, known: readonly string[]): string | undefined => {
   let best: { readonly name: string; readonly edits: number } | undefined;

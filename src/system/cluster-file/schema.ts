@@ -1,6 +1,4 @@
-/**
- * The shape of a cluster's configuration file, as io-ts types that refuse what they do not know and say what to mend.
- */
+/** The schema of the cluster configuration, as io-ts types that reject unknown keys and explain each error. */
 import * as t from 'io-ts';
 import { choicesOf, type Parameter, type ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, namelessProblem, parseEndPoint } from '../../spec/endpoint.js';
@@ -11,7 +9,7 @@ import { excerpt } from '../../text/text-error.js';
 import { nearest } from './nearest.js';
 import { quantityIn } from './units.js';
 
-/** A named value that may be left out, or not. */
+/** The type of each field, by name. */
 type Fields = Readonly<Record<string, t.Mixed>>;
 
 type Required<F extends Fields> = { readonly [K in keyof F]: t.TypeOf<F[K]> };
@@ -19,7 +17,7 @@ type Optional<F extends Fields> = { readonly [K in keyof F]?: t.TypeOf<F[K]> | u
 
 const isMap = (u: unknown): u is Record<string, unknown> => typeof u === 'object' && u !== null && !Array.isArray(u);
 
-/** In words, for a person: what kind of value stands there. */
+/** Describes a value for an error message. */
 const kindOf = (u: unknown): string => {
   if (u === null || u === undefined) return 'nothing';
   if (Array.isArray(u)) return 'a list';
@@ -36,10 +34,7 @@ const unknownKey = (key: string, known: readonly string[]): string => {
   return `unknown key "${key}"; ${hint}`;
 };
 
-/**
- * A map with the fields of `required`, perhaps those of `optional`, and no others. `hints` say what a missing field is
- * for.
- */
+/** A map with all `required` fields, any `optional` fields, and no others. `hints` has advice for missing fields. */
 export const exactly = <R extends Fields, P extends Fields>(
   name: string,
   required: R,
@@ -77,7 +72,7 @@ export const exactly = <R extends Fields, P extends Fields>(
   );
 };
 
-/** A whole number from `min` to `max`. */
+/** An integer from `min` to `max`, inclusive. */
 export const wholeNumber = (min: number, max: number): t.Type<number, number, unknown> =>
   new t.Type<number, number, unknown>(
     'wholeNumber',
@@ -97,7 +92,7 @@ const spelled = <A, O>(type: t.Type<A, O, unknown>, convert: (u: unknown) => unk
 
 /**
  * A section whose entries may all be commented out, which YAML reads as null. It is then empty, not absent: an empty
- * list of users or client keys admits nobody, and an absent one admits everybody.
+ * list of users or client keys rejects all clients, while an absent list accepts all.
  */
 const section = <A, O>(type: t.Type<A, O, unknown>, empty: object = {}): t.Type<A, O, unknown> =>
   spelled(type, (u) => u ?? empty);
@@ -134,7 +129,7 @@ export const oneOf = (values: readonly string[]): t.Type<string, string, unknown
     t.identity,
   );
 
-/** One of `names`, or the path of a module, perhaps with `#` and the name under which it exports what is meant. */
+/** A built-in application's name or, if the system allows it, a module path with an optional `#export`. */
 const applicationOf = ({ applications, applicationFiles }: SystemShape): t.Type<string, string, unknown> => {
   const named = oneOf(applications);
   if (applicationFiles !== true) return named;
@@ -150,7 +145,7 @@ const applicationOf = ({ applications, applicationFiles }: SystemShape): t.Type<
 /** Whether an application is named by the path of its module. */
 export const isPath = (application: string): boolean => /^(\.{1,2})?\//.test(application);
 
-/** The address of a `member` of the cluster. */
+/** An address with a port. `member` names its owner in error messages. */
 const addressOf = (member: string): t.Type<EndPoint, string, unknown> =>
   new t.Type<EndPoint, string, unknown>(
     'address',
@@ -182,7 +177,7 @@ const passwordHash = spelled(textOf(/^[0-9a-f]{64}$/, 'a SHA-256 password hash f
   typeof u === 'string' ? u.toLowerCase() : u,
 );
 
-/** Values by the names of who has them. */
+/** A map from names to values. `what` describes the values in error messages. */
 const byName = (value: t.Type<string, string, unknown>, what: string) =>
   new t.Type<Readonly<Record<string, string>>, unknown, unknown>(
     'byName',
@@ -196,7 +191,7 @@ const byName = (value: t.Type<string, string, unknown>, what: string) =>
 
 const namedKeys = section(byName(publicKey, 'public keys'));
 
-/** Who else has a key: where there are `clients`, nobody but them may ask. */
+/** The keys of administrators and clients. If `clients` is present, unlisted client keys are rejected. */
 const keys = section(exactly('keys', {}, { administrators: namedKeys, clients: namedKeys }, {}));
 
 const users = section(byName(passwordHash, 'password hashes'));
@@ -208,12 +203,12 @@ const trueOrFalse = new t.Type<boolean, unknown, unknown>(
   t.identity,
 );
 
-/** What the file says of a node. */
+/** An entry of `nodes` in the configuration file. */
 interface WrittenNode {
   readonly id: string;
   readonly address: EndPoint;
   readonly key?: string | undefined;
-  /** Whether it came after the cluster had begun. */
+  /** Whether the node was added after bootstrap. */
   readonly joined?: boolean;
   readonly role?: readonly string[];
   readonly group?: string;
@@ -281,7 +276,7 @@ const administrators = new t.Type<readonly EndPoint[], unknown, unknown>(
   t.identity,
 );
 
-/** The network's limits: bytes of the largest UDP datagram that is sent, and messages that may wait for a step. */
+/** See `NetworkLimits`. */
 const network = exactly(
   'network',
   {},
@@ -292,24 +287,24 @@ const network = exactly(
   {},
 );
 
-/** What a configuration may say about a system. */
+/** The settings that a system accepts in a cluster configuration. */
 export interface SystemShape {
   readonly name: string;
   /** The name in its datagrams, if that is not `name`. */
   readonly wireName?: string;
-  /** The applications that it can replicate; empty where it has none. */
+  /** The names of the built-in applications that the system can replicate. May be empty. */
   readonly applications: readonly string[];
-  /** Whether the cluster's file may name a module instead, which exports an application. */
+  /** Whether `application` may also be the path of a module that exports an application. */
   readonly applicationFiles?: boolean;
   readonly parameters: ParameterTable;
-  /** Whether the file may name who gives the nodes orders; `own`: each node may hear others. */
+  /** Whether the configuration may list `administrators`. With `'own'`, the list may differ between nodes. */
   readonly administrators?: boolean | 'own';
   /**
    * Whether `administrators` may change on a running cluster. A node then appends 16 reserved addresses to the list in
    * the constants, and presents added administrators under those. The protocol must treat all administrators alike.
    */
   readonly changesAdministrators?: boolean;
-  /** Whether nodes may join the cluster after it has begun. */
+  /** Whether nodes can be added after bootstrap. */
   readonly joins?: boolean;
   /** The roles that the configuration can give a node; absent if all nodes are alike. */
   readonly roles?: RoleTable | undefined;

@@ -1,4 +1,4 @@
-/** `code.json` in a data directory: what the node knows of the code that wrote its data. */
+/** The file `code.json`, which describes the code that wrote a data directory. */
 import { hash } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

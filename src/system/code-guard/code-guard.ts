@@ -27,7 +27,7 @@ interface GuardParts<T extends HostTypes> {
   readonly onLateObjection: (why: string) => void;
 }
 
-/** What a running node tells a starting one. */
+/** A running node's reply to a starting node's query about its code. */
 interface Description {
   readonly record: CodeRecord;
   readonly activeVersion: number;
@@ -44,7 +44,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   readonly #parts: GuardParts<T>;
   readonly #code: LoadedCode<T['constants']>;
   #stored: CodeRecord | undefined;
-  /** Of the module that an earlier release ran, which stored no record. */
+  /** Computed from the module that an earlier release ran, because that release stored no record. */
   #inherited: CodeRecord | undefined;
   #peer: Reference | undefined;
   #query: CodeQuery<Description> | undefined;
@@ -95,7 +95,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const record = this.#stored ?? this.#inherited;
     const own = record && { record, activeVersion: this.#activeVersion, origin: 'wrote its data directory' };
     const { hasStateDigests = false, firstStep = Infinity } = this.#header ?? {};
-    // A lone node has nobody to disagree with, and its data is intact if no step was replayed unchecked.
+    // A lone node has no peer to diverge from, and its data is intact if no step was replayed unchecked.
     const mayChange = isAlone && (hasStateDigests || lastStep < firstStep || this.#inherited !== undefined);
     const objection =
       (own && this.#objectionTo(own, mayChange)) ?? (this.#peer && this.#objectionTo(this.#peer, false));

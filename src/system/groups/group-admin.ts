@@ -14,7 +14,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../cluster-file/cluster-file.js';
 
-/** What the nodes of one group have answered. */
+/** The status replies from the nodes of one group. */
 export interface GroupSurvey {
   readonly answers: ReadonlyMap<EndPoint, GroupStatus>;
   /** The answer with the latest members. */

@@ -18,7 +18,7 @@ const toldBy = ({ answers, newest }: GroupSurvey): MembersTold | undefined => {
   };
 };
 
-/** What is left to do of `change` at the deadline; `undefined` if nothing is. */
+/** Applies a change. Returns a description of the work that remains at the deadline, or `undefined` if it is done. */
 const changed = async (
   admin: GroupAdmin,
   group: string,
@@ -33,7 +33,7 @@ const changed = async (
   return undefined;
 };
 
-/** The office of `group`. Its members tell the other groups of a change by themselves. */
+/** The membership commands for `group`. Its members notify the other groups of a change. */
 export const groupOffice = (codec: Codec<GroupMessage>, group: string): MemberOffice => ({
   ask: (config, timeoutMs) =>
     GroupAdmin.with({ config, codec, commands: false }, async (admin) => {

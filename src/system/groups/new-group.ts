@@ -9,7 +9,7 @@ import { type GroupAdmin, hasMember } from './group-admin.js';
 /** A group to form. */
 export interface NewGroup {
   readonly name: string;
-  /** At least one. */
+  /** Must not be empty. */
   readonly members: readonly GroupMember[];
   /** The names of the groups that are in the cluster. */
   readonly others: readonly string[];
@@ -63,7 +63,7 @@ const formed = async (admin: GroupAdmin, group: NewGroup, deadlineMs: number): P
   return undefined;
 };
 
-/** Forms the group, or completes an earlier attempt. `Left`: why nothing was changed. `Right`: what is left to do. */
+/** Forms the group, or resumes an earlier attempt. `Left` says why nothing changed. `Right` is any unfinished step. */
 export const formGroup = async (
   admin: GroupAdmin,
   group: NewGroup,

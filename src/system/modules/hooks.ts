@@ -1,7 +1,7 @@
 /**
- * Module hooks for modules of the user's (Node's customization hooks): TypeScript loads as it stands, `ironkeel` is the
- * package that runs, and the mark of a copy is handed down to all that the copy loads. The same rules come as
- * asynchronous hooks (`resolve`, `load`) and as synchronous ones (`inThreadHooks`).
+ * Node customization hooks for user modules. They load TypeScript directly, resolve `ironkeel` to the running package,
+ * and propagate an isolated copy's URL mark to its imports. The same rules exist as asynchronous hooks (`resolve`,
+ * `load`) and as synchronous ones (`inThreadHooks`).
  */
 import {
   createRequire,
@@ -17,10 +17,10 @@ import type { InThreadHooks } from './in-thread.js';
 const mark = /[?&](apart=[^&#]+)/;
 const typescript = /\.m?ts(?=$|[?#])/;
 
-/** A second copy of this package, or a folder without any, would have other classes, or none. */
+/** Always resolves to the running package. The user may have none installed, or another with distinct classes. */
 const ownPackage = /^ironkeel(\/|$)/;
 
-/** Where Ironkeel's own modules lie. They have no copies, unless one is asked for: all know the same classes. */
+/** The root of Ironkeel's own modules. They do not inherit a copy's mark, so all copies share their classes. */
 export const ownFolder = new URL('../../../', import.meta.url).href;
 
 /** As TypeScript does, tries `./host.ts` if `./host.js` was not found. Throws `error` in every other case. */
@@ -40,7 +40,7 @@ const marked = (resolved: ResolveFnOutput, context: ResolveHookContext): Resolve
 
 let sucrase: typeof import('sucrase') | undefined;
 
-/** Strips types, and keeps each line where it is. */
+/** Strips types and preserves line numbers. */
 const withoutTypes = (url: string, loaded: LoadFnOutput): LoadFnOutput => {
   sucrase ??= createRequire(import.meta.url)('sucrase') as typeof import('sucrase');
   const { code } = sucrase.transform(String(loaded.source), {

@@ -1,4 +1,4 @@
-/** What the views of its nodes say about a cluster as a whole. Pure. */
+/** Derives a cluster's health from the views of its nodes. Pure. */
 import type { ClusterView, NodeView, ShardsView } from './cluster-view.js';
 import type { Roster } from './node-views.js';
 

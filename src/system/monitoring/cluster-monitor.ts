@@ -14,7 +14,7 @@ import type { ReportedState } from './report.js';
 import { ReportClient } from './report-client.js';
 import { addressesIn, isRemoved, type Layout, layoutAfter, layoutOf, summaryOf } from './sections.js';
 
-/** What a monitor shows. */
+/** Selects the data that a monitor shows. */
 export interface MonitorOptions {
   /** Whether views may contain users' data: the judge's differences, exception messages and range bounds. */
   readonly userData: boolean;

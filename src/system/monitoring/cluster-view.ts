@@ -1,6 +1,6 @@
 /**
- * What a monitoring tool knows about a cluster at one moment. It is plain JSON, and this file imports nothing, so that
- * a web page can share the types. A field is absent if the system or the node does not report it.
+ * A cluster's state at one moment, for monitoring tools. It is plain JSON, and this file imports nothing, so that a web
+ * page can share the types. A field is absent if the system or the node does not report it.
  */
 
 /** Durations over the time since the previous poll. Percentiles are upper bounds, accurate to a factor of two. */
@@ -58,7 +58,7 @@ export interface NodeView {
   readonly stepsChecked?: number;
   readonly stepsCheckedPerSecond?: number;
   readonly violations?: number;
-  /** Of Redis commands, host steps, their checks, and disk syncs. Each is absent if there was none. */
+  /** Latencies of Redis commands, host steps, their checks, and disk syncs. Each is absent without samples. */
   readonly latency?: Readonly<Partial<Record<'command' | 'step' | 'judge' | 'sync', Latency>>>;
   /** How long the node took to answer this poll. */
   readonly roundTripMs?: number;
@@ -97,7 +97,7 @@ export interface GroupView {
   readonly name: string;
   /** The group's health, or why it is no part of the cluster. */
   readonly state: 'healthy' | 'degraded' | 'unavailable' | 'removed' | 'not a member';
-  /** What is wrong. Each entry is one sentence without a full stop. */
+  /** Each problem is one sentence without a final period. */
   readonly problems: readonly string[];
   /** The IDs of its current nodes. */
   readonly members: readonly string[];
@@ -171,11 +171,11 @@ export interface ClusterView {
   readonly timeMs: number;
   /** `degraded`: the cluster serves, but a member is not up or runs its understudy. */
   readonly health: 'healthy' | 'degraded' | 'unavailable';
-  /** What is wrong. Each entry is one sentence without a full stop. */
+  /** Each problem is one sentence without a final period. */
   readonly problems: readonly string[];
   /** The ID of the leader. A cluster with groups has one in each group instead. */
   readonly leader?: string;
-  /** Of the whole cluster: a replicated request counts once. */
+  /** The rate of the whole cluster. A replicated request counts once. */
   readonly requestsPerSecond?: number;
   /** In the order of the configuration, followed by members that it does not list. */
   readonly nodes: readonly NodeView[];

@@ -15,7 +15,7 @@ import type { ReportedEvent, ReportedState } from './report.js';
 import type { ReportSource } from './report-server.js';
 import { NodeWatch } from './watch.js';
 
-/** What a `NodeObserver` needs. */
+/** The dependencies of a `NodeObserver`. */
 export interface ObserverParts {
   readonly nodes: ClusterConfig['nodes'];
   readonly me: EndPoint;
@@ -24,7 +24,7 @@ export interface ObserverParts {
   /** Absent for an in-memory node. */
   readonly dataDir: string | undefined;
   readonly events: NodeEvents;
-  /** What the node waits for before it joins its cluster, in one sentence. */
+  /** Why the node has not joined its cluster yet, in one sentence. */
   readonly waitingFor: () => string;
   /** Why its gateway cannot execute commands; `undefined` if it can, or if there is none. */
   readonly gatewayLoading: () => string | undefined;
@@ -66,7 +66,7 @@ const reportedTimes = ({ counts, sumMs }: Durations): ReportedState['times']['st
 
 /** Reads a node's events and its state. */
 export class NodeObserver {
-  /** Where the node and its gateway count durations. */
+  /** The latency histograms that the node and its gateway update. */
   readonly times = { ...newNodeTimes(), command: new Durations() };
   readonly #parts: ObserverParts;
   readonly #run = drawNumber();
@@ -100,7 +100,7 @@ export class NodeObserver {
     this.#watch = new NodeWatch(node, this.#parts.events.log, (address) => this.nameOf(address));
   }
 
-  /** The node is about to end. */
+  /** Marks the node as stopping, and stops polling it. */
   stop(): void {
     this.#phase = 'stopping';
     this.#state = undefined;

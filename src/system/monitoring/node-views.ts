@@ -51,7 +51,7 @@ export const nodesOf = (
   return [...listed, ...parsed.map((address) => ({ id: address, address, joined: true }))];
 };
 
-/** The state of a node that the roster does not have; `undefined` for one that it has. */
+/** The state of a node outside the roster, or `undefined` if the node is not known to be outside it. */
 export const outsideState = ({ address, joined }: ListedNode, roster: Roster): NodeState | undefined => {
   const { members, joining = [], removed = [], configuration } = roster;
   // If the members never change, a node that is none of them has another role, such as that of a client.

@@ -6,7 +6,7 @@ import { E } from '../../spec/prelude.js';
 import { type NodeReport, parseReport } from './report.js';
 import { type Cursor, encodeReportMessage, pageBytes, type ReportPage, reportMessageIn } from './report-messages.js';
 
-/** What a node answered. A node of a release without reports only says whether it has joined its cluster. */
+/** A node's reply. A node of a release without reports only says whether it has joined its cluster. */
 export type NodeAnswer =
   | { readonly tag: 'report'; readonly report: NodeReport; readonly roundTripMs: number }
   | { readonly tag: 'condition'; readonly condition: Message<'condition'> };
@@ -17,7 +17,7 @@ export interface ReportSocket {
   sendAside(target: EndPoint, message: Uint8Array): void;
 }
 
-/** Whom to ask. */
+/** The nodes to query, and how long to wait. */
 export interface ReportQuery {
   readonly targets: readonly EndPoint[];
   readonly timeoutMs: number;
@@ -39,7 +39,7 @@ const retryMs = 200;
 /** Pages in flight to one node. */
 const windowPages = 16;
 
-/** A node that answers so many probes, and none of the requests sent just before them, does not know reports. */
+/** A node that answers this many probes, but none of the requests sent just before them, does not support reports. */
 const probesMax = 3;
 
 const padding = new Uint8Array(pageBytes);

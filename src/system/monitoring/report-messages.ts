@@ -12,7 +12,7 @@ export const pageBytes = 1000;
 /** Bounds what a reader assembles. */
 export const pagesMax = 1024;
 
-/** What a reader has seen of a node's events. */
+/** A reader's position in a node's events. */
 export interface Cursor {
   readonly run: number;
   /** The number of the last event. */

@@ -1,4 +1,4 @@
-/** A node's side of the reports: it answers requests for pages, and decides who may see users' data. */
+/** A node's side of the reports. It serves pages, and controls access to users' data. */
 import type { AsideTransport } from '../../birth/aside-lane.js';
 import { addressOf, type EndPoint, isLoopback } from '../../spec/endpoint.js';
 import type { ClusterConfig } from '../cluster-file/cluster-file.js';
@@ -12,7 +12,7 @@ export interface ReportTransport extends Pick<AsideTransport, 'sendAside'> {
   keyHeardFrom(source: EndPoint): string | undefined;
 }
 
-/** Who may read what. */
+/** The addresses and keys that determine a reader's access. */
 export interface Readers extends Pick<ClusterConfig, 'nodes' | 'administrators' | 'keys'> {
   /** The current nodes, including those that joined after the configuration was read. */
   readonly members?: () => readonly EndPoint[];

@@ -1,6 +1,6 @@
 /**
- * What a node reports to monitoring tools (docs/adr/0046-node-reports.md). It travels as JSON between releases, so an
- * optional field may be added, but none may change. A reader ignores the fields that it does not know.
+ * The format of a node's report to monitoring tools (docs/adr/0046-node-reports.md). Different releases exchange it as
+ * JSON, so an optional field may be added, but none may change. A reader ignores unknown fields.
  */
 import * as t from 'io-ts';
 import { E } from '../../spec/prelude.js';

@@ -24,7 +24,7 @@ export interface Section {
   readonly roster: Roster;
 }
 
-/** What is known about the members of a cluster. */
+/** The last known membership of a cluster and its groups. */
 export interface Layout {
   readonly sections: readonly Section[];
   /** The groups that belong to the cluster, by their addresses. */
@@ -78,7 +78,7 @@ export const isRemoved = ({ sections, groups }: Layout, address: EndPoint): bool
     return node !== undefined && outsideState(node, rosterOf(section, groups)) === 'removed';
   });
 
-/** What a poll has to work with. */
+/** The results of a poll, from which the summary is computed. */
 export interface Findings extends Pick<Poll, 'answers' | 'before'> {
   readonly shards: ShardsView | undefined;
   /** Why nodes may not answer, if the tool knows. */

@@ -1,4 +1,4 @@
-/** One line in a node's log for each change that its operator should know of: leader, peers, catch-up, sessions. */
+/** Logs the changes that matter to a node's operator, such as those of the leader, peers, catch-up and sessions. */
 
 import type { Peer } from '../../birth/peer-watch.js';
 import type { VersionStatus } from '../../node/node-versions.js';
@@ -10,16 +10,16 @@ import type { Log } from './events.js';
 import { watchQuota } from './quota-watch.js';
 import { watchService } from './service-watch.js';
 
-/** How often a node is looked at. A view lasts longer than this: `viewTimeoutMs` is 500 unless told. */
+/** The polling interval. It is shorter than the default `viewTimeoutMs` of 500, so that views are rarely missed. */
 const lookMs = 200;
 
-/** How often the other members are asked: each by one datagram. */
+/** The number of polls between probes of the peers. A probe is one datagram per peer. */
 const looksPerQuestion = 5;
 
 /** Peers that finish a bootstrap a moment after this node get two more questions before they count as absent. */
 const looksUntilCutOff = 2 * looksPerQuestion + 1;
 
-/** Looks at a node now and then, and tells its log what changed. */
+/** Polls a node and logs the changes. */
 export class NodeWatch {
   readonly #node: ServedNode;
   readonly #log: Log;
@@ -48,7 +48,7 @@ export class NodeWatch {
     this.look();
   }
 
-  /** Looks once. */
+  /** Polls the node once. */
   look(): void {
     if (this.#looks++ % looksPerQuestion === 0) this.#node.askPeers();
     const { health, peers, versions, quota, service } = this.#node.observed();
@@ -61,7 +61,7 @@ export class NodeWatch {
     this.#last = health ?? this.#last;
   }
 
-  /** Looks no more. */
+  /** Stops polling. */
   end(): void {
     clearInterval(this.#timer);
     this.#stopFailures();

@@ -1,4 +1,4 @@
-/** The types of a service: typed requests, and what they mean when they execute one at a time. */
+/** The types of a service: its requests and their sequential semantics. */
 import type { Merged } from '../../network/codec/fields.js';
 import type { Schema } from '../../network/codec/schema.js';
 import type { EndPoint } from '../../spec/endpoint.js';

@@ -74,7 +74,7 @@ export interface Executed {
   readonly reply: unknown;
   /** The exception, if there was one. Its stack differs between nodes, so the reply does not include it. */
   readonly thrown?: unknown;
-  /** What a timed request that succeeded did to timers, in order. */
+  /** The timer changes of a successful timed request, in order. */
   readonly timerChanges?: readonly TimerChange[];
 }
 

@@ -45,8 +45,8 @@ const lineUnder = ({ previous, version, language }: Definition, { tag, ...args }
   previous === undefined ? language.lineOf({ tag, ...args }) : `${tag}@${version} ${jsonOf(args)}`;
 
 /**
- * What a client of `service` sends. It uses the oldest version with the same arguments and result, so that the call
- * also works before the cluster has switched. Throws a `RangeError` if the request is invalid.
+ * Encodes a request for a client of `service`. It uses the oldest version with the same arguments and result, so that
+ * the call also works before the cluster has switched. Throws a `RangeError` if the request is invalid.
  */
 export const loggedLine = (service: Definition, request: Request): string => {
   if (service.previous === undefined) return lineUnder(service, request);

@@ -36,7 +36,7 @@ export interface Backup extends RestoreReport {
   readonly skipped: readonly (CopyFailure & { readonly node: string })[];
 }
 
-/** What a backup needs of a system. `Left`: one sentence. */
+/** The system-specific steps of a backup. `Left` is an error message. */
 export interface BackupSteps {
   save(directory: string, path: string, machine: MachineTime): Promise<E.Either<string, Saved>>;
   tryRestore(snapshots: readonly SnapshotFile[]): Promise<E.Either<string, RestoreReport>>;

@@ -1,4 +1,4 @@
-/** From snapshots of one cluster to the folder of a node of another, which is then served as any. */
+/** Restores one cluster's snapshots into a data directory for a node of a new cluster. */
 import { createHash } from 'node:crypto';
 import { drawNumber } from '../../birth/draw.js';
 import { systemDisk } from '../../host/disk.js';
@@ -40,14 +40,14 @@ import { defaultPlacements } from './placements.js';
 import { restoreLimit, shortfall } from './restore-memory.js';
 import type { SnapshotFile } from './snapshot-file.js';
 
-/** A node that is to begin from snapshots. */
+/** A node to restore from snapshots. */
 export interface NewNode {
-  /** As the cluster's file has it. */
+  /** The node's entry in the new cluster's configuration. */
   readonly node: ClusterConfig['nodes'][number];
   readonly directory: string;
-  /** At least one. */
+  /** Must not be empty. */
   readonly snapshots: readonly SnapshotFile[];
-  /** The ids, or addresses, of old nodes that are gone for good, with what they alone had. */
+  /** The IDs or addresses of old nodes that are permanently lost, along with any data that only they held. */
   readonly lost: readonly string[];
   /** The system that saved the snapshots, if that is another one and its snapshots are portable. */
   readonly source?: SnapshotSource | undefined;
@@ -62,11 +62,11 @@ export interface SnapshotSource {
   readonly service: string;
   /** See `PortableSnapshots.agreed`. */
   readonly agreed?: Agreed | undefined;
-  /** What a cluster with the application of `config` takes over. `Left`: one sentence. */
+  /** Exports the snapshots' data for a cluster with the application of `config`. `Left` is an error message. */
   exported(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Beginning<unknown>>>;
 }
 
-/** What a restored cluster may lack. */
+/** Describes data that may be missing or stale after a restore. */
 export type RestoreReport = Pick<Beginning<unknown>, 'lacks' | 'staleRanges'> & {
   /** For a sharded store, unless the first host owns every key. */
   readonly placement?: Placement;
@@ -74,7 +74,7 @@ export type RestoreReport = Pick<Beginning<unknown>, 'lacks' | 'staleRanges'> & 
 
 type Agreed = Readonly<Record<string, string>>;
 
-/** The old cluster, with the nodes that any of the snapshots names. */
+/** The old cluster's configuration, with the union of the nodes in all snapshots. */
 const clusterOf = (snapshots: readonly SnapshotFile[]): SnapshotFile['facts'] => {
   const [{ facts }] = snapshots as readonly [SnapshotFile];
   return { ...facts, nodes: nodesOfAll(snapshots.map((snapshot) => snapshot.facts)) };
@@ -95,11 +95,11 @@ const groupsNotLost = (lost: readonly string[], snapshots: readonly SnapshotFile
   );
 };
 
-/** Why these nodes cannot be lost; `undefined` where they can. */
+/** Validates `--lose`. Returns an error message, or `undefined` if the list is valid. */
 const notLost = (lost: readonly string[], snapshots: readonly SnapshotFile[]): string | undefined => {
   const facts = clusterOf(snapshots);
   if (groupsOf(facts.nodes).length > 0) return groupsNotLost(lost, snapshots);
-  // One that joined may stand in no file of the others, who know it by its address.
+  // Accept any address, because a node that joined later may be missing from the other nodes' configurations.
   const stranger = lost.find((id) => !id.includes(':') && facts.nodes.every((node) => node.id !== id));
   if (stranger !== undefined)
     return `"${stranger}" was not a node of "${facts.cluster}". The snapshots list ${facts.nodes.map(({ id }) => id).join(', ')}. For a node that joined later, give its address`;
@@ -118,7 +118,7 @@ const mismatch = (snapshots: readonly SnapshotFile[]): string | undefined => {
   return again && `two of the snapshots are from node ${again.facts.node}. Pass only one of them`;
 };
 
-/** Why this cluster cannot begin from these snapshots; `undefined` where nothing is wrong. */
+/** Why the snapshots cannot be restored into this cluster, or `undefined` if they can. */
 const misfit = (
   { cluster, system }: ClusterConfig,
   agreed: Agreed,
@@ -126,7 +126,7 @@ const misfit = (
 ): string | undefined => {
   const [first] = snapshots as readonly [SnapshotFile];
   const { facts: was } = first;
-  // Else clients of the old cluster could ask the new one again for what is in the snapshot, and it would not know.
+  // An old client could retry a request that the snapshot includes, and the new cluster would execute it again.
   if (was.cluster === cluster)
     return `the new cluster has the same name as the old one, "${cluster}", so old clients and nodes could mistake it for theirs. Give it another name`;
   const savedWith = (name: string): string | undefined =>
@@ -172,7 +172,7 @@ const migratedAll = (
   return E.right(all);
 };
 
-/** One digest for all, in whatever order they are given. */
+/** A combined digest that does not depend on the order of the snapshots. */
 const digestOf = (snapshots: readonly SnapshotFile[], revised = false, fingerprint?: string): string => {
   const digests = snapshots.map(({ digest }) => digest).sort();
   if (revised) digests.push('revised');
@@ -200,7 +200,7 @@ const readWith = <T extends HostTypes, A>(
   return E.isLeft(made) ? made : made.right;
 };
 
-/** What a restore of these snapshots into a cluster like `config` would report. It writes nothing. */
+/** A dry run of restoring these snapshots into a cluster like `config`. It writes nothing. */
 export const tryRestore = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   { restored }: SnapshotParts<T['state']>,
@@ -279,8 +279,8 @@ const beginningOf = async <T extends HostTypes>(
 };
 
 /**
- * Makes the folder of a node of the cluster, which must be empty or absent; what the node may lack. `Left`: one
- * sentence.
+ * Creates the node's data directory, which must be empty or absent, and reports any data that may be missing. `Left` is
+ * an error message.
  */
 export const makeNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,

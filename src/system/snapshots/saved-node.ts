@@ -1,4 +1,4 @@
-/** From the folder of a node to a snapshot. The node may run, and notices nothing. */
+/** Saves a snapshot from a node's data directory. It only reads the directory, so the node can keep running. */
 import { linkSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isSystemError, systemDisk } from '../../host/disk.js';
@@ -24,14 +24,14 @@ import { formerNameTerms, readFormerNames } from './former-names.js';
 import { placementTerm } from './placements.js';
 import { headWith, type SnapshotFacts } from './snapshot-file.js';
 
-/** What was saved. */
+/** Describes a saved snapshot. */
 export interface Saved {
   readonly facts: SnapshotFacts;
-  /** Of the file. */
+  /** The size of the file. */
   readonly bytes: number;
 }
 
-/** Where a data directory was copied from another machine. */
+/** Extra context for a data directory that was copied from another machine. */
 export interface CopiedFrom {
   /** That machine's clocks at the moment of the copy. */
   readonly machine: MachineTime;
@@ -39,7 +39,7 @@ export interface CopiedFrom {
   readonly application: string | null;
 }
 
-/** What a folder holds. */
+/** The state and metadata recovered from a data directory. */
 interface Found<S> {
   readonly identity: Identity;
   readonly header: JournalHeader;
@@ -63,7 +63,7 @@ const changedTerm = ({ terms }: Identity, now: Readonly<Record<string, string>>)
   );
 };
 
-/** One try, while the node may write: what does not fit together here may fit the next time. */
+/** One attempt to read the directory. The node may be writing to it, so a retry can resolve an inconsistency. */
 const found = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   directory: string,
@@ -96,7 +96,7 @@ const found = async <T extends HostTypes>(
   // The cluster may have switched since node.json was read. Saving that state in the older form would lose data.
   const after = readIdentity(disk, directory);
   if (E.isLeft(after)) return after;
-  // A node that has nothing to do may have written no step yet.
+  // An idle node may not have logged a step yet.
   const state = recovered.right.state ?? definition.refinement.protocol.init(constants.right, me);
   const { lastMs } = recovered.right;
   const anchor = readClockAnchor(disk, directory, owner.life);
@@ -126,12 +126,12 @@ const factsOf = (
   };
 };
 
-/** Whether the file at `path` would lie in the folder, where its node might take it for its own. */
+/** Whether `path` is directly inside the data directory, where the node could mistake it for its own file. */
 const isWithin = (directory: string, path: string): boolean => {
   try {
     return realpathSync(dirname(path)) === realpathSync(directory);
   } catch {
-    // Writing it says what is wrong.
+    // The later read or write reports the error.
     return false;
   }
 };
@@ -154,8 +154,8 @@ const writeWhole = (path: string, write: (file: string) => number): Promise<numb
   });
 
 /**
- * Writes the state after the last whole record in `directory` into a new file. All that the node had answered is in it,
- * since that was on the disk before. `Left`: one sentence.
+ * Writes the state as of the last complete WAL record to a new file. It includes every write that the node has
+ * acknowledged, because a node syncs its WAL before it replies. `Left` is an error message.
  */
 export const saveNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,

@@ -1,7 +1,4 @@
-/**
- * The file of a snapshot: what one node held, with what must be known to make a new cluster of it
- * (docs/guides/backup-and-restore.md).
- */
+/** The snapshot file: one node's state, and the metadata needed to restore it (docs/guides/backup-and-restore.md). */
 import * as t from 'io-ts';
 import { systemDisk } from '../../host/disk.js';
 import { writtenNodeType } from '../../refinement/written-node.js';
@@ -20,46 +17,46 @@ const facts = t.intersection([
   t.type({
     system: t.string,
     cluster: t.string,
-    /** The id of the node. */
+    /** The node ID. */
     node: t.string,
     application: t.union([t.string, t.null]),
     nodes: t.readonlyArray(writtenNodeType),
     parameters: t.record(t.string, t.number),
-    /** What decided what was executed. */
+    /** The cluster-wide settings. */
     terms: t.readonlyArray(t.type({ name: t.string, value: t.string })),
-    /** The number of the cluster's birth. */
+    /** The cluster ID. */
     birth: t.number,
-    /** What its state holds, in words. */
+    /** A human-readable summary of the state. */
     holds: t.string,
     savedAt: t.string,
   }),
   t.partial({ administrators: t.readonlyArray(t.string), protocolVersion: t.number }),
 ]);
 
-/** What a snapshot says of itself. */
+/** A snapshot's metadata. */
 export type SnapshotFacts = t.TypeOf<typeof facts>;
 
 const fitsVersion1 = ({ protocolVersion, nodes }: SnapshotFacts): boolean =>
   protocolVersion === undefined && nodes.every(({ roles, group }) => roles === undefined && group === undefined);
 
-/** The head of a file with these facts. */
+/** The file header for this metadata, with the oldest format version that can hold it. */
 export const headWith = (of: SnapshotFacts): unknown => ({
   format,
   version: fitsVersion1(of) ? versionWithoutProtocol : version,
   ...of,
 });
 
-/** A whole snapshot. */
+/** A snapshot that has been read and verified. */
 export interface SnapshotFile {
   readonly path: string;
   readonly facts: SnapshotFacts;
-  /** The protocol's state, without what constants give. */
+  /** The protocol state, without the fields that derive from the constants. */
   readonly state: unknown;
-  /** Of all that stands in the file, in hexadecimal digits. */
+  /** The digest of the file's contents, in hexadecimal. */
   readonly digest: string;
 }
 
-/** The snapshot at `path`. `Left`: one sentence, whatever the file holds. */
+/** Reads the snapshot at `path`. Returns `Left` with a message if the file is missing, damaged or unsupported. */
 export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> => {
   if (!systemDisk.exists(path)) return E.left(`${path} does not exist`);
   const read = readSnapshot(systemDisk, path);

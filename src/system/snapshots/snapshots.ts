@@ -16,11 +16,11 @@ export type { NewNode, RestoreReport } from './new-node.js';
 export type { Saved } from './saved-node.js';
 export { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';
 
-/** What can be done with the snapshots of a system, its types hidden. `Left`: one sentence. */
+/** A system's snapshot operations. `Left` describes a failure. */
 export interface Snapshots {
-  /** Writes what is in the folder of a node, which may run, into a file that must not exist. Changes nothing else. */
+  /** Saves a data directory to `path`, which must not exist. The node may be running, and is not affected. */
   save(directory: string, path: string): Promise<E.Either<string, Saved>>;
-  /** Makes the folder of a node of a new cluster, which passed the system's `check`; what the node may lack. */
+  /** Creates a new node's data directory, and reports data that may be missing. `config` must have passed `check`. */
   restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, RestoreReport>>;
   /** Saves all nodes of a running cluster over the network. */
   backUp?(request: BackupRequest): Promise<E.Either<CopyFailure, Backup>>;
@@ -28,7 +28,7 @@ export interface Snapshots {
   readonly source?: SnapshotSource;
 }
 
-/** The snapshots of the system of `definition`. */
+/** Builds the snapshot operations of a system. */
 export const snapshotsOf = <T extends HostTypes>(
   definition: SystemDefinition<T>,
   shape: SystemShape,
@@ -47,7 +47,7 @@ export const snapshotsOf = <T extends HostTypes>(
   ...(parts.portable && { source: sourceOf(definition, parts.portable) }),
 });
 
-/** The name of the system whose node has the folder. `Left`: one sentence. */
+/** The name of the system that wrote a data directory. `Left` is an error message. */
 export const systemAt = (directory: string): E.Either<string, string> => {
   const none = `${directory} is not an Ironkeel data directory. Pass the directory of a node that runs without --in-memory`;
   const read = E.tryCatch(

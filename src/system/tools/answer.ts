@@ -11,9 +11,9 @@ export interface ToolResult {
   readonly text?: string;
   /** Added to the object that `--json` prints. */
   readonly fields?: Readonly<Record<string, unknown>>;
-  /** What a call through `connect` returns. By default `fields.value`, or else `fields`, or else `text`. */
+  /** The return value of a call through `connect`. By default `fields.value`, or else `fields`, or else `text`. */
   readonly value?: unknown;
-  /** What a call through `connect` throws if the exit code is not 0. By default its outcome is unknown. */
+  /** The error of a call through `connect` if the exit code is not 0. By default its outcome is unknown. */
   readonly failure?: RequestFailure;
 }
 
@@ -50,7 +50,7 @@ export const toolResultOf = <A>(
   return { exitCode, text: message, fields: { error, message, known }, failure: reply.left };
 };
 
-/** A word's bytes, in UTF-8; with `hex` two digits for each byte, with or without `0x` before them. */
+/** Encodes an argument as UTF-8. With `hex`, parses it as hexadecimal with an optional `0x` prefix. */
 export const bytesOf = (text = '', hex = false): Uint8Array => {
   if (!hex) return Buffer.from(text, 'utf8');
   const digits = text.replace(/^0x/, '');
@@ -59,7 +59,7 @@ export const bytesOf = (text = '', hex = false): Uint8Array => {
   return Buffer.from(digits, 'hex');
 };
 
-/** Bytes for a program: as text where they are UTF-8, else in base64. */
+/** The JSON fields for a value: text if it is valid UTF-8, otherwise base64. */
 const valueFields = (value: Uint8Array | null): Readonly<Record<string, unknown>> => {
   if (value === null) return { value: null };
   const text = Buffer.from(value).toString('utf8');

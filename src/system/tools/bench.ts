@@ -34,7 +34,7 @@ export interface LoadSettings extends MeasuredTime {
   readonly valueBytes: number;
 }
 
-/** What was counted between `measure` and `result`. */
+/** The measurements between the calls to `measure` and `result`. */
 export interface LoadResult {
   readonly seconds: number;
   readonly answered: number;

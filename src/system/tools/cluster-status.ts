@@ -12,7 +12,7 @@ export interface ClusterStatus {
   readonly nodes: readonly (StatusFields | undefined)[];
   /** By default 0 if a majority replied, otherwise 4. */
   readonly exitCode?: ExitCode;
-  /** What is wrong and what to do. Each entry is one sentence without a full stop, and goes to stderr. */
+  /** Problems and advice, for stderr. Each entry is one sentence without a final period. */
   readonly problems?: readonly string[];
   /** Added to the object that `--json` prints. */
   readonly fields?: Readonly<Record<string, unknown>>;

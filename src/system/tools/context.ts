@@ -1,4 +1,4 @@
-/** What the command line gives to every tool of a system. */
+/** The context that the command line passes to a system's tools. */
 import type { Result } from '../../checks/linearizability/index.js';
 import type { ClientSocketOptions } from '../../client/session-port.js';
 import type { E } from '../../spec/prelude.js';

@@ -1,15 +1,12 @@
-/** How a command ends: exit codes, one sentence for an operator's mistake, and one JSON object for programs. */
+/** Exit codes, usage errors and the `--json` result of a command. */
 
-/**
- * Exit codes of every command: fine; a violation; usage or configuration; internal; out of time or inconclusive;
- * interrupted.
- */
+/** The exit codes of all commands. `usage` includes configuration errors, and `inconclusive` includes timeouts. */
 export const exitCodes = { ok: 0, violation: 1, usage: 2, internal: 3, inconclusive: 4, interrupted: 130 } as const;
 
 /** One of `exitCodes`. */
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
-/** An operator's mistake: one sentence for each, which says how to mend it. Ends the command with exit code 2. */
+/** Invalid usage or configuration, with one sentence per error that says how to fix it. The command exits with 2. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
   readonly sentences: readonly string[];
@@ -20,7 +17,7 @@ export class UsageError extends Error {
   }
 }
 
-/** What a command has to say at its end. */
+/** The final result of a command. */
 export interface Conclusion {
   readonly command: string;
   readonly exitCode: ExitCode;
@@ -47,7 +44,7 @@ export const conclude = (conclusion: Conclusion): void => {
   process.stdout.write(`${JSON.stringify({ ok: exitCode === exitCodes.ok, command, ...fields })}\n`);
 };
 
-/** A flag's whole number of at least `min`; anything else is a mistake told in one sentence. */
+/** Returns a parser for an integer flag from `min` to `max`. The parser throws a `UsageError` for any other value. */
 export const wholeFlag =
   (flag: string, min: number, max = Number.MAX_SAFE_INTEGER) =>
   (text: string): number => {

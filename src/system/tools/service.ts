@@ -7,7 +7,7 @@ export interface RunningService {
   readonly history: HistoryRecorder<Call, Result>;
   /** One disturbance that the system's bugs need in addition to a bad network and paused nodes. Called repeatedly. */
   readonly disturb?: () => Promise<void>;
-  /** Lets each client finish its request. */
+  /** Stops the clients after their in-flight requests finish. */
   stop(): Promise<void>;
   /** Counts acknowledged writes that cannot be read back. Throws if the cluster does not reply. */
   lost(): Promise<number>;

@@ -1,6 +1,6 @@
-/** Tables for people. */
+/** Plain-text tables. */
 
-/** Lines of columns as wide as their widest cell. */
+/** Formats a table, padding each column to its widest cell. */
 export const table = (head: readonly string[], rows: readonly (readonly string[])[]): string => {
   const all = [head, ...rows];
   const widths = head.map((_, column) => Math.max(...all.map((row) => (row[column] ?? '').length)));

@@ -9,7 +9,7 @@ import {
   watchMessageIn,
 } from './messages.js';
 
-/** What a `WatchClient` needs. */
+/** The dependencies of a `WatchClient`. */
 export interface WatchClientParts {
   /** Random, because a node may still have the watches of an earlier process at this address. */
   readonly firstId: number;

@@ -20,7 +20,7 @@ export interface Watched {
   readonly read: (request: Uint8Array) => Uint8Array;
 }
 
-/** What a `WatchServer` needs. */
+/** The dependencies of a `WatchServer`. */
 export interface WatchServerParts {
   readonly timers: Timers;
   /** `undefined` unless this node leads. */
@@ -39,7 +39,7 @@ const pauseMsMin = 5;
 /** After a turn, the server pauses this many times as long. Slow reads then delay watchers, and not the log. */
 const pauseFactor = 4;
 
-/** One request, shared by all who watch it. */
+/** One request, shared by all watches of it. */
 interface Query {
   readonly key: string;
   readonly watches: Set<Watch>;
