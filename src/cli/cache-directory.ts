@@ -1,4 +1,4 @@
-/** Where the command line keeps what it can compute again. */
+/** Locates the command line's caches. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 

@@ -1,4 +1,4 @@
-/** From the flag `--config` to a checked cluster, for every command that takes one. */
+/** Loads and validates the cluster configuration that `--config` names. */
 import { dirname, join } from 'node:path';
 import { E } from '../spec/prelude.js';
 import {
@@ -36,12 +36,12 @@ export const configText = (path: string): string => {
   return text.right;
 };
 
-/** Reads and checks the file at `path`; every mistake in it is a `UsageError`. */
+/** Reads and validates the configuration at `path`. Throws a `UsageError` that lists its errors. */
 export const loadCluster = async (path: string): Promise<LoadedCluster> => clusterFrom(configText(path), path);
 
 /** Like `loadCluster`, for a file that has been read. */
 export const clusterFrom = async (text: string, path: string): Promise<LoadedCluster> => {
-  // A file that names none is told of its other mistakes as one of the first system.
+  // If the file names no system, validate it against the first one, so that its other errors are reported too.
   const names = systemNames();
   const name = systemIn(text, names) ?? (names[0] as string);
   const system = await (isSpecPath(name) ? deployedSystemOf(path, text) : loadSystem(name, dirname(path)));
@@ -55,14 +55,14 @@ export const clusterFrom = async (text: string, path: string): Promise<LoadedClu
   return { config: read.right, system };
 };
 
-/** The node `id` of a cluster whose file is `path`; a `UsageError` where there is none. */
+/** Finds the node `id`, or throws a `UsageError`. `path` is the configuration file, for the message. */
 export const nodeIn = ({ nodes }: ClusterConfig, path: string, id: string): ClusterConfig['nodes'][number] => {
   const node = nodes.find((n) => n.id === id);
   if (node !== undefined) return node;
   throw new UsageError(`The node "${id}" is not in ${path}: its nodes are ${nodes.map((n) => n.id).join(', ')}.`);
 };
 
-/** Where a node keeps what it must remember, unless told. */
+/** The value of `--data-dir`, or the node's default data directory. */
 export const dataDirOf = (
   { dataDir, node }: { readonly dataDir?: string; readonly node: string },
   cluster: string,

@@ -13,8 +13,8 @@ import { listenForInterrupts } from './output/interrupt.js';
 import { addSystems } from './systems/systems.js';
 
 /**
- * Every command, in the order in which help lists them. Each is loaded when it is called: a node that runs its protocol
- * by itself has no host code, and none has the code of a benchmark.
+ * Every command, in the order of the help text. Each is loaded on demand, so that a node does not load unrelated code,
+ * such as benchmarks or host code that it does not run.
  */
 const commands: Readonly<
   Record<string, () => Promise<(program: Command, argv?: readonly string[]) => void | Promise<void>>>
@@ -50,7 +50,7 @@ const commands: Readonly<
   completion: async () => (await import('./commands/completion.js')).registerCompletion,
 };
 
-/** Commander puts its guess at what was meant on a line of its own. */
+/** Joins Commander's "Did you mean" suggestion to the line of its error. */
 const oneLine = (text: string): string => text.replace(/^error: /, '').replace('\n(', ' (');
 
 /** The command line as far as `argv` needs it: all of it if `argv` names no command, or `completion`. */
@@ -81,7 +81,7 @@ const printError = (sentence: string): void => {
 };
 
 const exitWith = (code: number): void => {
-  // Lets what was written reach a pipe first.
+  // Flush stdout first, or piped output could be truncated.
   process.stdout.write('', () => process.exit(code));
 };
 
@@ -91,15 +91,15 @@ const internal = (error: unknown): void => {
   process.exit(exitCodes.internal);
 };
 
-/** The caller's mistakes, a sentence each; `undefined` where it is not one of theirs. */
+/** The messages of a user error, or `undefined` for an internal error. */
 const mistakesIn = (error: unknown): readonly string[] | undefined => {
   if (error instanceof UsageError) return error.sentences;
   return error instanceof ModuleFault || error instanceof ImpureStep ? [`${error.message}.`] : undefined;
 };
 
 /**
- * Runs the command in `argv` (without the program's name) in this process; its exit code. An error that is not the
- * caller's is thrown. `planted` runs a command again where it needs a planted bug.
+ * Runs the command in `argv` (without the program name) in this process, and returns its exit code. Internal errors are
+ * thrown. `planted` reruns a command that needs a plant.
  */
 export const runCommand = async (argv: readonly string[], planted = runPlanted): Promise<number> => {
   let program: Command | undefined;

@@ -14,7 +14,7 @@ import { storeOperations } from '../system/tools/store.js';
 import type { LoadedCluster } from './cluster-config.js';
 import { toolsOf } from './tool-context.js';
 
-/** The timeout of an operation that has none of its own. */
+/** Applies if neither the caller nor the operation sets a timeout. */
 export const timeoutMsDefault = 5000;
 
 /** An error that the system itself replied with. A PlusCal node marks the requests that its spec never saw. */

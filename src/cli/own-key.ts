@@ -1,4 +1,4 @@
-/** The secret key of this program, for clusters that have keys. */
+/** Loads this process's secret key, for clusters that use keys. */
 import type { NameOptions } from '../network/names/options.js';
 import type { ClientKeys } from '../network/sealed/key-ring.js';
 import { E } from '../spec/prelude.js';
@@ -6,10 +6,10 @@ import { nodeKeyFile, readKeyFile } from '../system/key-file.js';
 import { UsageError } from '../system/tools/outcome.js';
 import { type LoadedCluster, loadCluster, nodeIn } from './cluster-config.js';
 
-/** The flag of every command that speaks to a cluster. */
+/** The `--key` flag of every command that connects to a cluster. */
 export const keyFlag = ['--key <file>', 'secret key of this client, if the cluster uses keys'] as const;
 
-/** What such a command is told. */
+/** The flags of a command that connects to a cluster. */
 export interface ClientClusterFlags {
   readonly config: string;
   readonly key?: string;
@@ -43,7 +43,7 @@ const warningOfNames = ({ config: { nodes } }: LoadedCluster): NameOptions => {
   };
 };
 
-/** The cluster in `--config`, for a program that asks it something. */
+/** Loads the cluster configuration with the client's secret key. */
 export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): Promise<LoadedCluster> => {
   const described = await loadCluster(file);
   const loaded = { ...described, config: { ...described.config, names: warningOfNames(described) } };
@@ -63,7 +63,7 @@ export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): P
   return withKeys(loaded, { own, onNews });
 };
 
-/** `loaded` for its node `id`, whose secret key is in `key`. A `UsageError` where that is not the one of the file. */
+/** Adds the node's secret key to `loaded`. Throws a `UsageError` if it does not match the configured public key. */
 export const asNode = (
   loaded: LoadedCluster,
   { config: file, node: id, key }: ClientClusterFlags & { readonly node: string },

@@ -1,4 +1,4 @@
-/** Runs the tools of a system: what they are given, and how their results are printed. */
+/** Builds the context for a system's tools, and prints their results. */
 
 import { E } from '../spec/prelude.js';
 import type { Condition } from '../system/ask-conditions.js';

@@ -1,4 +1,4 @@
-/** What a bundle was made from, and the tests of whether those files have changed since. */
+/** Lists a bundle's input files, and detects whether they have changed since it was built. */
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 

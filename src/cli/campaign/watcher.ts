@@ -9,7 +9,7 @@ import { type Conclusion, type ExitCode, exitCodes, UsageError } from '../../sys
 import { printable } from '../../text/printable.js';
 import { ProgressLine } from '../output/progress.js';
 
-/** Where the watcher writes, and when it gives up. */
+/** The watcher's output paths and abort signal. */
 export interface WatchOptions {
   /** The directory for the counterexample. */
   readonly out: string;

@@ -1,4 +1,4 @@
-/** What the admin commands `member`, `parameter` and `group` share: their flags, and reading and changing a cluster. */
+/** Flags and helpers shared by the admin commands `member`, `parameter` and `group`. */
 import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
 import type { ClusterConfig } from '../../system/cluster-file/cluster-file.js';

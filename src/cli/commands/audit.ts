@@ -1,4 +1,4 @@
-/** `ironkeel audit`: judges what real nodes did, from their journals. */
+/** `ironkeel audit`: checks the journals of a real cluster against its protocol and spec. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import {
@@ -30,13 +30,13 @@ interface AuditFlags {
   readonly json?: boolean;
 }
 
-/** Steps that are judged before anything else may happen. */
+/** The number of steps to check before yielding to the event loop. */
 const burstSteps = 2_000;
 
-/** How often a live journal is looked at again. */
+/** The polling interval for `--follow`. */
 const pollMs = 200;
 
-/** A line that stays on a terminal while an audit runs. */
+/** Times an audit and shows its progress line. */
 class Progress {
   readonly #startMs = monotonicNowMs();
   readonly #startCpu = process.cpuUsage();
@@ -46,7 +46,7 @@ class Progress {
     return (monotonicNowMs() - this.#startMs) / 1000;
   }
 
-  /** Processor time since the start, of all threads. */
+  /** The CPU time of all threads since the audit started. */
   get cpuSeconds(): number {
     const { user, system } = process.cpuUsage(this.#startCpu);
     return Math.round((user + system) / 1000) / 1000;
@@ -61,7 +61,7 @@ class Progress {
   }
 }
 
-/** Judges all that there is; with `follow`, all that comes, until nothing came for `idle` seconds or `stop` says so. */
+/** Checks all recorded steps. With `follow`, waits for more until `idle` seconds pass without any, or `stop()`. */
 const run = async (audit: RunningAudit, { follow, idle }: AuditFlags, stop: () => boolean): Promise<Progress> => {
   const progress = new Progress();
   let lastMs = monotonicNowMs();

@@ -1,4 +1,4 @@
-/** `ironkeel bench`: how fast the system is on this machine. */
+/** `ironkeel bench`: measures a system's throughput and latency on this machine. */
 
 import type { Command } from 'commander';
 import { requestTimeoutMs } from '../../harness/bench/closed-loop.js';
@@ -39,10 +39,7 @@ interface BenchFlags {
   readonly json?: boolean;
 }
 
-/**
- * Flags that mean something only to some benchmarks: why the others refuse them. A flag that was ignored would make a
- * figure say what was not measured.
- */
+/** Throws a `UsageError` if any of `flags` was given. Silently ignoring a flag would mislabel the result. */
 const refuseFlags = (flags: readonly string[], given: (flag: string) => boolean, why: string): void => {
   const flag = flags.find(given);
   if (flag !== undefined) throw new UsageError(`${flag} ${why}. Remove it.`);
@@ -77,7 +74,7 @@ const loadSettings = (flags: BenchFlags, given: Given, { bench }: BenchedSystem)
   };
 };
 
-/** Refuses a word that is not one of `words`. */
+/** Throws a `UsageError` unless `text` is one of `words`. */
 const oneOfWords = <W extends string>(flag: string, text: string, words: readonly W[]): W => {
   const word = words.find((w) => w === text);
   if (word === undefined) throw new UsageError(`${flag} takes ${words.join(' or ')}, not "${text}".`);
@@ -96,7 +93,7 @@ const runJudge = async (names: readonly string[], json: boolean): Promise<void> 
   conclude({ command: 'bench', exitCode: exitCodes.ok, json, fields: { bench: 'judge', ...fields } });
 };
 
-/** Who acts, and what is judged. */
+/** The runner and the check level. A node that runs the protocol directly has no host code to check. */
 const actors = (flags: BenchFlags) => {
   const run = runnerOf(flags.run);
   return { run, check: run === 'protocol' ? 'off' : checkLevelOf(flags.check) } as const;
@@ -182,7 +179,7 @@ const runBench = async (subject: string, flags: BenchFlags, command: Command): P
 
 /** Adds `bench` to the command line. */
 export const registerBench = (program: Command): void => {
-  // `compare` has flags of its own, some of the same names: whatever stands behind it is its own.
+  // `compare` reuses some flag names. Positional options give it every flag that follows it.
   const bench = program
     .enablePositionalOptions()
     .command('bench')

@@ -1,6 +1,4 @@
-/**
- * `ironkeel config check`: says what is wrong with a cluster's configuration file, before a node is started with it.
- */
+/** `ironkeel config check`: validates a cluster configuration without starting a node. */
 
 import type { Command } from 'commander';
 import type { Assumption } from '../../mpcal/assumptions/assumptions.js';

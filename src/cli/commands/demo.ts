@@ -1,6 +1,6 @@
 /**
- * `ironkeel demo`: replicas as processes on loopback UDP under load, all with a bug, one killed; hosts of IronKV, a
- * shard moved; and what came of it.
+ * `ironkeel demo`: runs IronRSM replicas as local processes under load, triggers a bug in all of them, and kills the
+ * leader. Then it moves an IronKV shard under load, and reports the results.
  */
 
 import { readdirSync, writeFileSync } from 'node:fs';
@@ -31,44 +31,41 @@ interface DemoFlags extends WebFlags {
 const clients = 8;
 const replicas = 3;
 
-/** The first part of the time is not measured. */
+/** The fraction of `--seconds` spent warming up. */
 const warmUpShare = 0.2;
 
-/** A demo that hangs is ended this long after its load should have. */
+/** The demo times out this long after its load should have ended. */
 const graceMs = 80_000;
 
-/** The part on IronKV takes a quarter of the time more, and at least so long. */
+/** The IronKV part runs for a quarter of `--seconds`, but at least this long. */
 const shardSecondsMin = 2;
 
-/** The search for an order of all requests may take so long. */
+/** The time limit of the linearizability check. */
 const historyLimitMs = 20_000;
 
-/** Writes a line for the person who watches. */
+/** Prints a line of narration. */
 type Say = (line: string) => void;
 
-/** Where the last line of stdout belongs to a program, people are told on stderr. */
+/** With `--json`, the narration goes to stderr, which leaves stdout to the result. */
 const narrator =
   (json: boolean): Say =>
   (line) => {
     (json ? process.stderr : process.stdout).write(`${line}\n`);
   };
 
-/** What the demo found. */
+/** The results of the IronRSM part. */
 interface Findings {
   readonly requestsAnswered: number;
   readonly outcomesUnknown: number;
   readonly lost: number;
   readonly contradictions: number;
-  /**
-   * Whether everything that clients were told fits one order of their requests; `unknown` where that took too long to
-   * find out.
-   */
+  /** Whether the client history is linearizable, or `unknown` if the check reached a limit. */
   readonly history: HistoryVerdict['answer'];
   readonly gapMs: number;
   readonly bug: StruckBug;
 }
 
-/** Judges what all clients were told. */
+/** Checks the client history for linearizability. */
 const judge = (history: DemoLoad['history'], model: 'kv' | 'table', say: Say): HistoryVerdict['answer'] => {
   say('Checking that the history of all clients is linearizable.');
   const verdict = judgeRecorded(model, history, {
@@ -79,7 +76,7 @@ const judge = (history: DemoLoad['history'], model: 'kv' | 'table', say: Say): H
   return verdict.answer;
 };
 
-/** What every supervisor does, but without what the replica kept on disk. */
+/** Restarts a replica with an empty data directory, to show that the cluster rejects it. */
 const restartForgetful = async (cluster: ProcessCluster, node: NodeProcess, say: Say): Promise<void> => {
   say(`Restarting ${node.id} with an empty data directory. The cluster rejects it, because it has lost its state:`);
   const words = await cluster.startForgetful(node);
@@ -87,7 +84,7 @@ const restartForgetful = async (cluster: ProcessCluster, node: NodeProcess, say:
   say(`  ${words.trim()}`);
 };
 
-/** The same with its folder; then another replica ends, without which the one that came back must vote. */
+/** Restarts a replica with its data, and then kills another, so that every quorum needs the recovered replica. */
 const comeBack = async (cluster: ProcessCluster, node: NodeProcess, say: Say): Promise<void> => {
   const begunMs = performance.now();
   await cluster.restart(node);
@@ -106,7 +103,7 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
   await sleep(seconds * warmUpShare * 1000);
   const bug = await strikeBug(cluster, load, ledger, seconds * 250, say);
   const leader = await findLeader(cluster);
-  // What a killed process counted last is lost with it.
+  // Fetch the counters now, because a killed process cannot report them.
   await leader.stats();
   say(
     `${ledger.acknowledged} requests answered so far. Killing the leader, ${leader.id} (SIGKILL on process ${leader.pid}).`,
@@ -114,7 +111,7 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
   gaps.restart();
   await leader.end('SIGKILL');
   await restartForgetful(cluster, leader, say);
-  // An audit reads the journals of one life of each node.
+  // An audit reads the journals of only one incarnation per node.
   if (journal === undefined) await comeBack(cluster, leader, say);
   await sleep(seconds * 300);
   await load.stop();
@@ -139,7 +136,7 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
   };
 };
 
-/** Makes the folder of the journals, which belong to one cluster: a folder with anything in it is refused. */
+/** Creates the journal directory. It must be empty, so that the journals of different clusters do not mix. */
 const emptyFolder = (folder: string): void => {
   const problem = folderProblem(folder);
   if (problem !== undefined)
@@ -213,7 +210,7 @@ const runScript = async (flags: DemoFlags): Promise<void> => {
   clearTimeout(watchdog);
   const reports = await cluster.stop();
   const { violations: refused, ...totals } = totalsOf(reports.map((r) => r.stats));
-  // Each replica has its planted bug, and tells of it in the end; the one that came back has not met it again.
+  // The plant causes one expected violation per replica. The restarted replica does not trigger it again.
   const violations = refused - replicas;
   const failed = reports.filter(
     ({ exit, stats }) =>

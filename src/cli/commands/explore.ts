@@ -1,4 +1,4 @@
-/** `ironkeel explore`: all states of a model within bounds, breadth first, with every property judged. */
+/** `ironkeel explore`: visits every state of a bounded model breadth first, and checks its properties. */
 
 import { type Command, Option } from 'commander';
 import {
@@ -101,7 +101,7 @@ export const requestOf = async (name: string, entry: ExplorationEntry, flags: Mo
   };
 };
 
-/** The command that shows the same again. */
+/** The command that reproduces this search. */
 export const again = (model: string, request: ModelRequest, entry: ExplorationEntry, flags: ModelFlags): string => {
   const { size, bound, operations, hosts, property } = request;
   return [
@@ -264,7 +264,7 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
   conclude({ command: 'explore', exitCode: exitCodeOf(result), json: flags.json === true, fields });
 };
 
-/** What a number of each model means. */
+/** Lists the unit of `--size` or `--bound` for each model, for the help text. */
 const meanings = (explorations: Explorations, number: 'size' | 'bound'): string =>
   Object.entries(explorations)
     .flatMap(([name, { [number]: known }]) => (known === undefined ? [] : [`${name}: ${known.what}`]))

@@ -1,4 +1,4 @@
-/** `ironkeel keys`: the keys of a cluster's nodes, clients and administrators. */
+/** `ironkeel keys`: generates key pairs and gateway passwords. */
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
 import { passwordHash } from '../../gateway/users.js';

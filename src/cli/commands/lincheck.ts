@@ -1,4 +1,4 @@
-/** `ironkeel lincheck`: whether a recorded history is linearizable. */
+/** `ironkeel lincheck`: checks a recorded history for linearizability. */
 import type { Command } from 'commander';
 import { modelNames } from '../../checks/linearizability/index.js';
 import { fromFile } from '../../system/tools/input-file.js';

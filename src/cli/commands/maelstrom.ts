@@ -1,4 +1,4 @@
-/** `ironkeel maelstrom`: one node under Maelstrom, which starts it and speaks to it in JSON over standard streams. */
+/** `ironkeel maelstrom`: runs one node under Maelstrom, which exchanges JSON with it over stdin and stdout. */
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -15,7 +15,7 @@ import { violationWords } from '../output/violation-words.js';
 import { systemNamed } from '../systems/systems.js';
 import { contextOf, toolsOf } from '../tool-context.js';
 
-/** Within Maelstrom's own time limit for a request. */
+/** Shorter than Maelstrom's own request timeout. */
 const timeoutMs = 4_000;
 
 const log = (line: string): void => {

@@ -1,4 +1,4 @@
-/** `ironkeel member`: adds, removes and replaces members of a cluster that runs. */
+/** `ironkeel member`: adds, removes and replaces members of a running cluster. */
 
 import type { Command } from 'commander';
 import { baseVersion } from '../../refinement/versions.js';
@@ -27,7 +27,7 @@ import {
 import { askGroups, groupToChange } from './member/groups.js';
 import { awaitServing } from './member/readiness.js';
 
-/** A cluster, who belongs to it, and who changes that. */
+/** A cluster, its current membership, and the admin commands that change it. */
 interface Office extends LoadedCluster, Membership {
   readonly group: string | undefined;
 }
@@ -45,7 +45,7 @@ const openOffice = async (loaded: LoadedCluster, flags: AdminFlags, group?: stri
 
 type Node = LoadedCluster['config']['nodes'][number];
 
-/** The node that a word means: by its id, or by its address, which may have left the file. */
+/** Finds a node by ID or address. A member's address works even if the configuration no longer lists it. */
 const nodeNamed = ({ config, told }: Office, word: string): Pick<Node, 'id' | 'address'> | undefined => {
   const node = config.nodes.find(({ id, address }) => id === word || address === word);
   const unnamed = [...told.members, ...told.awaited].find((address) => address === word);
@@ -58,7 +58,7 @@ const idOf = ({ config }: LoadedCluster, address: EndPoint): string =>
 const listed = (office: Office, addresses: readonly EndPoint[]): string =>
   addresses.map((address) => idOf(office, address)).join(', ');
 
-/** The sentence for an objection; `goes` and `comes` are the operator's words for who does. */
+/** The error message for an objection. `goes` and `comes` are the nodes to remove and add, as the operator typed. */
 const objectionWords = (
   office: Office,
   why: Objection,
@@ -102,7 +102,7 @@ const assertCanJoin = async (office: Office, address: EndPoint, remove: EndPoint
     );
 };
 
-/** What to order so that `goes` goes and `comes` comes. Throws where something speaks against it. */
+/** Builds the change that removes `goes` and adds `comes`. Throws a `UsageError` if it is not allowed. */
 const wantedOf = async (office: Office, file: string, goes?: string, comes?: string): Promise<MemberChange> => {
   const { config, told } = office;
   const remove = goes === undefined ? null : nodeNamed(office, goes)?.address;
@@ -111,7 +111,7 @@ const wantedOf = async (office: Office, file: string, goes?: string, comes?: str
   if (address === undefined)
     throw new UsageError(`The node "${comes}" is not in ${file}. Add it under "nodes", with "joined: true".`);
   const add = address && { address, key: config.keys?.members.get(address) ?? '' };
-  // In its own place a node comes back by itself.
+  // Replacing a node with itself is rejected, because a member rejoins without an admin command.
   const isOwnPlace = remove !== null && remove === address && told.members.includes(remove);
   const why = isOwnPlace ? 'known' : objectionTo(told, { add, remove });
   if (why !== undefined) throw new UsageError(objectionWords(office, why, remove, goes, comes));

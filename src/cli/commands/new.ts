@@ -37,10 +37,10 @@ const templateHelp = Object.entries(templates)
   .map(([name, { summary }]) => `${name}: ${summary}`)
   .join('; ');
 
-/** Files that packing leaves out, or reads as its own, have another name in the template. */
+/** npm omits or interprets these files when it packs, so the template stores them under other names. */
 const nameInProject: Readonly<Record<string, string>> = { gitignore: '.gitignore' };
 
-/** What npm and a cluster's file both take as a name. */
+/** Whether `name` is valid both as an npm package name and as a cluster name. */
 const isName = (name: string): boolean => /^[a-z0-9][a-z0-9._-]{0,63}$/.test(name);
 
 const manifest = (name: string, ironkeel: string, system: string): string => {

@@ -1,4 +1,4 @@
-/** `ironkeel parameter`: changes what the nodes of a cluster agree on, while it runs. */
+/** `ironkeel parameter`: lists and changes the cluster-wide parameters of a running cluster. */
 
 import type { Command } from 'commander';
 import { parameterMistakes } from '../../spec/constants.js';
@@ -31,7 +31,7 @@ const ask = async (loaded: LoadedCluster, flags: AdminFlags): Promise<Agreed> =>
   return { ...loaded, office, told, now: told.parameters ?? {} };
 };
 
-/** With what the cluster began, as its file has it. */
+/** A parameter's initial value: the configured one, or else its default. */
 const inFile = ({ config, system }: LoadedCluster, name: string): number | undefined =>
   config.parameters[name] ?? system.parameters[name]?.[0];
 
@@ -45,7 +45,7 @@ const show = (agreed: Agreed, flags: AdminFlags, exitCode: ExitCode = exitCodes.
   conclude({ command: 'parameter', exitCode, json, fields: { configuration, parameters: rows } });
 };
 
-/** The value that `text` is for the parameter; every reason against it is a `UsageError`, before anybody is asked. */
+/** Parses a new value before any node is contacted. Throws a `UsageError` if it is invalid or cannot be set. */
 const valueFor = ({ system }: LoadedCluster, name: string, text: string): number => {
   const value = /^\d+$/.test(text) ? Number(text) : text;
   const mistakes = parameterMistakes(system.parameters, { [name]: value });

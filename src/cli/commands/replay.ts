@@ -1,4 +1,4 @@
-/** `ironkeel replay`: a counterexample once more, from its file or from its seed. */
+/** `ironkeel replay`: reproduces a violation from a counterexample, a node trace or a seed. */
 import type { Command } from 'commander';
 import { isCounterexample } from '../../checks/counterexamples/counterexample.js';
 import { allFaultNames } from '../../checks/simulator/faults/faults.js';
@@ -125,7 +125,7 @@ export const registerReplay = (program: Command): void => {
     .option('--system <module>', systemHelp)
     .option('--json', 'print one JSON object as the last line')
     .action(async (what: string, flags: ReplayFlags) => {
-      // A file that was saved is no module.
+      // A path such as ./run.json would pass for a module, so check the extension first.
       if (what.endsWith('.json') || (!systemNames().includes(what) && moduleOf(what) === undefined))
         return replayFile(what, flags);
       if (flags.seed === undefined) throw new UsageError(`replay ${what} needs --seed.`);

@@ -1,10 +1,10 @@
-/** The flag `--run`: who acts in a node. */
+/** The flag `--run`, which selects whether a node runs the host code or the protocol. */
 import type { Runner } from '../../system/define-system.js';
 import { UsageError } from '../../system/tools/outcome.js';
 
 export const runHelp = 'what drives a node: its host code (host), or the protocol alone (protocol)';
 
-/** What the flag says; by default host code. */
+/** Parses `--run`. */
 export const runnerOf = (text = 'host'): Runner => {
   if (text === 'host' || text === 'protocol') return text;
   throw new UsageError(`--run takes host or protocol, not "${text}".`);

@@ -1,4 +1,4 @@
-/** `ironkeel scenario`: acts out the stories of a system, and says where one is not what its file tells. */
+/** `ironkeel scenario`: runs scenario files, and compares their output with the recorded output. */
 import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { normalScenario, ScenarioFault } from '../../checks/scenarios/script.js';
@@ -15,7 +15,7 @@ interface ScenarioFlags {
   readonly json: boolean | undefined;
 }
 
-/** The first line that differs, from 1, as the file has it and as it is; none where all are the same. */
+/** The first line that differs, with its 1-based number, expected text (`written`) and actual text (`told`). */
 const firstDifference = (file: string, told: string) => {
   const [written, lines] = [file.split('\n'), told.split('\n')];
   const at = Array.from({ length: Math.max(written.length, lines.length) }).findIndex(

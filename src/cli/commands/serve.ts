@@ -74,10 +74,10 @@ export interface ServeFlags extends GatewayFlags, EtcdFlags {
   readonly logLevel: string;
 }
 
-/** After which a command of a client of Redis is answered with an error where the store did not answer. */
+/** The default of `--resp-timeout`, after which an unanswered Redis command fails. */
 const respTimeoutMsDefault = 30_000;
 
-/** The check level of the flag `--check`. */
+/** Parses `--check`. */
 export const checkLevelOf = (text: string): CheckLevel => {
   if (text === 'inline' || text === 'off') return text;
   throw new UsageError(`--check takes inline or off, not "${text}".`);
@@ -138,7 +138,7 @@ const processOwner = (flags: ServeFlags): NodeOwner => {
   };
 };
 
-/** A node's life, from its socket's opening to its exit code. */
+/** Manages a node's life cycle, from opening its ports to its exit code. */
 class NodeLife {
   readonly #log: Log;
   readonly #owner: NodeOwner;
@@ -164,7 +164,7 @@ class NodeLife {
     this.#runner = runner;
   }
 
-  /** Serves until the end; the exit code. */
+  /** Serves until the node stops, and returns the exit code. */
   async run(described: LoadedCluster): Promise<ExitCode> {
     const loaded = asNode(described, this.#flags, ({ what, source, message }) =>
       this.#log('warn', 'key', { message, what, source }),
@@ -213,7 +213,7 @@ class NodeLife {
         objection: () => takingPart.objection(forget === true),
         onBirth: (taken) => {
           takingPart.enter(taken);
-          // The host is there once this call has ended.
+          // Deferred, because the host starts only after this callback returns.
           setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
         },
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
@@ -322,7 +322,7 @@ class NodeLife {
     };
   }
 
-  /** The node takes part. */
+  /** Opens the gateways and reports readiness, once the node has joined its cluster. */
   async #ready({ config, system }: LoadedCluster, node: ClusterNode, taken: TakenPart, port?: RespPort): Promise<void> {
     if (port !== undefined) await this.#openGateway(port);
     const served = this.#node && (await this.#etcd?.serve(this.#node));
@@ -347,7 +347,7 @@ class NodeLife {
     if (this.#node !== undefined) this.#owner.onReady(this.#node, node);
   }
 
-  /** The cluster's file says how it began; the nodes may have agreed on something else since. */
+  /** Logs the parameters that were changed at run time, and so differ from the configuration file. */
   #compareParameters({ config, system }: LoadedCluster, now: Readonly<Record<string, number>>): void {
     const inFile = (name: string): number | undefined => config.parameters[name] ?? system.parameters[name]?.[0];
     const changed = Object.keys(now).filter((name) => now[name] !== inFile(name));
@@ -357,7 +357,7 @@ class NodeLife {
     this.#log('info', 'parameters', { message, ...now });
   }
 
-  /** A violation is the worst moment to learn that its trace cannot be saved. */
+  /** Checks `--trace-dir` at startup. Otherwise a bad directory would be noticed only when a trace is lost. */
   #assertTraces(): void {
     const { traceDir } = this.#flags;
     const problem = this.#check === 'off' ? undefined : folderProblem(traceDir);
@@ -400,23 +400,23 @@ class NodeLife {
       this.#tell(what, violation, step, this.#saved(step, trace));
     }
     if (goesOn) return;
-    // A disk that fails is no bug of the node.
+    // A disk failure is not a bug in the host code, so it has a different exit code.
     this.#finish(violation.code === 'JOURNAL_NOT_WRITTEN' ? exitCodes.internal : exitCodes.violation);
   }
 
-  /** What the node needs besides its host is not to be had. */
+  /** Stops the node if it cannot become ready, for example because a gateway fails to open. */
   readonly #failed = (error: unknown): void => {
     this.#excluded(error instanceof Error ? error.message : String(error));
   };
 
-  /** The node has forgotten, or differs: it cannot take part, and ends. */
+  /** Logs why the node cannot serve, such as lost state or mismatched settings, and stops it. */
   #excluded(message: string): void {
     this.#log('error', 'excluded', { message });
     this.#node?.halt();
     this.#finish(reportsResourceFault(message) ? exitCodes.internal : exitCodes.usage);
   }
 
-  /** Saves a trace; the path, or why there is none: a node that cannot write still ends as its judge says. */
+  /** Saves a trace, and returns its path or why there is none. A failed write must not mask the violation. */
   #saved(step: number, trace: RefusedStep['trace']): string {
     const path = join(this.#flags.traceDir, `ironkeel-${this.#flags.node}-step-${step}.trace.json`);
     try {
@@ -429,7 +429,7 @@ class NodeLife {
     }
   }
 
-  /** Stops once what was taken is answered; at once where somebody says so again. */
+  /** Stops the node after it has answered its accepted requests. A second call stops it at once. */
   #drain(why: string): void {
     const node = this.#node;
     if (node === undefined || this.#ending) return;
@@ -508,7 +508,7 @@ export const prepareNode = async (flags: ServeFlags): Promise<PreparedNode> => {
   if (flags.metrics !== undefined) metricsAddress(flags.metrics);
   const loaded = await clusterToServe(flags.config, flags.inMemory === true);
   const runner = loaded.system.hosted ? runnerOf(flags.run) : 'protocol';
-  // The judge would run the same protocol beside it.
+  // The judge would only compare the protocol with itself.
   const check = runner === 'protocol' ? 'off' : level;
   if (flags.inMemory === true && flags.dataDir !== undefined)
     throw new UsageError('--in-memory cannot be combined with --data-dir.');

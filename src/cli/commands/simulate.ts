@@ -1,4 +1,4 @@
-/** `ironkeel simulate`: seeded clusters of real host code, with every check on every step. */
+/** `ironkeel simulate`: runs real host code in seeded, simulated clusters, and checks every step. */
 import type { Command } from 'commander';
 import {
   CampaignFailure,
@@ -42,19 +42,19 @@ import {
 
 /** The flags of `simulate`. */
 export interface SimulateFlags extends CampaignFlags {
-  /** Whose steps are taken. */
+  /** `host` or `protocol`. */
   readonly run?: string | undefined;
   readonly plant: string | undefined;
   readonly application?: string | undefined;
   readonly out: string | undefined;
-  /** Whether the counterexample in `out` is made small; it is unless told otherwise. */
+  /** Whether to shrink the counterexample. By default true. */
   readonly shrink?: boolean | undefined;
-  /** Seconds of processor time for that. */
+  /** The CPU time limit for shrinking, in seconds. */
   readonly shrinkLimit?: number | undefined;
   readonly json: boolean | undefined;
 }
 
-/** The command that shows the same violation again. */
+/** The command that reproduces a run. */
 export const replayCommand = (
   system: string,
   { plant, application, run: runner }: Pick<SimulateFlags, 'plant' | 'application' | 'run'>,
@@ -70,12 +70,12 @@ export const replayCommand = (
 
 /** The exit code of a campaign that was asked for `runs` seeds. */
 export const exitCodeOf = (result: CampaignResult, runs: number): ExitCode => {
-  // A check that threw has not passed anything, and has not found anything either.
+  // The checker itself threw, so the result is neither a pass nor a violation.
   if (result.found.some((found) => found.check === 'JUDGE')) return exitCodes.internal;
   if (result.found.length > 0) return exitCodes.violation;
   const undecided = result.differing.length > 0 || result.undecided.length > 0 || result.untried.length > 0;
   if (!result.complete || undecided || result.inconclusive !== undefined) return exitCodes.inconclusive;
-  // One run cannot reach everything; a campaign that did not has shown less than it seems.
+  // A single run cannot reach every goal, but a campaign that misses one has a gap in its coverage.
   return runs > 1 && result.unreached.length > 0 ? exitCodes.inconclusive : exitCodes.ok;
 };
 
@@ -84,7 +84,7 @@ const counts = (record: Readonly<Record<string, number>>): string =>
     .map(([name, count]) => `${name} ${count}`)
     .join(', ');
 
-/** What keeps a campaign without a violation from being green, and what to do about it. */
+/** The reasons why a campaign without a violation is inconclusive, with advice. */
 const doubts = ({ undecided, untried, complete, givenUpIn, runs, unreached }: CampaignResult): readonly string[] => [
   ...undecided.map(({ seed, why }) => `inconclusive in seed ${seed}: ${why}`),
   ...untried.map((why) => `inconclusive: ${why}`),
@@ -187,7 +187,7 @@ const campaignOf = (
   };
 };
 
-/** Concludes the command where the campaign shows nothing: that is neither a violation nor none. */
+/** Awaits a campaign. If the campaign itself fails, reports an internal error and returns `undefined`. */
 const orFailure = async (
   command: string,
   { json }: SimulateFlags,
@@ -225,7 +225,7 @@ export const planSimulation = async (system: string, flags: SimulateFlags) => {
   return { named, simulation, seed, options };
 };
 
-/** Runs a campaign and concludes the command; also what `replay` does with a seed. */
+/** Runs a campaign, prints its report and sets the exit code. `replay --seed` also uses it. */
 export const runSimulation = async (command: string, system: string, flags: SimulateFlags): Promise<void> => {
   const { named, simulation, seed, options } = await planSimulation(system, flags);
   const result = await orFailure(command, flags, runCampaign(named, simulation, options, flags.jobs));

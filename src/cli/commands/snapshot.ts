@@ -1,7 +1,4 @@
-/**
- * `ironkeel snapshot`: saves a node or a whole cluster as snapshot files, and begins new clusters from such files
- * (docs/guides/backup-and-restore.md).
- */
+/** `ironkeel snapshot`: backs up a node or a cluster, and restores a new one (docs/guides/backup-and-restore.md). */
 import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
 import { E } from '../../spec/prelude.js';
@@ -38,10 +35,10 @@ interface RestoreFlags extends Flags {
   readonly system?: string;
 }
 
-/** Loaded when it is used: a node that runs needs none of it. */
+/** Loads the snapshot code on demand. */
 const door = () => import('../../system/snapshots/snapshots.js');
 
-/** What was to be had; its `Left` is a `UsageError` that says first what was not done. */
+/** Unwraps a result, or throws a `UsageError` such as "Nothing was saved: ...". */
 const orNot = <A>(done: string, result: E.Either<string, A>): A => {
   if (E.isLeft(result)) throw new UsageError(`Nothing was ${done}: ${result.left}.`);
   return result.right;

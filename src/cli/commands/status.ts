@@ -1,4 +1,4 @@
-/** `ironkeel status`: asks every node of a cluster how it is. */
+/** `ironkeel status`: shows the status of every node in a cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
@@ -14,7 +14,7 @@ import { groupTable } from './status/group-table.js';
 import { type NodeRow, nodeTable } from './status/node-table.js';
 import { serviceWords } from './status/service-words.js';
 
-/** How long answers are waited for where nobody says. */
+/** The default of `--timeout`. */
 export const statusTimeoutMsDefault = 1000;
 
 /** The flags of the command. */
@@ -29,7 +29,7 @@ export interface StatusFlags {
 }
 
 interface Row extends NodeRow {
-  /** Since when and why its protocol acts in the place of its host code, if it does. */
+  /** When and why the protocol took over from the host code, if it has. */
   readonly understudy: { readonly since: string; readonly code: string; readonly rule: string } | undefined;
 }
 
@@ -46,13 +46,13 @@ const understudyWords = ({ view, understudy: u }: Row): string =>
     : `On ${view.id}, the protocol took over at ${u.since}: the host code broke the rule "${u.rule}" (${u.code}).\n`;
 
 /**
- * A minority may be cut off: what it says is no news of the cluster. Nor is what a node says that answers, and decides
- * nothing until it is let in.
+ * Requires replies from a majority, because a minority may be partitioned and stale. Nodes that must rejoin do not
+ * count, because they cannot vote.
  */
 const statusByMajority = (nodes: ClusterStatus['nodes']): Required<Pick<ClusterStatus, 'exitCode' | 'problems'>> => {
   const answered = nodes.filter((fields) => fields !== undefined).length;
   const outside = nodes.filter((fields) => fields?.belongs === false).length;
-  // Of nodes whose members change the last ones to know say how many there are.
+  // The membership may have changed, so take the cluster size from the newest configuration.
   const told = nodes.filter((fields) => fields !== undefined);
   const [last] = told.sort((a, b) => (b.configuration ?? 0) - (a.configuration ?? 0));
   const isMajority = answered - outside > (last?.members ?? nodes.length) / 2;

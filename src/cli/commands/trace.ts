@@ -1,4 +1,4 @@
-/** `ironkeel trace`: counterexamples in the formats of other tools, and as a page to look at. */
+/** `ironkeel trace`: exports a counterexample for other tools, or as an HTML page. */
 import { type Command, Option } from 'commander';
 import { isCounterexample } from '../../checks/counterexamples/counterexample.js';
 import { htmlOf } from '../../checks/counterexamples/export/html.js';

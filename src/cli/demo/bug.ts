@@ -1,24 +1,24 @@
-/** A bug in the host code of every replica, and what it costs. */
+/** Triggers a host bug in every replica of the demo, and measures its effect on throughput. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ledger } from '../../harness/ledger.js';
 import type { LogLine } from '../../harness/processes/node-process.js';
 import type { ProcessCluster } from '../../harness/processes/process-cluster.js';
 import type { DemoLoad } from '../../replication/tools/demo-load.js';
 
-/** It shows with the first request that is longer than those of the demo's clients. */
+/** This bug affects only requests that are longer than those of the demo's regular load. */
 export const demoPlant = 'ironrsm/R59';
 
 /** A request for this key triggers the bug. */
 export const longKey = 'a counter with a longer name than the others have';
 
-/** All replicas execute the request soon after its client was answered, unless they are very busy. */
+/** How long to wait for every replica to log the violation. A busy replica may execute the request late. */
 const waitMsMax = 10_000;
 
-/** What the bug cost. */
+/** The effect of the bug. */
 export interface StruckBug {
-  /** Replicas whose protocol went on in the place of their host code. */
+  /** The number of replicas on which the protocol took over from the host code. */
   readonly understudies: number;
-  /** Requests answered in a second, before and after. */
+  /** The throughput before and after the bug was triggered. */
   readonly requestsPerSecondBefore: number;
   readonly requestsPerSecondAfter: number;
 }
@@ -29,7 +29,7 @@ const rateOver = async (ledger: Ledger, ms: number): Promise<number> => {
   return Math.round(((ledger.acknowledged - answered) * 1000) / (performance.now() - begunMs));
 };
 
-/** Lets the bug show under load, and measures for `ms` before and after it. */
+/** Triggers the bug under load, and measures the throughput for `ms` before and after. */
 export const strikeBug = async (
   cluster: ProcessCluster,
   load: DemoLoad,

@@ -14,7 +14,7 @@ import { openMonitor } from '../tool-context.js';
 import type { Partition } from './partition-hook.js';
 import { type LoadClient, SteadyLoad } from './steady-load.js';
 
-/** A button, and what it does. */
+/** A button and its handler. */
 export interface Action extends Control {
   run(): Promise<ActionResult>;
 }

@@ -1,20 +1,20 @@
 /**
- * Datagrams as messages of Maelstrom, the workbench for distributed systems of Jepsen's makers: whatever sockets of
- * this process send goes to its standard output, and Maelstrom's network decides what becomes of it.
+ * Tunnels datagrams through Maelstrom, Jepsen's workbench for distributed systems. Datagrams for other nodes go to
+ * stdout as messages, so Maelstrom's network controls their delivery.
  */
 import type * as dgram from 'node:dgram';
 import { SimulatedNetwork } from '../../checks/simulator/simulated-network.js';
 import { addressOf, type EndPoint, endPoint, parseEndPoint, portOf } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 
-/** A message of Maelstrom's protocol, one a line. */
+/** A message of Maelstrom's protocol, sent as one line of JSON. */
 export interface MaelstromMessage {
   readonly src: string;
   readonly dest: string;
   readonly body: Readonly<Record<string, unknown>> & { readonly type: string };
 }
 
-/** Where the node with this place in the cluster is, as sockets see it. */
+/** The simulated address of the node with index `place`. */
 export const addressAt = (place: number): EndPoint => endPoint(`127.0.1.${place + 1}:7000`);
 
 const datagramType = 'datagram';
@@ -24,13 +24,13 @@ export class MaelstromNetwork {
   readonly #network: SimulatedNetwork;
   readonly #own: string;
 
-  /** `nodes` by place; `me` is one of them. What is sent to this node itself never leaves it. */
+  /** `nodes` lists all node IDs in order, including `me`. Datagrams for this node are delivered locally. */
   constructor(nodes: readonly string[], me: string, send: (message: MaelstromMessage) => void) {
     const here = addressOf(addressAt(nodes.indexOf(me)));
     this.#own = here;
     this.#network = new SimulatedNetwork(({ source, target, bytes }) => {
       const dest = nodes.findIndex((_, place) => addressOf(addressAt(place)) === addressOf(target));
-      // A client's socket is bound to the loopback address that all nodes have.
+      // A client's socket has the same loopback address on every node. Use this node's, so that replies reach it.
       const from = `${here}:${portOf(source)}`;
       if (addressOf(target) === here) setImmediate(() => this.#arrives(from, String(portOf(target)), bytes));
       else if (dest >= 0) {
@@ -45,12 +45,12 @@ export class MaelstromNetwork {
     });
   }
 
-  /** What a transport takes as `dgram`. */
+  /** The replacement for `node:dgram` to pass to a transport. */
   get dgram(): typeof dgram {
     return this.#network.dgram;
   }
 
-  /** Takes a message of another node; false for one that carries no datagram. */
+  /** Delivers a datagram from another node. Returns false if the message is of another type. */
   takes({ body }: MaelstromMessage): boolean {
     const { type, from, to, bytes } = body;
     if (type !== datagramType) return false;

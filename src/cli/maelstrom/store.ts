@@ -1,14 +1,14 @@
-/** The workload lin-kv of Maelstrom: registers by key, read, written, and written where they hold what is expected. */
+/** Maelstrom's lin-kv workload: read, write and compare-and-set on keyed registers. */
 import { E } from '../../spec/prelude.js';
 
-/** What both stores are asked. Keys and values are JSON texts; `Left` is why there is no answer. */
+/** The store operations that the workload needs. Keys and values are JSON text. */
 export interface TextStore {
   get(key: string): Promise<E.Either<StoreFailure, string | null>>;
   set(key: string, value: string): Promise<E.Either<StoreFailure, unknown>>;
   compareAndSet(key: string, old: string | null, value: string): Promise<E.Either<StoreFailure, boolean>>;
 }
 
-/** `known`: whether the request was executed, or may be. */
+/** A failed request. `known` says whether it was executed. */
 export interface StoreFailure {
   readonly message: string;
   readonly known?: 'unknown' | 'not executed' | 'executed';
@@ -16,7 +16,7 @@ export interface StoreFailure {
 
 type Body = Readonly<Record<string, unknown>>;
 
-/** Maelstrom's numbers for errors: after the first the outcome is open, after the others nothing was changed. */
+/** Maelstrom's error codes. After `timeout` the outcome is unknown. The others mean that nothing changed. */
 const codes = { timeout: 0, notSupported: 10, unavailable: 11, malformed: 12, noKey: 20, otherValue: 22 } as const;
 
 const error = (code: keyof typeof codes, text: string): Body => ({ type: 'error', code: codes[code], text });
@@ -24,7 +24,7 @@ const error = (code: keyof typeof codes, text: string): Body => ({ type: 'error'
 const failed = ({ message, known }: StoreFailure): Body =>
   error(known === 'not executed' ? 'unavailable' : 'timeout', message);
 
-/** The body of the reply to a request of the workload. */
+/** Executes a request, and returns the body of its reply. */
 export const answerTo = async (store: TextStore, { type, key, value, from, to, ...more }: Body): Promise<Body> => {
   if (key === undefined) return error('malformed', 'the request has no key');
   const name = JSON.stringify(key);
@@ -53,7 +53,7 @@ export const answerTo = async (store: TextStore, { type, key, value, from, to, .
   }
 };
 
-/** Nothing was changed: either there is another value, or none. */
+/** Reads the key after a failed compare-and-set, to distinguish a missing key from a different value. */
 const whyNot = async (store: TextStore, name: string): Promise<Body> => {
   const got = await store.get(name);
   if (E.isRight(got) && got.right === null) return error('noKey', 'there is no such key');

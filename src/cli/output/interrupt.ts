@@ -1,19 +1,19 @@
-/** Ctrl-C: ends a command with exit code 130, unless it has its own way to stop. */
+/** Ctrl-C exits with 130, unless the command installs its own handler. */
 import { exitCodes } from '../../system/tools/outcome.js';
 
 let handler = (): void => {
   process.exit(exitCodes.interrupted);
 };
 
-/** Replaces what Ctrl-C does. */
+/** Replaces the Ctrl-C handler. */
 export const onInterrupt = (own: () => void): void => {
   handler = own;
 };
 
 /** Called once, before the command runs. */
 export const listenForInterrupts = (): void => {
-  // The executable file has one for the time of loading. It goes only once this one is there: a signal that came while
-  // there is none, or that waits for the event loop when the last one goes, would be lost.
+  // The executable installs a listener for use during loading. Remove it only after adding this one, because removing
+  // the last listener would lose a signal that is waiting for the event loop.
   const early = process.listeners('SIGINT');
   process.on('SIGINT', () => handler());
   for (const listener of early) process.off('SIGINT', listener);

@@ -1,20 +1,18 @@
 /** Line plots for documents and reports, as SVG. */
 
-/** An axis. */
 export interface Axis {
-  /** With its unit. */
+  /** Includes the unit. */
   readonly label: string;
-  /** Whether equal ratios, and not equal differences, are equally far apart; every value must be above 0 then. */
+  /** Whether the scale is logarithmic. All values must then be positive. */
   readonly log?: boolean;
 }
 
-/** Points that belong together, joined by a line in their order. */
+/** One line of a plot, which connects its points in order. */
 export interface Series {
   readonly name: string;
   readonly points: readonly (readonly [x: number, y: number])[];
 }
 
-/** A plot. */
 export interface Plot {
   readonly title: string;
   readonly x: Axis;
@@ -25,19 +23,19 @@ export interface Plot {
 const [width, height] = [640, 400];
 const [left, right, top, bottom] = [64, 24, 56, 48];
 
-/** Colours that people who see few of them can tell apart (Okabe and Ito, 2008). */
+/** A colorblind-safe palette (Okabe and Ito, 2008). */
 const colours = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9'];
 
 const escaped = (text: string): string =>
   text.replace(/[&<>"]/g, (c) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;' })[c] ?? '&quot;');
 
-/** 1, 2 or 5 times a power of ten, at least `least`. */
+/** Rounds `least` up to 1, 2 or 5 times a power of ten. */
 const roundStep = (least: number): number => {
   const power = 10 ** Math.floor(Math.log10(least));
   return power * ([1, 2, 5].find((factor) => factor * power >= least * 0.999) ?? 10);
 };
 
-/** Where the axis has numbers; the first and the last are its ends. */
+/** The tick values of an axis. The first and the last are its ends. */
 const marksFor = (values: readonly number[], { log = false }: Axis): readonly number[] => {
   const [low, high] = [Math.min(...values), Math.max(...values)];
   if (!log) {
@@ -47,27 +45,27 @@ const marksFor = (values: readonly number[], { log = false }: Axis): readonly nu
   const powers: number[] = [];
   for (let exponent = Math.floor(Math.log10(low)); exponent <= Math.ceil(Math.log10(high)); exponent++)
     powers.push(10 ** exponent);
-  // Some, not only powers of ten, where the values lie close together.
+  // A narrow range has too few powers of ten, so add ticks between them.
   const marks = powers.length > 3 ? powers : powers.flatMap((power) => [power, 2 * power, 5 * power]);
   const first = marks.findLastIndex((mark) => mark <= low * 1.001);
   const last = marks.findIndex((mark) => mark >= high * 0.999);
   return marks.slice(first, Math.max(last, first + 1) + 1);
 };
 
-/** 1200000 as 1.2 M. */
+/** Abbreviates a number, such as 1200000 to 1.2 M. */
 const short = (n: number): string => {
   const [unit, sign] = n >= 1e6 ? [1e6, ' M'] : n >= 1e4 ? [1e3, ' k'] : [1, ''];
   return `${Number((n / unit).toPrecision(3))}${sign}`;
 };
 
-/** Where values lie between `from` and `to`. */
+/** Returns a function that maps axis values to coordinates between `from` and `to`. */
 const scaleFor = (marks: readonly number[], { log = false }: Axis, from: number, to: number) => {
   const place = log ? Math.log10 : (n: number): number => n;
   const [low, high] = [place(marks[0] as number), place(marks.at(-1) as number)];
   return (n: number): number => Number((from + ((place(n) - low) / (high - low)) * (to - from)).toFixed(1));
 };
 
-/** The plot as a document of its own, 640 by 400. Throws where it has no points. */
+/** Renders a standalone SVG document of 640 by 400. Throws if the plot has no points. */
 export const svgOf = ({ title, x, y, series }: Plot): string => {
   const points = series.flatMap((one) => one.points);
   if (points.length === 0) throw new Error('a plot needs at least one point');

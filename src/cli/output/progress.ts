@@ -6,7 +6,7 @@ export interface Share {
   readonly total: number;
 }
 
-/** Where the line goes. */
+/** The stream for the progress line. */
 export interface ProgressOutput {
   readonly isTTY?: boolean;
   write(text: string): unknown;

@@ -1,6 +1,6 @@
 /**
- * The planted bugs of every system, found by the place of their file: no host and no protocol is loaded with them,
- * since a plant must be known before these are.
+ * Finds each system's plants by file location. It must not load host or protocol code, because patches have to be
+ * registered before that code is loaded.
  */
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -16,17 +16,17 @@ import { UsageError } from '../../system/tools/outcome.js';
 import { splitModelName, unpinned } from '../systems/model-names.js';
 import { moduleOf } from '../systems/systems.js';
 
-/** What a system's file of planted bugs exports. */
+/** The exports of a system's plants file. */
 interface PlantsOfSystem {
   readonly plants?: readonly Plant[];
-  /** By the model that must find them. */
+  /** Keyed by the model that must catch them. */
   readonly explorationPlants?: Readonly<Record<string, readonly ExplorationPlant[]>>;
 }
 
 const folder = new URL('../../../systems/', import.meta.url);
 const systems = readdirSync(folder);
 
-/** The file of planted bugs in the folder of a system whose files have this ending. */
+/** Finds the plants file with this extension in a system's directory. */
 const fileIn = (system: URL, extension: string): URL | undefined =>
   [`plants${extension}`, `checks/plants/plants${extension}`]
     .map((name) => new URL(name, system))
@@ -49,7 +49,7 @@ const plantsOfDeployed = async (module: string): Promise<PlantsOfSystem> => {
   return { plants: all.filter(({ needs }) => needs.every((word) => words.has(word))) };
 };
 
-/** Those beside a module of the user's. Their patches name files as seen from there. */
+/** Loads the plants next to a user module, and resolves the paths in their patches relative to that module. */
 const plantsBeside = async (module: string): Promise<PlantsOfSystem> => {
   if (isDeployed(module)) return plantsOfDeployed(module);
   const system = moduleUrl(module);
@@ -68,12 +68,12 @@ const plantsBeside = async (module: string): Promise<PlantsOfSystem> => {
   };
 };
 
-/** By system. */
+/** The plants of the built-in systems, by system name. */
 export const plants: Readonly<Record<string, readonly Plant[]>> = Object.fromEntries(
   found.flatMap(({ plants: planted }, i) => (planted === undefined ? [] : [[systems[i] as string, planted]])),
 );
 
-/** Those in protocols, for the explorer, by the full name of the model. Their names are `explore/MODEL/ID`. */
+/** Protocol plants for the model checker, by the model's full name. Their names are `explore/MODEL/ID`. */
 export const explorationPlants: Readonly<Record<string, readonly ExplorationPlant[]>> = Object.fromEntries([
   ['birth', birthPlants],
   ...found.flatMap(({ explorationPlants: byModel = {} }, i) =>
@@ -96,14 +96,14 @@ const explorationPlantsOf = async (name: string): Promise<readonly ExplorationPl
 export const explorationPlantNamed = async (model: string, id: string): Promise<ExplorationPlant | undefined> =>
   (await explorationPlantsOf(unpinned(model)))?.find((plant) => plant.id === id);
 
-/** Those of the system of that name, or in that module; `undefined` where it has none. */
+/** The plants of a system, given by name or module, or `undefined` if it has none. */
 export const plantsFor = async (system: string): Promise<readonly Plant[] | undefined> => {
   if (Object.hasOwn(plants, system)) return plants[system];
   const module = moduleOf(system);
   return module === undefined ? undefined : (await plantsBeside(module)).plants;
 };
 
-/** The system, or the kind and the model, and the id in a plant's name. A system may be the path of a module. */
+/** Splits a plant's name into its prefix and ID. It uses the last slash, because the prefix may be a path. */
 const partsOf = (name: string): readonly [string, string] => {
   const at = name.lastIndexOf('/');
   return [name.slice(0, at), name.slice(at + 1)];
@@ -116,8 +116,8 @@ export const plantNamed = async (name: string): Promise<Plant | undefined> => {
 };
 
 /**
- * The patches of `explore/MODEL/ID` or `SYSTEM/ID`; of a fault of a check, those of the bug that it is to miss too.
- * Throws where there is no such plant.
+ * The patches of `explore/MODEL/ID` or `SYSTEM/ID`. For a check fault, they include those of the bug that the broken
+ * check must miss. Throws if the plant does not exist.
  */
 export const patchesOf = async (name: string): Promise<readonly Patch[]> => {
   const [system, id] = partsOf(name);
@@ -141,7 +141,7 @@ const registry = new URL('../systems/systems.js', import.meta.url).href;
 
 const seedsName = 'plant-seeds.json';
 
-/** Where a system's seeds are, and which file a patch names. */
+/** Locates a system's seeds file and its patched files. */
 interface Places {
   readonly seedsFile: string;
   readonly pathOf: (patch: Patch) => string;

@@ -1,4 +1,4 @@
-/** The models that `ironkeel explore` knows: those of the systems, and classics. */
+/** The models available to `ironkeel explore`: those of the systems, of bootstrap, and of classic algorithms. */
 import type { ActionValue, ModelImport, StateModel } from '../../checks/explorer/index.js';
 import { type NetworkName, networks } from '../../protocol/network.js';
 import { ruleIncludes } from '../../refinement/renamed-rules.js';
@@ -84,7 +84,7 @@ const isExplored = (value: unknown): value is Explored =>
 const exploredIn = (module: string): Promise<Explored> =>
   exportOf(module, isExplored, 'model', 'export a model, or the system that has one');
 
-/** The file and the export that are the model `name`; `undefined` unless a module exports it as it is. */
+/** The file and export name of the model `name`, or `undefined` unless a module exports the model directly. */
 export const importOf = async (name: string): Promise<ModelImport | undefined> => {
   const module = (await meaningsOf(name)).length > 0 ? undefined : moduleOf(name);
   if (module === undefined) return undefined;
@@ -95,7 +95,7 @@ export const importOf = async (name: string): Promise<ModelImport | undefined> =
   return exported === undefined ? undefined : { from, name: exported };
 };
 
-/** What a module has to explore: a system's model, one that takes numbers (`entry`), or one as it is. */
+/** Loads a module's model. The module may export a system, a parameterized model (`entry`) or a plain model. */
 const explorationIn = async (module: string): Promise<ExplorationEntry> => {
   const explored = await exploredIn(module);
   if ('explorations' in explored) {
@@ -110,7 +110,7 @@ const explorationIn = async (module: string): Promise<ExplorationEntry> => {
   return entry({ size: one, bound: undefined, make: async () => explored });
 };
 
-/** The exploration of that name, or in that module; `undefined` where there is none. */
+/** Finds a model by name or module. Returns `undefined` if there is none. */
 export const explorationNamed = async (name: string): Promise<ExplorationEntry | undefined> => {
   const named = await modelWithFullName(await fullModelName(name));
   if (named !== undefined) return named;
@@ -124,14 +124,14 @@ const judging = (model: StateModel<never, ActionValue>, property: string): State
   return { ...model, properties: model.properties.filter(({ name }) => ruleIncludes(name, property)) };
 };
 
-/** Which model is explored. */
+/** The settings that select an instance of a model. */
 export interface ModelRequest {
   readonly size: number;
   readonly bound: number;
   readonly operations: number;
-  /** Host code instead of the protocol. */
+  /** Whether to explore the host code instead of the protocol. */
   readonly hosts: boolean;
-  /** Only properties whose names contain this text are judged; all for an empty one. */
+  /** Only properties whose names contain this text are checked. The empty string selects all. */
   readonly property: string;
   /** False leaves out the model's `noDeadlock` property. */
   readonly deadlock?: false;
@@ -139,7 +139,7 @@ export interface ModelRequest {
   readonly network?: NetworkName | undefined;
 }
 
-/** The model `name`; every thread of an exploration calls it, with a request in JSON. */
+/** Builds the model `name`. `request` is a `ModelRequest` as JSON, because worker threads also call this. */
 export const modelNamed = async (name: string, request: string): Promise<StateModel<never, ActionValue>> => {
   const known = await explorationNamed(name);
   if (known === undefined) throw new Error(`no model ${name}`);

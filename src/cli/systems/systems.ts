@@ -1,6 +1,6 @@
 /**
- * The systems that the command line knows, each loaded when it is used: Ironkeel's own, those of a command line of
- * one's own, and modules. With its neighbours and the planted bugs the only place under src/ that names them.
+ * The registry of systems, each loaded on demand: built-in systems, those that a custom command line adds, and modules.
+ * Other code under src/ should reach the systems through this directory.
  */
 import { isAbsolute } from 'node:path';
 import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
@@ -35,13 +35,13 @@ export const serviceEngine = 'ironrsm';
 /** The subjects of `ironkeel bench` that are short for a system. `bench judge` and `bench compare` measure these. */
 export const benchSubjects: Readonly<Record<string, string>> = { rsm: 'ironrsm', kv: 'ironkv' };
 
-/** Holds the modules of further systems, by name: so the threads and processes of a command know them too. */
+/** Added systems are kept in this environment variable, so that worker threads and child processes inherit them. */
 const variable = 'IRONKEEL_SYSTEMS';
 
 const further = (): Readonly<Record<string, string>> =>
   JSON.parse(process.env[variable] ?? '{}') as Readonly<Record<string, string>>;
 
-/** Makes further systems known, by the modules that export them. */
+/** Registers more systems by name, each with the URL of the module that exports it. */
 export const addSystems = (systems: Readonly<Record<string, URL>>): void => {
   const added = Object.entries(systems).map(([name, { href }]) => [name, href]);
   process.env[variable] = JSON.stringify({ ...further(), ...Object.fromEntries(added) });
@@ -50,10 +50,10 @@ export const addSystems = (systems: Readonly<Record<string, URL>>): void => {
 /** Whether `name` is one of Ironkeel's own systems. */
 export const isBuiltIn = (name: string): boolean => Object.hasOwn(own, name);
 
-/** Those that have a name. */
+/** The names of the built-in and added systems. */
 export const systemNames = (): readonly string[] => [...new Set([...Object.keys(own), ...Object.keys(further())])];
 
-/** The module that `name` means, seen from `folder`; `undefined` where it means none. */
+/** Resolves `name` to a module path from the directory `folder`. `undefined` for a built-in or unknown name. */
 export const moduleOf = (name: string, folder = process.cwd()): string | undefined => {
   if (Object.hasOwn(own, name)) return undefined;
   const module = further()[name] ?? name;
@@ -67,11 +67,11 @@ export const moduleOf = (name: string, folder = process.cwd()): string | undefin
 export const configuredName = (name: string): string =>
   systemNames().includes(name) ? name : (moduleOf(name) ?? name);
 
-/** Whether it is what `defineSystem` gives. */
+/** Whether `value` is a result of `defineSystem`. */
 export const isSystem = (value: unknown): value is System =>
   typeof value === 'object' && value !== null && 'gatewayProblem' in value && 'explorations' in value;
 
-/** The export that is meant: the one after `#`, `default`, or the only one that `is` what is looked for. */
+/** The exports that satisfy `is`: only the named one if `name` is given, otherwise `default`, or else all matches. */
 const pick = <A>(exports: Exports, name: string | undefined, is: (value: unknown) => value is A): readonly A[] => {
   const named = exports[name ?? 'default'];
   if (is(named)) return [named];
@@ -79,8 +79,8 @@ const pick = <A>(exports: Exports, name: string | undefined, is: (value: unknown
 };
 
 /**
- * What the module at the absolute path `module` exports, perhaps with `#` and a name, of those that are `what`. Throws
- * a `UsageError` where that is not one.
+ * Loads the export that satisfies `is` from `module`, an absolute path with an optional `#name`. Throws a `UsageError`
+ * if there is none or the choice is ambiguous. `what` and `mend` are that error's noun and advice.
  */
 export const exportOf = async <A>(
   module: string,
@@ -124,8 +124,8 @@ export const systemIn = async (module: string): Promise<System> => {
 };
 
 /**
- * The system of that name, or in the module of that path or package, seen from `folder`; `undefined` where there is
- * none. Throws a `UsageError` where the module has none.
+ * Loads a system by name, module path or package, resolved from the directory `folder`. Returns `undefined` for an
+ * unknown name. Throws a `UsageError` if the module exports no system.
  */
 export const loadSystem = async (name: string, folder?: string): Promise<System | undefined> => {
   if (Object.hasOwn(own, name)) return own[name]?.();
@@ -137,10 +137,10 @@ export const loadSystem = async (name: string, folder?: string): Promise<System 
 export const systemArgumentHelp = (): string =>
   `a module path such as ./system.ts, or one of: ${systemNames().join(', ')}`;
 
-/** What the flag `--system` is for. */
+/** The help text of `--system`. */
 export const systemHelp = 'module of the system that wrote the data, if it is not built in';
 
-/** As `loadSystem`; a system that is not known is the operator's mistake. */
+/** Like `loadSystem`, but throws a `UsageError` for an unknown name. */
 export const systemNamed = async (name: string): Promise<System> => {
   const system = await loadSystem(name);
   if (system !== undefined) return system;
@@ -150,8 +150,8 @@ export const systemNamed = async (name: string): Promise<System> => {
 };
 
 /**
- * The system that a file was written for, which names it `recorded`; where it has no name here, `--system` says in
- * which module it is. `what` are the first words of the sentence that says so.
+ * Loads the system that a file names as `recorded`. `module` is the value of `--system`, for a system that is not built
+ * in. `what` is the start of the error message.
  */
 export const systemOf = async (recorded: string, module: string | undefined, what: string): Promise<System> => {
   const system = module === undefined ? await loadSystem(recorded) : await systemNamed(module);
@@ -162,7 +162,7 @@ export const systemOf = async (recorded: string, module: string | undefined, wha
   return system;
 };
 
-/** A simulation by the words of a command line, also where threads of a campaign ask for one. */
+/** Loads a simulation from command-line arguments. A campaign's worker threads also call it. */
 export const simulationNamed = async (
   name: string,
   runner: Runner,

@@ -23,7 +23,7 @@ const isRecord = (value: unknown): value is StepRecord<unknown> => {
   return typeof step === 'number' && Array.isArray(actions) && Array.isArray(events) && events.every(isEvent);
 };
 
-/** The file has the host's state only where the judge found it to differ. */
+/** The trace stores only the part of the host's state that differs from the protocol's. */
 const withDifference = (panes: readonly StatePane[], { difference }: ViolationView): readonly StatePane[] => {
   const place = difference?.place;
   if (difference === undefined || place === undefined) return panes;

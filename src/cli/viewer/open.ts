@@ -25,7 +25,7 @@ export interface OpenOptions {
   readonly recorded?: boolean;
   readonly model?: string;
   readonly keyed?: boolean;
-  /** Of journals: how many steps and packets are kept. */
+  /** For journals, the number of steps and packets to keep. */
   readonly last?: number;
 }
 

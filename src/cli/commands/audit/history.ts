@@ -1,4 +1,4 @@
-/** The histories that clients recorded beside the journals of an audit, judged for linearizability. */
+/** Checks the client history that accompanies an audit's journals for linearizability. */
 
 import { explanationLines, judgeByName, type ModelName, modelNames } from '../../../checks/linearizability/index.js';
 import { readHistoryFile } from '../../../checks/linearizability/read.js';
@@ -8,16 +8,16 @@ import { E } from '../../../spec/prelude.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import { placeIn } from '../../../text/text-error.js';
 
-/** What a history shows. */
+/** The result of checking a history. */
 export interface HistoryAnswer {
   readonly answer: 'linearizable' | 'not' | 'unknown' | 'none';
   readonly operations: number;
   readonly violation: Violation | undefined;
-  /** Why it is not known, in sentences. */
+  /** The reasons why the result is inconclusive. */
   readonly open: readonly string[];
 }
 
-/** The search for an order of all operations may take so long. */
+/** The time limit of the linearizability check. */
 const limitMs = 60_000;
 
 const none: HistoryAnswer = { answer: 'none', operations: 0, violation: undefined, open: [] };
@@ -39,9 +39,9 @@ const read = (path: string) => {
 };
 
 /**
- * Judges the one history in `paths`, if there is one. Times of two recorders cannot be compared, so two histories are
- * refused. A history without some of the `requests` that the service answered cannot show a violation: what it lacks
- * might explain it.
+ * Checks the history in `paths`, if any. Several histories are rejected, because their clocks are not comparable. A
+ * history with fewer operations than the service answered (`requests`) cannot prove a violation, because the missing
+ * operations might explain it.
  */
 export const auditHistory = (paths: readonly string[], requests: number): HistoryAnswer => {
   const [path] = paths;

@@ -1,6 +1,6 @@
 /**
- * `ironkeel bench compare`: `redis-benchmark` against Redis and against the gateways of IronRSM and IronKV, one after
- * the other, again and again, so that what disturbs the machine disturbs all of them.
+ * `ironkeel bench compare`: runs `redis-benchmark` against Redis and the gateways of IronRSM and IronKV. The rounds are
+ * interleaved, so that background noise on the machine affects all servers alike.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +37,7 @@ interface CompareFlags {
 interface Contestant {
   readonly name: string;
   readonly port: number;
-  /** Ends it; how many violations its nodes reported. */
+  /** Stops the server, and returns the number of violations that its nodes reported. */
   stop(): Promise<number>;
 }
 
@@ -67,19 +67,19 @@ const gateway = async (system: string, check: CheckLevel, profile: string | unde
   };
 };
 
-/** The load on one contestant, and how many commands it takes in a second of it. */
+/** The load settings for a given number of connections. */
 type Loads = (connections: number) => Omit<RedisLoad, 'requests' | 'port'>;
 
-/** One contestant's figures at one number of connections, a round each. */
+/** One server's results at one connection count, with one entry per round. */
 interface Row {
   readonly contestant: Contestant;
   readonly connections: number;
   readonly rounds: RedisFigures[];
-  /** What it did when it was last asked: so many commands make a second. */
+  /** The requests per second of the last run, used to size the next. */
   rate: number;
 }
 
-/** Loads the row's contestant for about so long. */
+/** Runs the load for about `seconds`. */
 const run = async (row: Row, loads: Loads, seconds: number): Promise<RedisFigures> => {
   const load = loads(row.connections);
   const requests = Math.max(Math.ceil(row.rate * seconds), load.connections * load.pipeline);
@@ -88,7 +88,7 @@ const run = async (row: Row, loads: Loads, seconds: number): Promise<RedisFigure
   return figures;
 };
 
-/** Loads until the runtime has compiled what it runs, and the rate is known; writes what reads will find. */
+/** Warms up the JIT compiler, estimates each row's rate, and writes keys for later reads. */
 const warmUp = async (rows: readonly Row[], loads: Loads, seconds: number): Promise<void> => {
   const writes: Loads = (connections) => ({ ...loads(connections), op: 'set' });
   for (const row of rows) {
@@ -108,7 +108,7 @@ const mediansOf = ({ contestant, connections, rounds }: Row, first: Row) => {
     requestsPerSecond: Math.round(median('requestsPerSecond')),
     p50Ms: median('p50Ms'),
     p99Ms: median('p99Ms'),
-    /** Of the rounds' ratios to the first contestant's. Cut off and not rounded: 0.1999 must not pass for 0.2. */
+    /** The median per-round ratio to Redis. It is truncated, so that rounding cannot overstate it. */
     ratio: Math.floor(medianOf(ratios) * 10_000) / 10_000,
     rounds,
   };
@@ -143,7 +143,7 @@ const plotOf = (results: Result, op: string, pipeline: number): string =>
       name,
       points: results
         .filter(({ server }) => server === name)
-        // redis-benchmark tells whole thousandths of a millisecond.
+        // redis-benchmark has a resolution of 0.001 ms, and a logarithmic axis cannot show 0.
         .map(({ requestsPerSecond, p50Ms }) => [requestsPerSecond, Math.max(p50Ms, 0.001)] as const),
     })),
   });

@@ -1,13 +1,13 @@
-/** Redis' own programs: a server to compare with, and the load that it is measured with. */
+/** Runs `redis-server` as a baseline and `redis-benchmark` as a load generator. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { freePorts, releasePorts } from '../../../harness/processes/free-ports.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 
-/** What `bench compare` needs on the machine. */
+/** The programs that `bench compare` needs on the PATH. */
 export const redisPrograms = ['redis-server', 'redis-benchmark'] as const;
 
-/** Throws a `UsageError` that says what to install, where one of the programs is not there. */
+/** Throws a `UsageError` with installation advice if a program is missing. */
 export const assertRedisPrograms = async (programs: readonly string[] = redisPrograms): Promise<void> => {
   for (const program of programs) {
     const child = spawn(program, ['--version'], { stdio: 'ignore' });
@@ -26,7 +26,7 @@ process.on('exit', () => {
   for (const child of alive) child.kill('SIGKILL');
 });
 
-/** Starts a child that ends with this process. */
+/** Starts a child process that is killed when this process exits. */
 const start = (program: string, words: readonly string[]): ChildProcess => {
   const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'] });
   alive.add(child);
@@ -71,7 +71,7 @@ export const startRedis = async (directory?: string): Promise<RedisServer> => {
   };
 };
 
-/** What `redis-benchmark` asks of a server. */
+/** The settings of one `redis-benchmark` run. */
 export interface RedisLoad {
   readonly port: number;
   readonly op: 'get' | 'set';
@@ -79,25 +79,23 @@ export interface RedisLoad {
   /** Commands that each connection sends before it reads replies. */
   readonly pipeline: number;
   readonly valueBytes: number;
-  /** Commands of all connections together. */
+  /** The total number of commands over all connections. */
   readonly requests: number;
   /** How many keys it draws from; by default `redisKeys`. */
   readonly keys?: number;
 }
 
-/** What it measured. */
+/** The results of one `redis-benchmark` run. */
 export interface RedisFigures {
   readonly requestsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
 }
 
-/** Keys that the load uses, drawn anew for each command. */
+/** The default size of the key space. Each command uses a random key. */
 export const redisKeys = 1000;
 
-/**
- * The figures in what `redis-benchmark --csv` printed: names of the columns, and one row. Throws where there are none.
- */
+/** Parses the header and the single row that `redis-benchmark --csv` prints. Throws if a value is missing. */
 export const figuresIn = (csv: string): RedisFigures => {
   const lines = csv.trim().split('\n');
   const [names, row] = lines.slice(-2).map((line) => line.replaceAll('"', '').split(','));
@@ -111,7 +109,7 @@ export const figuresIn = (csv: string): RedisFigures => {
   return figures;
 };
 
-/** Runs `redis-benchmark` once. Throws where a server answered with an error. */
+/** Runs `redis-benchmark` once. Throws if it fails, for example after an error reply. */
 export const loadRedis = async (load: RedisLoad): Promise<RedisFigures> => {
   const { port, op, connections, pipeline, valueBytes, requests, keys = redisKeys } = load;
   const numbers = { '-p': port, '-c': connections, '-P': pipeline, '-d': valueBytes, '-n': requests, '-r': keys };

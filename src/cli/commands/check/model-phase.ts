@@ -16,7 +16,7 @@ import { counted, type Finding, listed, type Phase, workClock } from './phase.js
 
 type Search = Omit<Exploration, 'found' | 'open' | 'witnesses' | 'reached' | 'classes' | 'fault'>;
 
-/** What a search covered. `replay` continues it. If it `isAlone`, no simulation makes up for what it left out. */
+/** Summarizes a search. `replay` is the command that reruns it. `isAlone` means that no simulation covers its gaps. */
 export const searchPhase = (search: Search, replay: string, isAlone: boolean): Phase => {
   const { model, distinct, depth, cut, complete, stopped, checked = [], inconclusive, warnings = [] } = search;
   const rest = `the whole model: the search stopped at depth ${depth} (${replay})`;

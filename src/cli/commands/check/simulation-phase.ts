@@ -95,7 +95,7 @@ export const simulationPhase = async (
   const replay = replayCommand(system, flags, run, simulation.claims);
   const headline = shorten(violationHeadline(violation));
   const lines = [...evidenceLines(violation).map(shorten), '', ...trace];
-  // A check that threw has not passed anything, and has not found anything either.
+  // The checker itself threw, so the result is neither a pass nor a violation.
   if (found.check === 'JUDGE') return { ...phase, error: [headline, ...lines, `reproduce: ${replay}`] };
   return { ...phase, finding: { found: { ...found, replay }, headline, lines } };
 };

@@ -1,4 +1,4 @@
-/** Counterexamples on disk: read, written, and opened with the bug that was planted when they were found. */
+/** Reads and writes counterexample files, and opens them with the plant that was active when they were found. */
 
 import { writeFileSync } from 'node:fs';
 import { type Counterexample, readCounterexample } from '../../../checks/counterexamples/counterexample.js';
@@ -15,10 +15,10 @@ import { systemOf } from '../../systems/systems.js';
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? String(error);
 
-/** The JSON in a file; throws `UsageError` where there is none. */
+/** Parses a JSON file. Throws a `UsageError` if it is unreadable or invalid. */
 export const readJson = (path: string): unknown => fromFile(path, readJsonFile);
 
-/** Writes a file; throws `UsageError` where that is not possible. */
+/** Writes a file. Throws a `UsageError` if that fails. */
 export const writeText = (path: string, text: string): void => {
   try {
     writeFileSync(path, text);
@@ -47,15 +47,15 @@ export const counterexampleIn = (path: string, parsed: unknown): Counterexample 
   return read.right;
 };
 
-/** A counterexample, and what can be done with it. */
+/** A counterexample, and its system's operations to replay and show it. */
 export interface OpenedCounterexample {
   readonly file: Counterexample;
   readonly of: Counterexamples;
 }
 
 /**
- * Opens a parsed file, of the system in `module` where that has no name here. One that was found with a planted bug
- * needs a process with this bug (`PlantNeeded`).
+ * Opens a parsed counterexample. `module` locates a system that is not built in. Throws `PlantNeeded` if the
+ * counterexample was found with a plant and this process runs without one.
  */
 export const openCounterexample = async (
   path: string,

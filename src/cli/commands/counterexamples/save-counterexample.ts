@@ -1,4 +1,4 @@
-/** What `simulate --out` does with a violation: run its seed again, shrink what happened, save it. */
+/** `simulate --out`: reruns the seed of a violation, shrinks the run, and saves it. */
 
 import { writeCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import type { Counterexamples, Made } from '../../../checks/counterexamples/counterexamples.js';
@@ -10,30 +10,30 @@ import { steeringOf } from '../../plants/plants.js';
 import { moduleOf, systemNamed } from '../../systems/systems.js';
 import { writeText } from './counterexample-file.js';
 
-/** Processor time, so that a search does not pay for the turns of other programs. */
+/** Shrinking is limited by CPU time, so that other load on the machine does not cut it short. */
 const cpuMs = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 };
 
-/** The search for a schedule ends after this many executed steps, whatever time it has left. */
+/** Shrinking a schedule stops after this many executed steps, even if time remains. */
 const stepsMax = 1_000_000;
 
-/** Seconds of processor time that a search has unless told otherwise: most end within a few. */
+/** The default CPU time limit for shrinking. Most searches finish within a few seconds. */
 export const shrinkSecondsDefault = 30;
 
-/** What is to be saved, and where. */
+/** The run to save, and the output path. */
 export interface SaveOptions {
   readonly system: string;
   readonly application: string | undefined;
   readonly run: RunOptions;
   readonly plant: string | undefined;
   readonly path: string;
-  /** Seconds of processor time in which to make it small; `undefined`: it is saved as it was found. */
+  /** The CPU time limit for shrinking, or `undefined` to skip shrinking. */
   readonly shrinkSeconds: number | undefined;
 }
 
-/** What the JSON of the command says about the file. */
+/** The `saved` field of the `--json` output. */
 export interface Saved {
   readonly path: string;
   readonly steps: number;
@@ -41,7 +41,7 @@ export interface Saved {
   readonly recordedSteps: number;
   readonly attempts: number;
   readonly minimal: boolean;
-  /** Of a whole run: steps before the faults healed; null for a schedule. */
+  /** The number of steps before the faults healed if a whole run was saved, or null for a schedule. */
   readonly healedAfter: number | null;
   readonly deterministic: boolean;
   readonly traceHash: string;

@@ -3,7 +3,7 @@
 import type { ExplorationEntry } from '../../../system/exploration-entry.js';
 import { conclude, exitCodes, UsageError } from '../../../system/tools/outcome.js';
 
-/** Judges the induction of a model and concludes the command. */
+/** Checks that a model's invariants are inductive, prints the result and sets the exit code. */
 export const runInduction = async (
   name: string,
   entry: ExplorationEntry,

@@ -5,7 +5,7 @@ import { onInterrupt } from '../../output/interrupt.js';
 import { scopeLines } from './scope-lines.js';
 import { plainTrace, tellViolations, writeTraces } from './traces.js';
 
-/** What to do, and the command that does it again. */
+/** The settings of a random search. `replay` is the command that reproduces it. */
 export interface RandomRequest {
   readonly seed: number;
   readonly walks: number;
@@ -15,11 +15,11 @@ export interface RandomRequest {
   readonly timeLimitMs: number | undefined;
   readonly json: boolean;
   readonly replay: string;
-  /** The folder for what is found. */
+  /** The output directory for traces. */
   readonly traces: string | undefined;
 }
 
-/** Walks, tells what was seen, and concludes the command. */
+/** Runs the random walks, prints the result and sets the exit code. */
 export const runRandom = async (
   system: string,
   model: StateModel<never, ActionValue>,

@@ -1,4 +1,4 @@
-/** Traces of models, as `ironkeel explore` tells and writes them. */
+/** Prints and saves the traces of `ironkeel explore`. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import {
@@ -23,7 +23,7 @@ export const tellTrace = (found: Pick<FoundViolation, 'trace' | 'loopFrom'>, mod
   for (const line of modelLines(found, model).map(shortNames())) say(line);
 };
 
-/** Each violation with its trace and the command that shows it again. */
+/** Prints each violation with its trace and the command that reproduces it. */
 export const tellViolations = (violations: readonly FoundViolation[], replay: string, model?: Showing): void => {
   for (const found of violations) {
     const shorten = shortNames();
@@ -32,7 +32,7 @@ export const tellViolations = (violations: readonly FoundViolation[], replay: st
   }
 };
 
-/** As people see them: values are the model's own. */
+/** Keeps only the text of each step for JSON output, and drops the model's internal values. */
 export const plainTrace = (trace: readonly ShownStep[]) => trace.map(({ action, state }) => ({ action, state }));
 
 const writeTests = async (system: string, found: readonly FoundViolation[], folder: string): Promise<void> => {
@@ -49,8 +49,8 @@ const writeTests = async (system: string, found: readonly FoundViolation[], fold
 };
 
 /**
- * Writes each trace into `folder`, which is made if need be; and each violation as a test, where `system` is a
- * module that exports its model.
+ * Writes each trace as ITF to the directory `folder`, creating it if needed. If `system` is a module that exports its
+ * model, also writes each violation as a test.
  */
 export const writeTraces = async (
   system: string,

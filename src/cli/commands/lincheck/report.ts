@@ -17,7 +17,7 @@ import { E } from '../../../spec/prelude.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import { placeIn } from '../../../text/text-error.js';
 
-/** What is to be checked. */
+/** The history file and the options of the check. */
 export interface LincheckRequest {
   readonly path: string;
   readonly model: string | undefined;
@@ -61,7 +61,7 @@ const verdictLines = (result: Linearizability, shown: readonly ShownOperation[])
   }
 };
 
-/** The violation for `--json`, with its operations in words. */
+/** The violation for `--json`, with its operations as text. */
 const foundIn = (
   judged: JudgedHistory,
   shown: readonly ShownOperation[],

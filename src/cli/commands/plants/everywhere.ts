@@ -1,11 +1,11 @@
-/** `ironkeel plants --everywhere`: bugs of host code in every node of a cluster at once, and a service that goes on. */
+/** `ironkeel plants --everywhere`: injects a host bug into all nodes, and checks that the cluster keeps serving. */
 import { isOfHostAlone, type Plant } from '../../../checks/plants/plant.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../../system/tools/outcome.js';
 import { table } from '../../../system/tools/table.js';
 import { type EverywhereRow, type LoadTime, plantEverywhere } from '../../plants/everywhere/everywhere.js';
 import { inParallel } from './in-parallel.js';
 
-/** How long the load on each cluster lasts, unless told. */
+/** The default duration of the load on each cluster. */
 export const loadTimeDefault: LoadTime = { seconds: 6, patience: 240 };
 
 interface EverywhereFlags extends LoadTime {
@@ -30,7 +30,7 @@ const shown = (rows: readonly EverywhereRow[]): string =>
     ]),
   );
 
-/** Runs a cluster for each of the plants that are bugs of host code alone. */
+/** Runs one cluster for each plant that changes only host code. */
 export const runEverywhere = async (
   plants: readonly (readonly [string, Plant])[],
   { seconds, patience, jobs: width, json }: EverywhereFlags,

@@ -16,7 +16,7 @@ export interface Row {
   readonly expected: string;
   /** The seed that was replayed or recorded, or the first seed of the search. */
   readonly seed: number;
-  /** What the recorded seed did; `none` if no seed was replayed. */
+  /** The result of replaying the recorded seed, or `none` if no seed was replayed. */
   readonly replay: 'caught' | 'missed' | 'none';
   readonly searched: boolean;
   /** The search missed the bug with drawn checks, and was repeated with every check. */

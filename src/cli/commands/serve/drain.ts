@@ -1,33 +1,30 @@
-/**
- * How a node stops without a client noticing more than it must: it hands over what it leads, takes nothing new, answers
- * what it took, and then ends.
- */
+/** Graceful shutdown: a node transfers leadership, stops accepting requests, and answers those in flight. */
 import type { RespPort } from '../../../gateway/server.js';
 import type { ServedNode } from '../../../system/serve.js';
 
-/** What is not answered by then is not waited for: a majority may be gone. */
+/** Bounds the wait, because requests cannot complete if the cluster has lost its quorum. */
 const drainMsMax = 5_000;
 
 /**
- * For so long one that led tells clients who leads now: what they had sent before they knew is on its way, and whoever
- * is not told asks again only after a while.
+ * How long a former leader keeps redirecting clients. Requests sent before the transfer are still arriving, and without
+ * a redirect their clients would retry only after a timeout.
  */
 const redirectMs = 100;
 
-/** How often a node is asked whether it still owes an answer. */
+/** The polling interval for pending replies. */
 const lookMs = 5;
 
 const after = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** What is to stop. */
+/** The node and the gateway to drain. */
 export interface Draining {
   readonly node: ServedNode;
   readonly gateway: Pick<RespPort, 'drain'> | undefined;
-  /** Whether it has ended meanwhile, or is to end at once. */
+  /** Whether the node has been stopped meanwhile, which ends the wait. */
   readonly isOver: () => boolean;
 }
 
-/** Resolves when everything that was taken is answered, or has waited long enough. The node still steps then. */
+/** Resolves once all accepted requests are answered, or after `drainMsMax`. It does not stop the node. */
 export const drained = async ({ node, gateway, isOver }: Draining): Promise<void> => {
   const untilMs = performance.now() + drainMsMax;
   if (node.handOver()) await after(redirectMs);

@@ -1,26 +1,26 @@
 /**
- * Settings of V8 for a process that is a node and nothing else (docs/adr/0025-what-a-durable-request-costs.md).
- * It reads each anew for every decision. Others, which switch all its threads off, end a running process.
+ * Tunes V8 for a process that only runs a node (docs/adr/0025-what-a-durable-request-costs.md). These flags can change
+ * at run time, because V8 reads them at each use. Flags that disable all its threads would crash the process.
  */
 import { availableParallelism } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
-/** That of Node 20, with which they were measured. Later ones have a compiler more, and other options. */
+/** The V8 of Node 20, on which the settings were measured. Later versions have another compiler and other flags. */
 const engineVersion = '11.3.';
 
 /**
- * Bytes of bytecode that a function runs before V8 asks whether to compile it; 67,584 by default. Much of a node runs
- * once a step, and a busy durable one takes few steps: that part would stay uncompiled for many seconds.
+ * Bytes of bytecode that a function runs before V8 considers optimizing it; 67,584 by default. Much code runs once per
+ * step, and a busy durable node takes few steps, so that code would stay unoptimized for many seconds.
  */
 const interruptBudget = 12_000;
 
 /**
- * Per cent of the young generation that may fill before it is collected between two steps; 80 by default. A collection
- * takes as long as three lone requests, and hardly longer for more garbage.
+ * How full the young generation gets before V8 schedules a collection between steps; 80% by default. A collection costs
+ * about as much as three unbatched requests, almost regardless of the amount of garbage.
  */
 const youngFullPercent = 97;
 
-/** Work of a young collection that V8 shares with other threads. With so few cores these only stand in the way. */
+/** Flags that move garbage collection work to helper threads. On few cores, those compete with the node. */
 const helpers = ['parallel-scavenge', 'concurrent-array-buffer-sweeping'];
 const fewCores = 2;
 
@@ -31,14 +31,14 @@ const fewCores = 2;
 const inlinedBytesMax = 400;
 const inlining = '--max-inlined-bytecode-size-cumulative=';
 
-/** By so much a small heap may grow between two full collections; V8 grants less, and collects more often. */
+/** How much a small heap may grow between full collections. By default V8 allows less, and collects more often. */
 const roomBytes = 48 * 1024 * 1024;
 
-/** The most that V8 would grant by itself, and the least. */
+/** The range of heap growth that V8 would choose by itself. */
 const growthPercentMax = 300;
 const growthPercentMin = 30;
 
-/** By how many per cent a heap of `liveBytes` may grow; 0 for one so large that V8 is to decide. */
+/** The percentage by which a heap of `liveBytes` may grow. Returns 0 for a large heap, which lets V8 decide. */
 export const growthPercentOf = (liveBytes: number): number => {
   const percent = Math.min(Math.floor((100 * roomBytes) / liveBytes), growthPercentMax);
   return percent < growthPercentMin ? 0 : percent;
@@ -49,10 +49,10 @@ const setGrowth = (): void => {
   fullCollections.register({}, undefined);
 };
 
-/** Only a full collection tells a registry that an object is gone. */
+/** Calls `setGrowth` after each full collection. Minor collections do not trigger finalizers. */
 const fullCollections = new FinalizationRegistry<undefined>(setGrowth);
 
-/** Sets them for the rest of this process, except one with which Node was started. */
+/** Applies the settings to this process, except those given on Node's command line. */
 export const tuneEngine = (cores = availableParallelism()): void => {
   if (!process.versions.v8.startsWith(engineVersion)) return;
   const isGiven = (name: string): boolean => process.execArgv.some((arg) => arg.replaceAll('_', '-').includes(name));

@@ -28,7 +28,7 @@ export interface GatewayFlags {
   readonly respCa?: string;
 }
 
-/** What a gateway's port needs besides its flags. */
+/** The dependencies of a gateway's port. */
 export interface GatewayPortParts {
   readonly loaded: LoadedCluster;
   readonly dataDir?: string | undefined;

@@ -7,7 +7,7 @@ import { listenAddress } from './host-names.js';
 import type { Measured } from './metrics.js';
 import type { MetricsPort } from './metrics-port.js';
 
-/** The address of the flag `--metrics`. */
+/** Parses `--metrics`. */
 export const metricsAddress = (text: string): GatewayAddress => {
   const address = gatewayAddressOf(text);
   if (address !== undefined) return address;

@@ -1,13 +1,13 @@
-/** The port at which operators see a node: `/livez`, `/readyz` and `/metrics`. It only tells, and takes no orders. */
+/** The read-only HTTP server for `/livez`, `/readyz` and `/metrics`. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { GatewayAddress } from '../../../gateway/address.js';
 import { joinAddress } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
 
-/** What there is to tell. */
+/** Supplies the content of the endpoints. */
 export interface Told {
-  /** Why the node cannot serve now, in one sentence; `undefined` where it can. */
+  /** Why the node cannot serve now, or `undefined` if it is ready. */
   unready(): string | undefined;
   metrics(): Promise<{ readonly text: string; readonly contentType: string }>;
 }
@@ -20,7 +20,7 @@ interface Answer {
 
 const answerTo = async (path: string, told: Told): Promise<Answer> => {
   switch (path) {
-    // That it answers at all is the news.
+    // Any response shows that the process is alive.
     case '/livez':
       return { status: 200, text: 'alive\n' };
     case '/readyz': {
@@ -34,7 +34,7 @@ const answerTo = async (path: string, told: Told): Promise<Answer> => {
   }
 };
 
-/** Who asks for longer, or sends more than a question, is cut off. */
+/** The time limit for receiving a request, so that slow clients cannot hold connections open. */
 const requestMsMax = 5_000;
 
 /** Closes the oldest connection to make room. Rejecting the newest would let idle clients fail a liveness probe. */
@@ -50,7 +50,7 @@ const limitConnections = (server: Server, connectionsMax: number): void => {
   });
 };
 
-/** A listening port. */
+/** A running metrics server. */
 export class MetricsPort {
   readonly #server: Server;
 
@@ -58,7 +58,7 @@ export class MetricsPort {
     this.#server = server;
   }
 
-  /** Listens. `Left`: why that is not possible, in one sentence. */
+  /** Starts listening. `Left` is an error message. */
   static async take(
     { host, port }: GatewayAddress,
     told: Told,
@@ -69,7 +69,7 @@ export class MetricsPort {
       const isQuestion = request.method === 'GET' || request.method === 'HEAD';
       const refused: Answer = { status: 405, text: 'only GET and HEAD are supported\n' };
       const answered = isQuestion ? answerTo((request.url ?? '').split('?', 1)[0] ?? '', told) : refused;
-      // What cannot be told must not end the node.
+      // A failure to collect metrics must not crash the node.
       const failed = (error: unknown): Answer => ({ status: 500, text: `${String(error)}\n` });
       void Promise.resolve(answered)
         .catch(failed)
@@ -89,12 +89,11 @@ export class MetricsPort {
     return E.right(new MetricsPort(server));
   }
 
-  /** The port that it listens on. */
   get port(): number {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Ends all connections, and listens no more. */
+  /** Stops listening and closes all connections. */
   async close(): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve());

@@ -1,4 +1,4 @@
-/** Figures of a node for Prometheus, read from its real state when a program asks. */
+/** A node's Prometheus metrics, read from its current state at each scrape. */
 import { readdirSync } from 'node:fs';
 import { Counter, Gauge, type Metric, Registry } from 'prom-client';
 import type { GatewayCounts } from '../../../gateway/server.js';
@@ -10,7 +10,7 @@ import type { NodeObserver } from '../../../system/monitoring/node-observer.js';
 import type { NodeStats, ObservedNode } from '../../../system/serve.js';
 import { droppedOutputLines } from './node-process.js';
 
-/** What is measured. */
+/** The sources of a node's metrics. */
 export interface Measured {
   readonly about: Readonly<Record<'version' | 'cluster' | 'system' | 'node', string>> & { readonly group?: string };
   readonly me: EndPoint;
@@ -22,7 +22,7 @@ export interface Measured {
 
 const prefix = 'ironkeel_';
 
-/** Durations as a registry takes them: for each bound, how many were no longer. */
+/** Converts `Durations` to a Prometheus histogram, whose buckets are cumulative. */
 const durationMetric = (name: string, help: string, { counts, sumMs }: Durations): Metric => {
   let count = 0;
   const buckets = Array.from(counts, (of, i) => {
@@ -34,15 +34,15 @@ const durationMetric = (name: string, help: string, { counts, sumMs }: Durations
     { labels: {}, value: count, metricName: `${name}_count` },
   ];
   const told = { name, help, type: 'histogram', aggregator: 'sum', values: [...buckets, ...sums] };
-  // All that a registry asks of a metric. Those of the library count only what is observed one by one.
+  // The registry needs only these two members. The library's `Histogram` cannot take precomputed counts.
   return { name, get: async () => told } as unknown as Metric;
 };
 
-/** Figures of one moment. */
+/** The metrics of one scrape. */
 class Figures {
   readonly registry = new Registry();
 
-  /** `help`: what it means. A name that ends in `_total` only grows. */
+  /** Adds a counter if `name` ends in `_total`, and otherwise a gauge. */
   add(name: string, help: string, value: number, labels: Readonly<Record<string, string>> = {}): void {
     const known = this.registry.getSingleMetric(prefix + name);
     const described = { name: prefix + name, help, labelNames: Object.keys(labels), registers: [this.registry] };
@@ -142,7 +142,7 @@ const addVersions = (figures: Figures, { observer }: Measured, observed: Observe
     });
 };
 
-/** The figures of a node as text for Prometheus, and the type of that text. */
+/** A node's metrics in the Prometheus text format, with the content type. */
 export const metricsOf = async (measured: Measured) => {
   const { about, observer, gateway } = measured;
   const { node, times } = observer;

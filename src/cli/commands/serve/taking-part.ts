@@ -1,6 +1,6 @@
 /**
- * What an operator is told of a node's way into its cluster: whom it waits for, who differs from it, and why it cannot
- * take part (src/birth/README.md).
+ * Log and error messages about joining a cluster: missing peers, mismatched settings, and the reasons why a node is
+ * rejected (src/birth/README.md).
  */
 import { dirname, join } from 'node:path';
 import { monotonicNowMs } from '../../../host/real-time.js';
@@ -19,10 +19,10 @@ type Refusal = Parameters<ServeOptions['onExcluded']>[0];
 type TooOld = Parameters<NonNullable<ServeOptions['onTooOld']>>[0];
 type OutdatedPeer = Parameters<NonNullable<ServeOptions['onOutdatedPeer']>>[0];
 
-/** A cluster that starts is born within this time; only who waits longer says so. */
+/** Bootstrap normally finishes within this time, so only longer waits are logged. */
 const patienceMs = 1000;
 
-/** Whoever runs another build may send without end. */
+/** Rate-limits the warning about an incompatible build, because its sender may retry forever. */
 const otherBuildTellMs = 60_000;
 
 /** What to do about a node, or the client at `client`, that speaks `version` of the wire. */
@@ -34,13 +34,13 @@ const otherBuildAdvice = (client: EndPoint | undefined, version: number): string
     : `its requests will time out: upgrade the program at ${client} to this release (docs/compatibility.md)`;
 };
 
-/** What the node of `serve` is called. */
+/** Identifies the node in messages. */
 export interface NodeName {
   readonly config: ClusterConfig;
-  /** The path of the cluster's file. */
+  /** The path of the cluster configuration. */
   readonly file: string;
   readonly id: string;
-  /** Whether it forgets when its process ends. */
+  /** Whether the node loses its state when the process exits. */
   readonly inMemory: boolean;
   readonly system: Pick<System, 'settingPlaces'>;
 }
@@ -49,7 +49,7 @@ export interface NodeName {
 export const withPlaces = (sentence: string, { settingPlaces: places }: NodeName['system']): string =>
   sentence.replace(/\w[\w:.]*\w/g, (word) => (places?.has(word) ? `${word} (${places.get(word)})` : word));
 
-/** For nodes whose folders were made from different snapshots, or some from none. */
+/** The message for two nodes that were restored from different snapshots, or of which only one was restored. */
 const otherSnapshots = (other: string | undefined): string =>
   `this node and node ${other} were not restored from the same snapshots. Run ironkeel snapshot restore with the same files for every node, and for IronKV with the same --placement`;
 
@@ -62,7 +62,7 @@ const beginAnew = 'To start a new, empty cluster, stop every node and restart ea
 const foldersAnew =
   'Restart it with its original data directory. To start a new, empty cluster instead, remove the data directories of all nodes';
 
-/** The sentence for a node that cannot take part. */
+/** The error message for a node that the cluster rejects. */
 export const exclusionSentence = (
   { config, id, file, inMemory, system }: NodeName,
   refusal: Refusal,
@@ -87,7 +87,7 @@ export const exclusionSentence = (
   return `${differs('parameters, application or initial nodes')} If the files agree and the cluster was restored from snapshots, remove this node's data directory and run ironkeel snapshot restore for it with the same snapshots.`;
 };
 
-/** Tells the log how a node comes to take part, and leaves word of it on disk. */
+/** Logs a node's progress in joining its cluster, and manages the marker file of an in-memory node. */
 export class TakingPart {
   readonly #name: NodeName;
   readonly #log: Log;
@@ -95,15 +95,15 @@ export class TakingPart {
   #timer: NodeJS.Timeout | undefined;
   #different: Waiting['different'] = [];
   #entered = false;
-  /** Whether the node took part before, and does not remember. */
+  /** Whether the marker file shows that the node was a member and has lost its state. */
   #hasForgotten = false;
   #returning = false;
-  /** Whether it came after the cluster had begun. */
+  /** Whether the node was added after bootstrap. */
   readonly #isNew: boolean;
   /** `reading`: the node has a data directory, and does not know yet whether it had joined a cluster. */
   #restart: 'no' | 'reading' | 'yes';
   #missing: readonly string[];
-  /** What was said last of each who runs a build that this one does not understand, and when. */
+  /** The last warning about each sender with an incompatible build, and its time. */
   readonly #otherBuilds = new Map<string, { readonly words: string; readonly toldMs: number }>();
 
   /** `hasData`: whether an earlier process has left a data directory. */
@@ -117,8 +117,8 @@ export class TakingPart {
   }
 
   /**
-   * Why the node cannot take part, unless it is let in again: it did so before, and has forgotten. With `forget` its
-   * operator says that this was another cluster.
+   * Returns an error message if the marker file shows that the node has lost its state. `forget` deletes the marker
+   * first, for an operator who is starting a new cluster.
    */
   objection(forget: boolean): string | undefined {
     if (forget) removeLife(this.#path);
@@ -133,14 +133,14 @@ export class TakingPart {
     this.#restart = isRestart ? 'yes' : 'no';
   }
 
-  /** The node has forgotten what it promised, and asks to be let in again. */
+  /** Called when a node without state asks to join the running cluster. */
   returning(): void {
     this.#returning = true;
     this.#log('info', 'returning', { message: this.waitingWords });
     this.#waitLonger();
   }
 
-  /** The node takes part. */
+  /** Called when the node has joined. Writes the marker file if the node runs in memory. */
   enter({ birth, life }: TakenPart): void {
     this.#entered = true;
     clearTimeout(this.#timer);
@@ -155,7 +155,7 @@ export class TakingPart {
     }
   }
 
-  /** What the node waits for has changed, or who differs from it. */
+  /** Called when the set of missing peers, or of peers with different settings, changes. */
   waiting({ missing, different }: Waiting): void {
     const { nodes } = this.#name.config;
     for (const [i, terms] of different.entries()) {
@@ -172,7 +172,7 @@ export class TakingPart {
     if (!this.#entered) this.#waitLonger();
   }
 
-  /** Somebody runs a build that this one does not understand; it speaks `version` of the wire. */
+  /** Warns that `source` runs an incompatible build, which uses wire version `version`. */
   otherBuild(source: EndPoint, version: number): void {
     const id = this.#name.config.nodes.find(({ address }) => address === source)?.id;
     const who = id === undefined ? 'a client' : `node ${id}`;
@@ -190,7 +190,7 @@ export class TakingPart {
     this.#log('warn', 'otherBuild', { source, version, message });
   }
 
-  /** Whom the node waits for, in words, and why it may wait in vain. */
+  /** Explains why the node is waiting, including any missing peer that runs an incompatible build. */
   get waitingWords(): string {
     const others = this.#missing.flatMap((id) => this.#otherBuilds.get(`node ${id}`)?.words ?? []);
     return [this.#waitingFor, ...others].join('; ');
@@ -215,13 +215,13 @@ export class TakingPart {
     return `the cluster bootstraps once all its nodes are running: waiting for ${this.#missing.join(', ')}`;
   }
 
-  /** The sentence for a node that cannot take part. */
+  /** Cancels the waiting message, and returns the error for a node that the cluster rejects. */
   excluded(refusal: Refusal, mayJoin: boolean): string {
     clearTimeout(this.#timer);
     return exclusionSentence(this.#name, refusal, this.#different, mayJoin);
   }
 
-  /** The sentence for a node whose folder is of another birth than `members` are. */
+  /** The error for a node whose cluster ID differs from that of `members`. */
   ofOtherBirth(members: readonly EndPoint[]): string {
     const { config, id } = this.#name;
     const names = members.map((member) => config.nodes.find(({ address }) => address === member)?.id ?? member);
@@ -247,7 +247,7 @@ export class TakingPart {
     return this.#name.config.nodes.find(({ address }) => address === peer)?.id ?? peer;
   }
 
-  /** Says nothing more. */
+  /** Cancels the waiting message. */
   end(): void {
     clearTimeout(this.#timer);
   }

@@ -1,4 +1,4 @@
-/** What a node without keys or users rests on, and that somebody said so. */
+/** Requires `--trust-network` before a node accepts unauthenticated traffic on a non-loopback address. */
 import { gatewayAddressOf } from '../../../gateway/address.js';
 import { addressOf, isLoopback } from '../../../spec/endpoint.js';
 import { type ClusterConfig, isLocal } from '../../../system/cluster-file/cluster-file.js';
@@ -19,17 +19,17 @@ const ofGateway = 'anyone who can reach the Redis port can read and write all da
 const ofEtcd = 'anyone who can reach the etcd port can read and write all data';
 const ofMetrics = "anyone who can reach the metrics port can read this node's status and peer list";
 
-/** What a node trusts, and what could be done instead. */
+/** An unauthenticated endpoint, with its risk (`meaning`) and its fix (`mend`). */
 interface Trust {
   readonly meaning: string;
-  /** Why it has to, and at which address. */
+  /** The missing protection and the exposed address. */
   readonly lack: string;
   readonly mend: string;
 }
 
 /**
- * What it means that the node trusts its network, in one sentence; `undefined` where it need not. A `UsageError` where
- * it must, and nobody said that it may.
+ * Returns a warning about the node's exposed endpoints, or `undefined` if it has none. Throws a `UsageError` if it has
+ * any and `--trust-network` was not given.
  */
 export const trustedNetwork = (config: ClusterConfig, flags: TrustFlags): string | undefined => {
   const { trustNetwork = false } = flags;
@@ -44,7 +44,7 @@ export const trustedNetwork = (config: ClusterConfig, flags: TrustFlags): string
   );
 };
 
-/** All that has to be trusted. */
+/** The unauthenticated endpoints on non-loopback addresses. */
 const trustsIn = (
   config: ClusterConfig,
   { config: file, resp, respCa, etcd, etcdCa, metrics }: TrustFlags,

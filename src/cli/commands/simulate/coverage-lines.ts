@@ -34,7 +34,7 @@ export const coverageLines = ({ guidance, unreachedActions = [] }: CampaignResul
   ...(unreachedActions.length === 0 ? [] : [`actions never taken: ${unreachedActions.join(', ')}`]),
 ];
 
-/** What a campaign without a violation has checked, and what its clients completed. */
+/** The lines that list the checks and the completed requests of a campaign without a violation. */
 export const scopeLines = ({ checked = {}, completed = {}, runs }: CampaignResult): readonly string[] => {
   const line = (title: string, items: readonly string[]): readonly string[] =>
     items.length === 0 ? [] : [`${title}: ${items.join(', ')}`];

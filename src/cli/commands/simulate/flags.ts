@@ -1,4 +1,4 @@
-/** The flags that say what a campaign runs, for every command that runs one. */
+/** The flags shared by all commands that run a simulation campaign. */
 import type { Command } from 'commander';
 import type { Shard } from '../../../checks/simulator/campaign/campaign.js';
 import { fullRunsMin } from '../../../checks/simulator/campaign/mix.js';
@@ -15,10 +15,10 @@ import { mutationFlagOf, mutationsIn } from './mutation-flag.js';
 import { type SystemOptionFlags, systemOptionFlags } from './system-options.js';
 import { runsDefault, type TierFlags, tierFlag } from './tier-flag.js';
 
-/** What a campaign runs. */
+/** The parsed flags of a campaign. */
 export interface CampaignFlags extends SystemOptionFlags, FaultFlags, TierFlags {
   readonly seed: number | undefined;
-  /** All under which the system claims to be safe, unless given. */
+  /** By default, all faults under which the system claims to be safe. */
   readonly faults?: readonly AnyFaultName[] | undefined;
   readonly network?: readonly AnyFaultName[] | undefined;
   readonly nodes: number | undefined;
@@ -27,7 +27,7 @@ export interface CampaignFlags extends SystemOptionFlags, FaultFlags, TierFlags 
   readonly shard?: Shard | undefined;
   readonly jobs?: number | undefined;
   readonly timeLimit?: number | undefined;
-  /** Seconds. */
+  /** In seconds. */
   readonly stepLimit?: number | undefined;
   readonly checkDeterminism?: boolean | undefined;
   readonly everyCrashPoint?: boolean | undefined;
@@ -54,7 +54,7 @@ const networkFaults = (text: string): readonly AnyFaultName[] => {
   throw new UsageError(`Unknown network "${text}" in --network. Choose from ${networkNames.join(', ')}.`);
 };
 
-/** `I/N`, I counted from 0 or from 1: the last shard, N/N, is the same as 0/N. */
+/** Parses `--shard I/N`. I may count from 0 or from 1, because N/N is the same as 0/N. */
 export const shardFlag = (text: string): Shard => {
   const [, index, count] = (/^(\d{1,6})\/(\d{1,6})$/.exec(text) ?? []).map(Number);
   if (index !== undefined && count !== undefined && count >= 1 && index <= count)
@@ -70,7 +70,7 @@ export const stepsFor = ({ steps, simulatedMs }: CampaignFlags): number =>
 export const isGuided = ({ guidance, thorough, shard, mutations, tier }: CampaignFlags): boolean =>
   tier !== 'light' && guidance !== false && thorough !== true && shard === undefined && mutations === undefined;
 
-/** The faults of a campaign. */
+/** The faults that `--faults` or `--network` selects, or else those that the system claims to tolerate. */
 export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): readonly AnyFaultName[] => {
   if (faults !== undefined && network !== undefined)
     throw new UsageError('--faults cannot be combined with --network, which also selects the faults.');
@@ -82,7 +82,7 @@ export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): r
 export const seedFlags = ({ seed, steps, tier }: RunOptions): string =>
   `--seed ${seed} --runs 1 --steps ${steps}${tier === 'light' ? ' --tier light' : ''}`;
 
-/** The flags of a command line that asks for that run again, without the faults where they are the usual ones. */
+/** The flags that reproduce `run`. `--faults` is omitted if it has its default value. */
 export const sameRun = (run: RunOptions, claims: Claims): string => {
   const { simulatedMs, nodes, rate, holdVersion } = run;
   const faults = selectedFaults(run);

@@ -1,4 +1,4 @@
-/** Runs a campaign on as many threads as it is worth, with a line of progress. */
+/** Runs a campaign with a progress line, on worker threads if it is large enough. */
 import { availableParallelism } from 'node:os';
 import {
   type CampaignOptions,
@@ -11,13 +11,10 @@ import { campaignInWorkers } from '../../../checks/simulator/campaign/workers.js
 import { ProgressLine } from '../../output/progress.js';
 import type { simulationNamed } from '../../systems/systems.js';
 
-/** Below this many steps of all runs together, starting threads takes longer than the runs. */
+/** Below this total number of steps, starting threads takes longer than the runs. */
 const stepsWorthThreads = 60_000;
 
-/**
- * Threads load built files; from sources (tests) and with a planted bug, whose loader patches this thread alone, there
- * is one.
- */
+/** Workers need built files, which tests that run from source lack. A plant's loader patches only this thread. */
 const threadsWork = (): boolean => import.meta.url.endsWith('.js') && process.env.IRONKEEL_PLANT === undefined;
 
 const jobsFor = ({ runs, steps }: CampaignOptions, asked: number | undefined): number => {
@@ -39,7 +36,7 @@ const progressOn = (line: ProgressLine, total: number): ((sums: CampaignSums) =>
     );
 };
 
-/** Runs the campaign of the simulation `named`; `jobs` threads where that is given and possible. */
+/** Runs a campaign, on `jobs` threads if possible. Workers load the simulation from the arguments in `named`. */
 export const runCampaign = async (
   named: Readonly<Parameters<typeof simulationNamed>>,
   simulation: Simulation,

@@ -10,7 +10,7 @@ import { UsageError } from '../../../system/tools/outcome.js';
 export interface TierFlags {
   readonly tier?: Tier | undefined;
   readonly runs?: number | undefined;
-  /** 1,000 unless given; without a bound where simulated time has one. */
+  /** By default 1,000 in a full run, or unlimited with `--simulated-ms`. */
   readonly steps?: number | undefined;
   readonly thorough?: boolean | undefined;
 }

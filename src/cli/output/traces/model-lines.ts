@@ -8,7 +8,7 @@ import { brief, stateChanges, without } from './state-changes.js';
 /** The part of a model that turns its states into readable values. */
 export type Showing = Pick<StateModel<never, ActionValue>, 'show'>;
 
-/** What a protocol's model shows of a state. */
+/** A protocol model's state, as its `show` returns it. */
 interface ShownCluster {
   readonly hosts: Readonly<Record<string, unknown>>;
   readonly sent?: readonly Packet<unknown>[];

@@ -1,21 +1,21 @@
 /**
- * Preloaded into a node (`node --import`), so that what bugs need comes soon: some datagrams that it sends are lost,
- * some come twice, some late, and a stranger repeats some of them to the node.
+ * Preloaded into a node (`node --import`) to trigger plants sooner. It drops, duplicates and delays outgoing datagrams,
+ * and replays some from an unauthorized address.
  */
 import { createSocket, Socket } from 'node:dgram';
 import { bundledMessageHeaderBytes, frameHeadOf, readFrame, writeBundle } from '../../../network/frame.js';
 import { bundleMessagesDefault } from '../../../network/transport.js';
 import { E } from '../../../spec/prelude.js';
 
-/** Shares of all datagrams. All nodes have their storms at once: requests are answered between them. */
+/** Fault probabilities per datagram. Storms are simultaneous on all nodes, so requests complete between them. */
 const calm = { lost: 0, twice: 0.05, late: 0.01, strange: 0.01 };
 const storm = { lost: 0.3, twice: 0.1, late: 0.5, strange: 0.1 };
 const stormMs = 500;
-/** Share of those whom a node does not reach for the whole of a storm: so a leader's proposals reach a minority. */
+/** The probability that a destination is cut off for a whole storm, so that proposals may reach only a minority. */
 const cutShare = 0.4;
-/** Who was not paused for so long is left in peace: the load is over, and what it left is read back. */
+/** Storms stop this long after the node's last pause, because the load has ended and its writes are being read back. */
 const peaceAfterMs = 6000;
-/** Long enough for a replica to lead once more: what was for its last ballot comes in the next. */
+/** Long enough for a replica to lead again, so that messages for its previous ballot arrive during the next. */
 const lateMsMax = 3000;
 
 let wokenMs = performance.now();
@@ -29,7 +29,7 @@ const isStormy = (): boolean =>
 const drawn = (share: number): boolean => Math.random() < share;
 
 let stormOfCuts = 0;
-/** By port, whether it is cut off in this storm. */
+/** Whether each destination port is cut off in the current storm. */
 const cuts = new Map<number, boolean>();
 
 const isCut = (port: number): boolean => {
@@ -43,17 +43,17 @@ const isCut = (port: number): boolean => {
 
 type Send = (this: Socket, datagram: Buffer, port: number, address: string, sent?: () => void) => void;
 
-// A direct socket would go past it.
+// The direct socket would bypass the patched `send`.
 process.env.IRONKEEL_SOCKET = 'node';
 
 const send = Socket.prototype.send as Send;
 
-// With a `send` of its own: a socket that is not bound yet calls it again.
+// Keeps the original `send`, because an unbound socket calls `send` again after binding.
 const stranger = Object.assign(createSocket('udp4'), { send });
 stranger.unref();
 stranger.on('error', () => undefined);
 
-/** The same messages, from somebody who is no member, to their sender and their receiver. */
+/** Replays a datagram's messages from a non-member's address, to both its sender and its receiver. */
 const repeatStrangely = (socket: Socket, datagram: Buffer, port: number, address: string): void => {
   const clusterId = datagram.readUInt32BE(4);
   const frame = readFrame(datagram, clusterId, bundleMessagesDefault);

@@ -1,6 +1,6 @@
 /**
- * One bug in the host code of every node of a cluster in real processes, under load: the protocol must go on in the
- * hosts' places, and clients must not notice (docs/plants.md, "In every node at once").
+ * Runs a real cluster under load with the same host bug in every node. The protocol must take over from the host code
+ * without any wrong reply to a client (docs/plants.md, "In every node at once").
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,33 +15,33 @@ import { loadCluster } from '../../cluster-config.js';
 import { configuredName, systemNamed } from '../../systems/systems.js';
 import { contextOf, toolsOf } from '../../tool-context.js';
 
-/** What came of one bug. */
+/** The result for one plant. */
 export interface EverywhereRow {
   readonly system: string;
   readonly id: string;
   readonly title: string;
   readonly nodes: number;
-  /** Nodes whose protocol went on in the host's place. */
+  /** The number of nodes on which the protocol took over. */
   readonly understudies: number;
-  /** Requests that clients were answered before the first and the last of them did. */
+  /** The number of requests answered before the first takeover, and before the last. */
   readonly firstAfter: number | undefined;
   readonly lastAfter: number | undefined;
   readonly answered: number;
   readonly history: HistoryVerdict['answer'];
-  /** Acknowledged requests that were not found again. */
+  /** The number of acknowledged writes that could not be read back. */
   readonly lost: number;
-  /** Why the service did not go on, where it did not. */
+  /** Why the cluster stopped serving, if it did. */
   readonly stopped: string | undefined;
   readonly seconds: number;
 }
 
-/** Whatever takes so much longer than its load has failed; what is left of it ends with this process. */
+/** A run fails if it exceeds its load time by this much. Its remaining work ends when this process exits. */
 const graceMs = 200_000;
 
-/** How long a cluster is loaded, in seconds. */
+/** The duration of the load, in seconds. */
 export interface LoadTime {
   readonly seconds: number;
-  /** For so much longer where the bug has not shown: some need several accidents at once. */
+  /** Extra time while the bug has not been triggered. Some bugs need several faults to coincide. */
   readonly patience: number;
 }
 
@@ -50,7 +50,7 @@ const betweenPausesMs = 500;
 
 const badNetwork = new URL('./bad-network.js', import.meta.url).href;
 
-/** Pauses the nodes in turn, so that views end and who was away must catch up. */
+/** Pauses the nodes in turn, to force view changes and catch-up. */
 const pauseInTurn = async (nodes: readonly NodeProcess[], goesOn: () => boolean): Promise<void> => {
   for (let i = 0; goesOn(); i++) {
     const node = nodes[i % nodes.length] as NodeProcess;
@@ -99,7 +99,7 @@ const underLoad = async (cluster: ProcessCluster, served: ServiceTool, time: Loa
   };
   await Promise.all([pauseInTurn(nodes, goesOn), disturb(service, goesOn)]);
   await service.stop();
-  // Whoever is gone answers nobody, and has said why.
+  // A node that exited cannot serve the read-back, so report the reason from its log.
   const stopped = whatStopped(nodes);
   if (stopped !== undefined) return { ...nothingFound, history: 'unknown' as const, stopped };
   const lost = await service.lost();
@@ -122,14 +122,14 @@ const inTime = <A>(work: Promise<A>, limitMs: number): Promise<A> => {
   return Promise.race([work, late]);
 };
 
-/** Runs a cluster for about so long with the bug in every node, or longer until the bug shows, and ends it. */
+/** Runs a cluster with the plant in every node for the given time, and then stops it. */
 export const plantEverywhere = async (system: string, plant: Plant, time: LoadTime): Promise<EverywhereRow> => {
   const begun = performance.now();
   const { service: served } = await toolsOf(await systemNamed(system));
   if (served === undefined)
     throw new UsageError(`--everywhere needs clients, and ${system} has none: add "service" to its tools.`);
   const { id, title, hunt } = plant;
-  // Some bugs need more nodes, or fewer.
+  // Some bugs need a particular cluster size.
   const nodes = hunt.nodes ?? served.nodes;
   const { start: _, ...described } = served;
   let cluster: ProcessCluster | undefined;

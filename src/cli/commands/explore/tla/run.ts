@@ -20,7 +20,7 @@ interface Request {
   readonly stepMsMax: number | undefined;
   /** When `--time-limit` ends the command, on `performance.now()`. */
   readonly endMs: number;
-  /** The command that shows the same again. */
+  /** The command that reproduces this search. */
   readonly replay: string;
 }
 
