@@ -213,7 +213,7 @@ class NodeLife {
         objection: () => takingPart.objection(forget === true),
         onBirth: (taken) => {
           takingPart.enter(taken);
-          // Deferred, because the host starts only after this callback returns.
+          // Deferred, because the node may still be starting during this callback.
           setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
         },
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
