@@ -1,6 +1,6 @@
 /**
- * Random behaviors of a model that is too large to explore: what TLC calls simulation. Whatever holds of states and
- * steps is judged on the way; that nothing was found says how far was looked, and no more.
+ * Random walks through a model that is too large to check exhaustively, like TLC's simulation mode. State and step
+ * properties are checked along the way. Finding no violation proves nothing.
  */
 
 import type { Violation } from '../../spec/check.js';
@@ -18,14 +18,14 @@ import { StateKey } from './state-key.js';
 import { type Emission, initialStatesOf, orderedSteps, stepsOf } from './steps.js';
 import { watchOver } from './watch.js';
 
-/** How far to look; every field may be left out. */
+/** Options for random walks. */
 export interface WalkOptions {
-  /** The same seed gives the same walks; 1 unless told. */
+  /** The same seed gives the same walks. Default 1. */
   readonly seed?: number;
-  /** Behaviors, 1,000 unless told, and the steps of each, 200 unless told. */
+  /** The number of walks; 1,000 by default. `steps` limits the length of each; 200 by default. */
   readonly walks?: number;
   readonly steps?: number;
-  /** As of an exploration. */
+  /** The real time after which the model's code counts as hung; see `ExploreOptions`. */
   readonly stepMsMax?: number | undefined;
   /** Stops walking after this long. A violation that was found is still shrunk. */
   readonly timeLimitMs?: number | undefined;
@@ -37,7 +37,7 @@ export interface WalkOptions {
   readonly signal?: AbortSignal;
 }
 
-/** What random walks saw. */
+/** The result of random walks. */
 export interface Walked<S = unknown, A = unknown> extends SearchScope {
   /** Behaviors that were begun, and the steps of all. */
   readonly walks: number;
@@ -81,7 +81,7 @@ class Walks<S, A extends ActionValue> {
   readonly #initial: readonly S[];
   readonly #judge: Judge<S, A>;
   readonly #key: StateKey<S, A>;
-  /** Where the last behavior began. */
+  /** The initial state of the latest walk. */
   #first: S;
   readonly #taken = new Set<string>();
   #walks = 0;
@@ -137,7 +137,7 @@ class Walks<S, A extends ActionValue> {
     };
   }
 
-  /** The actions of a behavior, where they lead to a violation. */
+  /** Takes one walk. Returns its actions if it found a violation. */
   *#walk(
     random: Random,
     stepsMax: number,
@@ -163,7 +163,7 @@ class Walks<S, A extends ActionValue> {
     return this.#judge.found.length === 0 ? undefined : taken;
   }
 
-  /** A step within the bounds, judged; none where the behavior ends. */
+  /** Chooses and checks a random step. Returns `undefined` if the walk cannot continue. */
   #next(random: Random, state: S): Emission<S, A> | undefined {
     const left = this.#stepsFrom(state);
     if (this.#isEnd(state, left)) this.#judge.end(0, state);
@@ -242,8 +242,8 @@ class Walks<S, A extends ActionValue> {
 }
 
 /**
- * Takes random behaviors of `model` within its bounds, until one breaks a property of states or steps. Leads-to is not
- * judged. Throws `ModelFault` where the model is at fault.
+ * Takes random walks within the bounds of `model`, until one violates a state or step property. Liveness is not
+ * checked. Throws `ModelFault` on an error in the model.
  */
 export const randomWalks = async <S, A extends ActionValue>(
   model: StateModel<S, A>,

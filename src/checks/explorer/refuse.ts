@@ -3,7 +3,7 @@ import { writeDot } from './dot.js';
 import { type ExploreOptions, ExploreRefusal } from './exploration.js';
 import type { ActionValue, StateModel } from './model.js';
 
-/** Throws `ExploreRefusal` where `options` do not fit `model`. */
+/** Throws `ExploreRefusal` if `options` cannot be used with `model`. */
 export const refuseMisfits = <S, A extends ActionValue>(model: StateModel<S, A>, options: ExploreOptions): void => {
   const names = model.properties.map(({ name }) => name);
   const twice = names.find((name, i) => names.indexOf(name) !== i);
@@ -14,7 +14,7 @@ export const refuseMisfits = <S, A extends ActionValue>(model: StateModel<S, A>,
   if (model.canonical === undefined)
     throw new ExploreRefusal(`The model ${model.name} declares no symmetry: explore it without symmetry reduction.`);
   const leadsTo = model.properties.find(({ kind }) => kind === 'leadsTo') ?? model.temporal?.properties[0];
-  // States that stand for others break the paths on which fairness rests.
+  // Merging symmetric states loses the action instances that fairness depends on.
   if (leadsTo !== undefined)
     throw new ExploreRefusal(
       `Symmetry reduction cannot be used with the leads-to property "${leadsTo.name}": explore ${model.name} without it.`,

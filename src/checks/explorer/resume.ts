@@ -1,6 +1,6 @@
 /**
- * To go on from a checkpoint. The file says which states there are and how each was reached, and nothing of what is
- * true of them: the model's properties may have changed since, under the same names. So all of them are judged again.
+ * Resumes from a checkpoint. The file holds no verdicts, because a property may have changed without changing its name,
+ * so all saved states are checked again.
  */
 import { ExploreRefusal } from './exploration.js';
 import { elsewhere, ModelFault } from './fault.js';
@@ -13,13 +13,13 @@ import { type Emission, initialStatesOf, listedStepsOf } from './steps.js';
 import { type Visitor, walking } from './walk.js';
 
 /**
- * Where states are numbers, no step need be taken to make them again. The steps of as many are compared with the table
- * nevertheless, and of later ones at this rate, to notice that the model has changed.
+ * Numeric states can be read from the table without taking steps. To detect a changed model, the steps of the first
+ * `comparedFirst` states, and of a sample of the rest, are still compared with the table.
  */
 const comparedFirst = 2 ** 20;
 const comparedMask = 127;
 
-/** What was explored, and who judges it again. */
+/** A loaded checkpoint, and the judge that rechecks it. */
 export interface Resumed<S, A extends ActionValue> {
   readonly model: StateModel<S, A>;
   readonly table: StateTable;
@@ -32,7 +32,7 @@ export interface Resumed<S, A extends ActionValue> {
   readonly all: boolean;
 }
 
-/** Whether `ids` are exactly the table's initial states. No behavior would start in one that it holds as a successor. */
+/** Whether `ids` are exactly the table's initial states. A state stored as a successor would start no behavior. */
 const areInitial = (table: StateTable, ids: ReadonlySet<number>): boolean => {
   let count = 0;
   while (count < table.size && table.parentOf(count) === noParent) count++;
@@ -40,7 +40,7 @@ const areInitial = (table: StateTable, ids: ReadonlySet<number>): boolean => {
 };
 
 /**
- * Judges every property again, in the order in which they were judged at first, until one is found false. Rests often.
+ * Rechecks the saved states in their original order, yielding often. Stops at the first violation unless `all` is set.
  * Throws `ExploreRefusal` if the bounds or initial states have changed, and `ModelFault` if a step leads elsewhere.
  */
 export function* judgeAgain<S, A extends ActionValue>(resumed: Resumed<S, A>): Generator<void, void> {

@@ -1,4 +1,4 @@
-/** What a search without a violation has checked, and what never happened in it. */
+/** Reports which properties a search checked, and which actions and replies it never reached. */
 import { outOfBudget } from '../../refinement/check-kind.js';
 import type { Violation } from '../../spec/check.js';
 import type { ActionValue, StateModel } from './model.js';

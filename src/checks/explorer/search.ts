@@ -72,7 +72,7 @@ class Search<S, A extends ActionValue> {
     }
     if (canGoOn(this.#stopped)) this.#save();
     const result = await this.#conclude();
-    // Of leads-to only the second pass is missing: whoever goes on has explored all states already.
+    // Only the liveness pass was interrupted. Save the states, so that a resumed search need not find them again.
     if (this.#stopped === undefined && canGoOn(result.stopped)) this.#save();
     return result;
   }
@@ -170,7 +170,7 @@ class Search<S, A extends ActionValue> {
     });
   }
 
-  /** Without the states found from one that was not explored to its end: they are found again. */
+  /** The table without the successors of a partly expanded state. A resumed search finds them again. */
   #whole(): TableMemory {
     let { size } = this.#table;
     while (size > 0 && this.#table.parentOf(size - 1) === this.#head) size--;
@@ -201,8 +201,8 @@ class Search<S, A extends ActionValue> {
 }
 
 /**
- * Explores every reachable state of `model` within its bounds, breadth first, and judges its properties. Stops at the
- * first violation, whose trace is a shortest one. Throws `ExploreRefusal` where the options do not fit.
+ * Checks every reachable state of `model` within its bounds, breadth first. By default it stops at the first violation,
+ * with a shortest trace. Throws `ExploreRefusal` if the options cannot be used with the model.
  */
 export const explore = async <S, A extends ActionValue>(
   model: StateModel<S, A>,

@@ -11,17 +11,17 @@ import { StateTable } from './state-table.js';
 import { sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
 import { type Command, controlWords, type Reply, type Rest, type ShareData, words } from './worker-protocol.js';
 
-/** States taken at a time where they are numbers, and states between two reports of progress. */
+/** Numeric states claimed at a time, and states between two progress reports. */
 const chunk = 32;
 const reportEvery = 64;
 
 /**
- * States of a level that another thread has left, and may give away, from which it is worth while to let all threads
- * rest: to hand over a state takes about as long as to explore it.
+ * Pause for rebalancing only if another thread has this many states left. Transferring a state costs about as much as
+ * expanding it.
  */
 const leftMin = 128;
 
-/** Obeys one command after the other; a thread of its own, or the one that coordinates, calls it. */
+/** Executes the coordinator's commands one at a time, on a worker thread or on the coordinator's own. */
 export class Share {
   readonly #data: ShareData;
   readonly #table: StateTable;
@@ -56,7 +56,7 @@ export class Share {
     });
   }
 
-  /** `untilMs`: the time on `performance.now()` at which the thread is needed elsewhere; the reply says so. */
+  /** Exploration yields with `needed` once `performance.now()` reaches `untilMs`. */
   obey(command: Command, untilMs = Number.POSITIVE_INFINITY): Reply {
     switch (command.tag) {
       case 'restore':
@@ -112,7 +112,7 @@ export class Share {
     return this.#current.length + (this.#taken === undefined ? 0 : 1);
   }
 
-  /** Explores until the level is done, or it must rest. */
+  /** Explores until the level is done, or the thread must pause. */
   #level(untilMs: number): Rest['why'] {
     for (;;) {
       const why = this.#watch(() => this.#slice(Math.min(untilMs, performance.now() + sliceMs)));
@@ -140,7 +140,7 @@ export class Share {
     }
   }
 
-  /** Lets all rest where others have enough left to share it. */
+  /** Requests a pause for rebalancing if another thread has enough work left. */
   #idle(): 'done' {
     const { control, progress } = this.#data;
     for (let i = words.left; i < progress.length; i += words.count)
@@ -166,7 +166,7 @@ export class Share {
     return this.#place < 0;
   }
 
-  /** Takes the next states of the level where all share them. */
+  /** Claims the next chunk of numeric states from the shared cursor. */
   #draw(): boolean {
     if (!this.#numeric) return false;
     const from = Atomics.add(this.#data.control, controlWords.cursor, chunk);

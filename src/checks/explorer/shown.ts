@@ -1,4 +1,4 @@
-/** How people see the states and actions of a model. What stands here decides nothing, not even where it throws. */
+/** Formats a model's states and actions. Exceptions are caught, so that a formatter cannot abort the search. */
 import { isPlainObject } from '../../protocol/values/kind.js';
 import { showValue } from '../../refinement/values/index.js';
 import { errorWords } from './fault.js';

@@ -1,7 +1,7 @@
-/** Long work on a thread that others need too: limits, Ctrl-C, workers that report. */
+/** Runs long work in slices, so that timers, Ctrl-C and worker messages are still handled. */
 import { sliceMs, statesPerLook, type Watch } from './watch.js';
 
-/** Lets others on this thread have a turn. */
+/** Yields to the event loop. */
 export const rest = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 const sliceOf = <T>(work: Generator<void, T>): IteratorResult<void, T> => {
@@ -12,7 +12,7 @@ const sliceOf = <T>(work: Generator<void, T>): IteratorResult<void, T> => {
   }
 };
 
-/** What `work` comes to, which rests after each state; `undefined` where it was `stopped`. */
+/** Runs `work`, which yields after each state. Returns its result, or `undefined` if it was `stopped`. */
 export const inSlices = async <T>(
   watch: Watch,
   work: Generator<void, T>,

@@ -28,16 +28,13 @@ export interface FairGraph extends Graph {
 
 /** The graph of all states within the bounds, and where each property's premise and goal hold. */
 export interface StateGraph<A> extends FairGraph {
-  /** What the steps of an action instance are labelled with. */
+  /** The edge label of an action instance. */
   readonly labelOf: (action: A) => number;
   /** For each property and state: 1 if the premise holds, plus 2 if the goal does, plus 4 if it must recur. */
   readonly marks: readonly Uint8Array[];
 }
 
-/**
- * Labels for the action instances of `model`. They are told apart by their values: two that people are shown alike are
- * two.
- */
+/** Labels action instances by value, because different instances may be displayed alike. */
 const labelling = <S, A extends ActionValue>(model: StateModel<S, A>): Pick<StateGraph<A>, 'labelOf' | 'strong'> => {
   const objects = new PartPool<A & object>();
   const labels = new Map<A, number>();
@@ -72,7 +69,7 @@ const labelling = <S, A extends ActionValue>(model: StateModel<S, A>): Pick<Stat
   return { labelOf, strong };
 };
 
-/** Explores all states once more, and notes every step that changes the state; rests after each state. */
+/** Expands all states again, and records every step that changes the state. Yields after each state. */
 export function* stateGraph<S, A extends ActionValue>(
   model: StateModel<S, A>,
   table: StateTable,

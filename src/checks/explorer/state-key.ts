@@ -41,7 +41,7 @@ export class StateKey<S, A extends ActionValue> {
     return this.#exact === true;
   }
 
-  /** The key of the state that stands for `state`; throws `ModelFault` where it has none. */
+  /** Computes the key of the state's representative. Throws `ModelFault` if it cannot be computed. */
   of(state: S): void {
     this.#bounded(state, this.#representative(state));
   }
@@ -53,7 +53,7 @@ export class StateKey<S, A extends ActionValue> {
 
   /** The states whose keys are asked for next are successors of `state`: they share most of their parts with it. */
   nearTo(state: S): void {
-    // What a model makes of a state, for its key or by symmetry, shares nothing with what it makes of another.
+    // A custom key or a canonical form is built per state, so there are no shared parts to reuse.
     if (this.#key === undefined && this.#canonical === undefined && typeof state !== 'number')
       this.#fingerprint.nearTo(state);
   }

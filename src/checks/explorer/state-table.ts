@@ -18,7 +18,7 @@ const cutBit = 0x8000_0000;
 /** The bit below it: no step changes this state. */
 const endBit = 0x4000_0000;
 
-/** What `add` answers instead of the number of a new state. */
+/** Results of `add` other than a new state's ID. */
 export const known = -1;
 export const full = -2;
 
@@ -32,7 +32,7 @@ export interface TableMemory {
   readonly via: Uint32Array;
   /** Open addressing, linear probing: the number of a state plus 1, or 0. Twice the capacity, a power of two. */
   readonly slots: Int32Array;
-  /** How many numbers were given away. */
+  /** The number of allocated IDs. */
   readonly next: Int32Array;
 }
 
@@ -41,7 +41,7 @@ const bytesPerState = 24;
 /** Slots are addressed by signed 32-bit integers. */
 const capacityMax = 2 ** 30;
 
-/** Zeroed memory; throws `RangeError` where there is none. `capacity` is a power of two. */
+/** Allocates zeroed memory, or throws `RangeError`. `capacity` must be a power of two. */
 export const tableMemory = (capacity: number, shared: boolean): TableMemory => {
   const buffer = (bytes: number): ArrayBuffer | SharedArrayBuffer =>
     shared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
@@ -55,7 +55,7 @@ export const tableMemory = (capacity: number, shared: boolean): TableMemory => {
   };
 };
 
-/** `memory` with twice its capacity: copies it, and builds the slots anew. */
+/** A rehashed copy of `memory` with twice the capacity. */
 export const grown = (memory: TableMemory, shared: boolean): TableMemory => {
   // The system grants more memory than it has, and kills the process when the pages are used.
   const bytesMax = 0.75 * Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
@@ -86,7 +86,7 @@ export const fillSlots = ({ keys, parents, slots, next }: TableMemory): void => 
 export class StateTable {
   memory: TableMemory;
   readonly #shared: boolean;
-  /** A number that this thread drew and did not use. */
+  /** An ID that this thread allocated but did not use, because it lost the race for a slot. */
   #spare = known;
 
   constructor(memory: TableMemory, shared: boolean) {
@@ -94,14 +94,14 @@ export class StateTable {
     this.#shared = shared;
   }
 
-  /** Numbers given away, holes included. */
+  /** The number of allocated IDs, including holes. */
   get size(): number {
     return this.#shared ? Atomics.load(this.memory.next, 0) : (this.memory.next[0] as number);
   }
 
   /**
-   * The number of a new state; `known`; or `full` where the table must grow first. A table that one thread uses alone
-   * grows by itself, and is full when memory runs out. `hi` and `lo` are unsigned.
+   * Returns the new state's ID, `known`, or `full` if the table must grow first. An unshared table grows by itself, and
+   * is full only when memory runs out. `hi` and `lo` are unsigned.
    */
   add(hi: number, lo: number, parent: number, via: number): number {
     return this.#shared ? this.#addShared(hi, lo, parent, via) : this.#addAlone(hi, lo, parent, via);
@@ -142,7 +142,7 @@ export class StateTable {
       if (slot === 0) {
         const id = this.#draw();
         if (id === full) return full;
-        // Written before the slot shows it to others.
+        // Write the key before publishing the slot, or another thread could miss it and add the state again.
         this.#write(id, hi, lo, parent, via);
         slot = Atomics.compareExchange(slots, at, 0, id + 1);
         if (slot === 0) {
@@ -167,7 +167,7 @@ export class StateTable {
     return id;
   }
 
-  /** Gives back the number drawn in vain, as a hole. To be called when all threads rest. */
+  /** Marks this thread's unused ID as a hole. Each thread must call it when it pauses. */
   leaveSpare(): void {
     if (this.#spare === known) return;
     this.memory.parents[this.#spare] = hole;

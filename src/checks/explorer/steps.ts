@@ -1,4 +1,4 @@
-/** The steps of a model, where one that throws is the model's fault, told with the state that it was taken from. */
+/** Runs a model's steps, and converts their exceptions to a `ModelFault` that names the source state. */
 
 import { isOutOfMemory, ModelFault, thrownWords } from './fault.js';
 import type { ActionModel, ActionValue, StateModel, SuccessorModel } from './model.js';
@@ -24,11 +24,11 @@ export const initialStatesOf = <S, A extends ActionValue>({ name, init }: StateM
   }
 };
 
-/** The successors of a state, while `running` tells by which action; a promise is the model's fault. */
+/** Computes successors while recording the current action in `running`. Rejects async model code. */
 const toldSuccessorsOf = <S, A extends ActionValue>(model: StateModel<S, A>): SuccessorModel<S, A>['successors'] => {
   const atOnce = <T>(answer: T): T => {
     if (!(answer instanceof Promise)) return answer;
-    // Nobody waits for it, and its failure would end the process.
+    // An unhandled rejection would kill the process.
     answer.catch(() => undefined);
     throw new ModelFault('not-serializable', `${runningStep(model)} returned a promise; remove async`);
   };

@@ -9,9 +9,9 @@ import type { Asked, Command, Reply, Rest, ThreadData, Told } from './worker-pro
 /** Time after which timers and messages have a turn on the coordinator's thread. */
 const sliceMs = 20;
 
-/** Whoever explores a share. */
+/** A thread that explores a share of each level. */
 export abstract class Explorer {
-  /** Its place among the numbers that all share. */
+  /** The thread's index in the shared progress array. */
   abstract readonly index: number;
 
   abstract ask(command: Command): Promise<Reply>;
@@ -27,7 +27,7 @@ export abstract class Explorer {
 export class OwnThread extends Explorer {
   readonly index = 0;
   readonly #share: Share;
-  /** Outlasts a command: levels that are all short must not keep others from their turn. */
+  /** The deadline spans commands, or a series of short levels would starve the event loop. */
   #untilMs = performance.now() + sliceMs;
 
   constructor(share: Share) {
@@ -53,7 +53,7 @@ export class OwnThread extends Explorer {
 
 /** Another thread. */
 export class OtherThread extends Explorer {
-  /** Fulfilled when it has loaded the model; rejected where it ends before. */
+  /** Resolves once the thread has loaded the model, and rejects if it exits first. */
   readonly ready: Promise<void>;
   readonly index: number;
   readonly #worker: Worker;
@@ -69,7 +69,7 @@ export class OtherThread extends Explorer {
         if (told.tag === 'ready') resolve();
         else this.#waiting.shift()?.resolve(told.tag === 'given' ? { ...told, states: unpacked(told.states) } : told);
       });
-      // The model may be a module of the user's, and fail to load here alone.
+      // A user's model may fail to load only in a worker thread.
       this.#worker.on('error', (error: Error) => {
         reject(new ExploreRefusal(`a worker thread could not start: ${error.message}`));
         this.#fail(error);

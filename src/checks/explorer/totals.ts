@@ -1,4 +1,4 @@
-/** What an exploration counts. */
+/** The counters of a search. */
 
 /** How often an action was taken, and how many states it was the first to reach. */
 export interface ActionCount {
@@ -6,7 +6,7 @@ export interface ActionCount {
   distinct: number;
 }
 
-/** Counts of one thread, or of all together. Owned and changed by who counts. */
+/** Mutable counters of one thread, or the sum over all threads. */
 export interface Totals {
   /** Initial states and successors, those that were known already and steps that change nothing included. */
   generated: number;

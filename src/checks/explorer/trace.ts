@@ -29,10 +29,7 @@ export class Retrace<S, A extends ActionValue> {
     this.#successors = stepsOf(model);
   }
 
-  /**
-   * The trace to the state `id`, along its parents: a shortest one. Throws `ModelFault` where the model does not lead
-   * there again.
-   */
+  /** A shortest trace to the state `id`. Throws `ModelFault` if the model does not reproduce it. */
   to(id: number): readonly TraceStep<S, A>[] {
     return this.along(this.#table.pathTo(id));
   }

@@ -1,4 +1,4 @@
-/** Makes all states of a table again, in the order of discovery: for liveness, and to go on from a checkpoint. */
+/** Regenerates a table's states in discovery order, for example to check liveness or to resume a checkpoint. */
 
 import { elsewhere, ModelFault } from './fault.js';
 import { heapShare } from './heap.js';
@@ -41,18 +41,17 @@ class Children {
   }
 }
 
-/** Who is shown the states. */
+/** Callbacks for the regenerated states. */
 export interface Visitor<S, A> {
-  /** Told of each state as it is found again, those beyond the bounds included. */
+  /** Called with each state as it is regenerated, including those beyond the bounds. */
   readonly found?: (id: number, state: S) => void;
-  /** Told of each state within the bounds that is explored, with all its steps, after those that they lead to. */
+  /** Called with each expanded state and its steps, after `found` for the states that it first reached. */
   readonly visit: (id: number, state: S, emissions: readonly Emission<S, A>[]) => void;
 }
 
 /**
- * Makes every state of `table` again, and explores those below `end`. Executes every step that first reached a state,
- * and throws `ModelFault` where one leads elsewhere. It yields after each state. When the heap fills, it drops
- * waiting states, and computes them again when their turn comes.
+ * Regenerates the states of `table` by expanding those below `end`, and yields after each. Throws `ModelFault` if a
+ * recorded step leads elsewhere. When the heap fills, waiting states are dropped and later recomputed.
  */
 export function* walking<S, A extends ActionValue>(
   model: StateModel<S, A>,

@@ -1,4 +1,4 @@
-/** Ends code of a model that does not return, and says where it was. */
+/** Interrupts model code that hangs, and reports where. */
 import { reportingWrites } from '../../protocol/purity/in-place.js';
 import { endsWithin, stepMsMaxDefault } from '../simulator/ends-within.js';
 import { ModelFault } from './fault.js';
@@ -11,15 +11,15 @@ interface Running {
   from: unknown;
   /** The action that is taken from it, where the model names it beforehand. */
   action: ActionValue | undefined;
-  /** What is being asked of the state `judged`, in words, if anything is. */
+  /** Describes the predicate that is being evaluated on `judged`, if any. */
   question: string | undefined;
   judged: unknown;
 }
 
-/** Of this thread; whoever calls a model writes it. Code that was stopped leaves no stack that could tell. */
+/** Callers update this per-thread record before running model code, because interrupted code leaves no stack trace. */
 export const running: Running = { from: undefined, action: undefined, question: undefined, judged: undefined };
 
-/** States between two looks at the clock. Few: together they have the time of one step. */
+/** States between two clock readings. Keep it small: these states share one step's time limit. */
 export const statesPerLook = 8;
 
 /** Time after which watched work returns, and others on its thread have a turn. */
@@ -35,7 +35,7 @@ export const runningStep = <S, A extends ActionValue>(model: StateModel<S, A>): 
   return `${step} from the state ${shownState(model, from as S, stateMax)}`;
 };
 
-/** Does a slice of work. Throws `ModelFault` where it does not end, and from then on. */
+/** Runs a slice of work. Throws `ModelFault` if it hangs, and on every later call. */
 export type Watch = <T>(slice: () => T) => T;
 
 const placeIn = <S, A extends ActionValue>(model: StateModel<S, A>): string => {
@@ -50,7 +50,7 @@ export const watchOver = <S, A extends ActionValue>(model: StateModel<S, A>, ste
   let fault: ModelFault | undefined;
   return <T>(slice: () => T): T => {
     if (fault !== undefined) throw fault;
-    // To let the table grow takes the longer the more was explored.
+    // The limit grows with the search, because resizing the table takes longer as it fills.
     const msMax = Math.max(stepMsMax, performance.now() - begunMs);
     let result: T | undefined;
     running.question = undefined;

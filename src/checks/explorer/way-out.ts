@@ -1,21 +1,21 @@
-/** Why a behavior that goes round for ever never comes to its goal: the step that would lead there, and who owes it. */
+/** Explains a liveness violation: finds a step that leads towards the goal, and why fairness does not force it. */
 import type { Starvation } from './lasso.js';
 import { enabledIn, type FairGraph, unfair } from './state-graph.js';
 
-/** The first step of a shortest way to the goal. Places count states from the one where the behavior goes round. */
+/** The first step of a shortest path from the cycle to the goal. Positions are relative to the cycle's start. */
 export interface WayOut {
   readonly from: number;
   /** The state that the step leads to, by number, and the label of the step. */
   readonly id: number;
   readonly label: number;
   /**
-   * Who owes the step: nobody, since nothing asks for it; nobody, since the instance is disabled at the place `off`; or
-   * the instance is taken, and leads elsewhere.
+   * Why fairness does not force the step: its action instance is `unfair`, is `taken` elsewhere in the cycle, or is
+   * disabled at position `off`.
    */
   readonly owed: 'unfair' | 'taken' | { readonly off: number };
 }
 
-/** The way out of `starvation`; none where no step leads to the goal any more, or there is none. */
+/** A step out of the cycle towards the goal; `undefined` if the goal is unreachable. */
 export const wayOut = (graph: FairGraph, marks: Uint8Array, { prefix, cycle }: Starvation): WayOut | undefined => {
   const round = [prefix.at(-1) as number, ...cycle.slice(0, -1).map(({ id }) => id)];
   const first = firstStep(graph, round, (id) => ((marks[id] as number) & 2) !== 0);

@@ -1,4 +1,4 @@
-/** What the coordinator of a parallel exploration and its threads tell each other: one reply to every command. */
+/** Messages between the coordinator of a parallel search and its threads. Every command gets one reply. */
 import { ExploreRefusal } from './exploration.js';
 import type { FaultKind } from './fault.js';
 import type { FoundAt } from './judge.js';
@@ -14,13 +14,13 @@ export interface ModelSource {
   readonly args: readonly (string | number | boolean)[];
 }
 
-/** Words of the control buffer: the next state of the level to take; requests to all threads to rest, or to end. */
+/** Offsets in the control buffer: the level's next unclaimed state, and flags that pause or stop all threads. */
 export const controlWords = { cursor: 0, pause: 1, stop: 2, count: 3 } as const;
 
-/** Of each thread in the shared numbers, written now and then: its counts, and the states that it has left. */
+/** Offsets in a thread's progress record, which it updates periodically. */
 export const words = { generated: 0, distinct: 1, left: 2, count: 3 } as const;
 
-/** What a thread needs for its share. */
+/** The options and shared memory of one thread. */
 export interface ShareData {
   readonly symmetry: boolean;
   /** Whether to go on after a violation. */
@@ -34,7 +34,7 @@ export interface ShareData {
   readonly index: number;
 }
 
-/** What a thread of its own is started with. */
+/** The `workerData` of a worker thread. */
 export interface ThreadData extends ShareData {
   readonly source: ModelSource;
 }
@@ -45,8 +45,8 @@ type CommandOf<S> =
   /** Queue the states of a checkpoint: those of this level from `from` up to `to`, and the later ones for the next. */
   | { readonly tag: 'restore'; readonly from: number; readonly to: number }
   /**
-   * Explore the states of a level, which end before `to`: where they are no numbers those that this share holds, which
-   * are the `next` ones, those `given` to it, or what is left of the `same` level.
+   * Explore the level that ends before `to`. For non-numeric states, `level` selects this thread's queue: the `next`
+   * level's, the one `given` by a checkpoint, or the remainder of the `same` level.
    */
   | {
       readonly tag: 'explore';
@@ -54,19 +54,19 @@ type CommandOf<S> =
       readonly level: 'next' | 'given' | 'same';
       readonly memory: TableMemory;
     }
-  /** Go on: the thread was needed elsewhere. */
+  /** Continue after yielding to the event loop. */
   | { readonly tag: 'goOn' }
   /** Hand over up to `count` of the states left in this level. */
   | { readonly tag: 'give'; readonly count: number }
   | { readonly tag: 'take'; readonly states: readonly S[] };
 
-/** What a share is told. */
+/** A command from the coordinator. */
 export type Command = CommandOf<WaitingState>;
 
-/** The same as a message to another thread. */
+/** A command with its states packed for another thread. */
 export type Asked = CommandOf<PackedState>;
 
-/** Where a share stands when it rests. */
+/** A thread's status when it pauses. */
 export interface Rest {
   readonly why: 'done' | 'full' | 'paused' | 'stopped' | 'needed';
   /** All that this thread counted so far. */
@@ -85,13 +85,13 @@ type ReplyOf<S> =
   | { readonly tag: 'rest'; readonly rest: Rest }
   | { readonly tag: 'given'; readonly states: readonly S[] };
 
-/** What it replies. */
+/** The reply to a command. */
 export type Reply = ReplyOf<WaitingState>;
 
-/** The same as a message; a thread says first that it is ready. */
+/** A message from a worker: first `ready`, then replies with packed states. */
 export type Told = ReplyOf<PackedState> | { readonly tag: 'ready' };
 
-/** The model that `source` names; throws `ExploreRefusal` where there is none. */
+/** Loads the model that `source` names. Throws `ExploreRefusal` if the export is not a function. */
 export const loadModel = async ({ module, name, args }: ModelSource): Promise<StateModel<unknown, ActionValue>> => {
   const exports = (await import(module)) as Readonly<Record<string, unknown>>;
   const make = exports[name];

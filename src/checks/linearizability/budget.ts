@@ -1,10 +1,10 @@
-/** What a check may cost: a check that exceeds it answers `unknown`, never that all is well. */
+/** Resource limits of a linearizability check. A search that exceeds them answers `unknown`. */
 
 /** Limits of one check. The clock is handed in; without `time` nothing reads one. */
 export interface CheckLimits {
   /** Calls of the model's `step`, over all parts: a bound that gives the same answer on every machine. */
   readonly stepsMax?: number;
-  /** What the search of one part may keep, roughly. */
+  /** The approximate memory limit for searching one partition. */
   readonly memoryBytesMax?: number;
   readonly time?: { readonly limitMs: number; readonly nowMs: () => number };
 }
@@ -12,7 +12,7 @@ export interface CheckLimits {
 /** Which limit was reached. */
 export type Limit = 'steps' | 'memory' | 'time';
 
-/** What the search of one part may keep where the caller does not say. */
+/** The default memory limit for searching one partition. */
 export const memoryBytesMaxDefault = 512 * 1024 * 1024;
 
 /** Steps between two looks at the clock. */

@@ -1,7 +1,6 @@
 /**
- * The configurations that a search has been in (Lowe, Testing for linearizability, 2017, section 3), in rows of
- * integers. Of two that differ only in open operations used up, the one that used fewer can do all that the other can,
- * so that one is enough.
+ * Memoizes visited configurations as rows of integers (Lowe, Testing for linearizability, 2017, section 3). A
+ * configuration subsumes an otherwise equal one that has consumed a superset of its pending operations.
  */
 
 /** Rows are found by `head`, which must be equal; `open` is a bit set of operations used up. */
@@ -24,12 +23,12 @@ export class ConfigurationCache {
     this.#index = new Int32Array(128).fill(-1);
   }
 
-  /** What the configurations take. */
+  /** The approximate memory in use. */
   get bytes(): number {
     return 4 * (this.#count * this.#width + this.#index.length);
   }
 
-  /** Adds a configuration; false where one is there that can do all that this one can. Copies both. */
+  /** Stores a copy of a configuration. Returns false instead if a stored configuration subsumes it. */
   add(head: Int32Array, open: Int32Array): boolean {
     const at = this.#find(this.#index, head, 0);
     const first = this.#index[at] as number;
@@ -67,7 +66,7 @@ export class ConfigurationCache {
     return row;
   }
 
-  /** Where in `index` the head that stands in `words` from `from` on is, or would be. */
+  /** The slot in `index` for the head that starts at `words[from]`. */
   #find(index: Int32Array, words: Int32Array, from: number): number {
     let hash = 0x811c9dc5;
     for (let i = 0; i < this.#headWords; i++) hash = Math.imul(hash ^ (words[from + i] as number), 0x01000193);

@@ -7,10 +7,10 @@ import { search } from './search.js';
 import { timelineOf } from './timeline.js';
 import { isLinearization } from './witness.js';
 
-/** What a check did. */
+/** The work that a check did. */
 export interface CheckCost {
   readonly operations: number;
-  /** Parts that the model takes the history apart into; those after a failed one are not searched. */
+  /** The number of partitions in the history. Those after a failed partition are not searched. */
   readonly parts: number;
   /** Steps of the model. */
   readonly steps: number;
@@ -76,7 +76,7 @@ const explainedBy = <S, Op, Out>(
   return { linearizations, open };
 };
 
-/** Throws where an operation returned before it was called, or a time is no number. */
+/** Throws if an operation returned before it was called, or if a time is not finite. */
 const assertTimes = <Op, Out>(history: readonly Operation<Op, Out>[]): void => {
   for (const [i, { call, answer, givenUp }] of history.entries()) {
     const end = answer?.time ?? givenUp;
@@ -86,9 +86,9 @@ const assertTimes = <Op, Out>(history: readonly Operation<Op, Out>[]): void => {
 };
 
 /**
- * Whether `history`, in any order, is linearizable with respect to `model`. Time grows with the length of the history
- * and, in the worst case, exponentially with the number of operations under way at one time: set limits. `witness` is
- * an order, by indices, that may be one: of the parts for which it is, nothing is searched.
+ * Checks whether `history`, which need not be sorted, is linearizable with respect to `model`. Set limits: the worst
+ * case is exponential in the number of concurrent operations. `witness` proposes an order, as indices into `history`.
+ * Partitions for which it is valid are not searched.
  */
 export const checkLinearizability = <S, Op, Out>(
   model: Model<S, Op, Out>,
@@ -108,7 +108,7 @@ export const checkLinearizability = <S, Op, Out>(
   return { ...result, ...cost, linearizations: [...linearizations, ...result.linearizations] };
 };
 
-/** What a model sees at once: an order of the part, tried on it; or operations of the part that are searched first. */
+/** Tries the model's `guess`. Returns a verified order, or a suspect subset to search first. */
 const seenAtOnce = <S, Op, Out>(
   model: Model<S, Op, Out>,
   history: readonly Operation<Op, Out>[],

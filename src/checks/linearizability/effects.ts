@@ -1,28 +1,28 @@
 /**
- * When requests took effect, as somebody tells who sees the steps of the hosts: a guess at the order that the clients'
- * history asks for, so that it is seldom searched for. Nothing believes it: `isLinearization` checks it.
+ * Guesses a linearization from the hosts' steps, which usually saves the search. The guess is not trusted:
+ * `isLinearization` verifies it.
  */
 import type { CallId } from './recorder.js';
 import type { Call, Result } from './value.js';
 
-/** What somebody asked. Times count what happened. */
+/** A client request. Times are event counts. */
 interface Asked {
   readonly id: CallId;
   readonly from: number;
   until: number;
-  /** When its asker gave it up: the latest time too, where that was promised. */
+  /** When the client gave up. With `inTime`, it cannot take effect later. */
   gaveUp: number;
   /** As text; `undefined` while there is none. */
   result: string | undefined;
 }
 
-/** What is known of when something was executed, beside the moment itself. */
+/** Optional details of an execution. */
 export interface ExecutedAt {
-  /** Where it stands among all that is executed, by default behind what was so far. */
+  /** Its position in the execution order; by default, the current logical time. */
   readonly place?: number;
-  /** When that place was taken, by default just now. Falls nowhere from one place to a later one. */
+  /** When that position was assigned; by default, now. It must not decrease as `place` increases. */
   readonly since?: number;
-  /** Whether it certainly left everything as it was: then it may be that nobody heard of it. */
+  /** Whether it certainly changed nothing, so that it need not be matched to a request. */
   readonly idle?: boolean;
 }
 
@@ -35,20 +35,20 @@ interface Executed {
   readonly result: string | undefined;
 }
 
-/** Equal operations of one machine: which of them was executed when, the steps do not say. */
+/** Equal operations from one source, which the hosts' steps do not distinguish. */
 interface Alike {
   readonly asked: Asked[];
   readonly executed: Executed[];
 }
 
-/** An operation that a machine asked for, and whether it only looks: then it may have been executed often. */
+/** An operation and its sender. `looks` marks a read-only operation, which may be executed more than once. */
 export interface SeenOperation {
   readonly source: string;
   readonly call: Call;
   readonly looks: boolean;
 }
 
-/** What clients ask and are told, and what hosts execute, put side by side. */
+/** Matches the clients' requests and replies with the hosts' executions. */
 export class EffectGuesses {
   readonly #alike = new Map<string, Alike & { readonly looks: boolean }>();
   readonly #byId = new Map<CallId, Asked>();
@@ -60,7 +60,7 @@ export class EffectGuesses {
     this.#of(operation).asked.push(asked);
   }
 
-  /** The asker was told `result`. */
+  /** Records that the client received `result`. */
   answered(id: CallId, result: Result): void {
     const asked = this.#byId.get(id);
     if (asked === undefined) return;
@@ -68,24 +68,24 @@ export class EffectGuesses {
     asked.result = JSON.stringify(result);
   }
 
-  /** The asker no longer waits. */
+  /** Records that the client stopped waiting. */
   gaveUp(id: CallId): void {
     const asked = this.#byId.get(id);
     if (asked !== undefined) asked.gaveUp = ++this.#time;
   }
 
-  /** It was never executed, and never will be. */
+  /** Records that the request was not executed, and never will be. */
   refused(id: CallId): void {
     const asked = this.#byId.get(id);
     if (asked !== undefined) asked.until = -Infinity;
   }
 
-  /** The time, by which `executed` may say when something was sure to take effect. */
+  /** Advances and returns the logical time, for use as `ExecutedAt.since`. */
   now(): number {
     return ++this.#time;
   }
 
-  /** A host executed it, and would answer `result`; `undefined` where that is not known. */
+  /** Records that a host executed the operation. `result` is `undefined` if unknown. */
   executed(operation: SeenOperation, result: Result | undefined, at: ExecutedAt = {}): void {
     const time = ++this.#time;
     const { place = time, since = time, idle = false } = at;
@@ -94,8 +94,8 @@ export class EffectGuesses {
   }
 
   /**
-   * The guesses: calls, each with the place where it took effect. `inTime`: what was given up had its place before
-   * that, or never had one.
+   * Yields calls with their guessed positions. With `inTime`, an abandoned call takes effect before the client gives
+   * up, or never.
    */
   *guesses(inTime: boolean): Generator<readonly [CallId, number], undefined> {
     for (const { looks, asked, executed } of this.#alike.values()) {
@@ -115,20 +115,20 @@ export class EffectGuesses {
   }
 }
 
-// By `since`, not by when it was executed: a host may answer before others hear of its step (`StepIo.send`).
+// Uses `since`, not the execution time: a host may reply before its step is durable and observed (`StepIo.send`).
 const fits = ({ from, until, gaveUp, result }: Asked, { since, result: was }: Executed): boolean =>
   from < since && since < Math.min(gaveUp, until) && (result === undefined || was === undefined || result === was);
 
 const firstEnded = (a: Asked, b: Asked): number => {
   const [one, other] = [Math.min(a.until, a.gaveUp), Math.min(b.until, b.gaveUp)];
-  // Two that never end have no difference.
+  // Infinity minus Infinity would be NaN.
   return one === other ? 0 : one - other;
 };
 
 /**
- * Each execution is of one request, and equal requests may overlap. So this is a matching (Kuhn, The Hungarian Method,
- * 1955: by paths on which pairs change) of all executions that may have changed something with all requests that were
- * answered; where there is one for either, there is one for both (Mendelsohn and Dulmage, 1958).
+ * Equal requests may overlap, so they are paired with executions by bipartite matching with augmenting paths (Kuhn, The
+ * Hungarian Method, 1955). The matching should cover every execution that may have changed the state, and every
+ * answered request. If each set can be covered, both can at once (Mendelsohn and Dulmage, 1958).
  */
 class Matching {
   readonly #asked: readonly Asked[];

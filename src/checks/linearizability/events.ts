@@ -1,10 +1,10 @@
-/** Events of Jepsen's histories, put together to operations. The order of events is that of the file. */
+/** Pairs the events of a Jepsen history into operations, in file order. */
 import { TextError } from '../../text/text-error.js';
 import { type Edn, ednText, plainOf } from './edn.js';
 import type { RecordedHistory, RecordedOperation } from './history.js';
 import { askingOps, type Call } from './value.js';
 
-/** What an event may be. */
+/** The values of `:type`. */
 export const eventTypes = ['invoke', 'ok', 'fail', 'info'] as const;
 
 /** One event of a client. */
@@ -12,13 +12,13 @@ export interface Event {
   readonly process: string;
   readonly type: (typeof eventTypes)[number];
   readonly f: string;
-  /** What the field `:key` names, as in Porcupine's histories. */
+  /** The `:key` field of Porcupine's histories. */
   readonly key: string | undefined;
   readonly value: Edn;
   readonly line: number;
 }
 
-/** What an event is about, and what it says of it. */
+/** An event's key and value. */
 interface Told {
   readonly key: string | undefined;
   readonly value: Edn;
@@ -33,7 +33,7 @@ const pairOf = (value: Edn): Pair | undefined =>
 /** Operations of a store, which name a key. */
 const storeOps = new Set(['get', 'put', 'set', 'append', 'del', 'incr']);
 
-/** Whether only a key can be the first of the call's pair: nothing is asked with a nil in a vector but a write. */
+/** Whether the value must be a [key value] pair: a store operation's pair, or `[k nil]` in anything but a write. */
 const namesKey = ({ f, value }: Event): boolean => {
   const pair = pairOf(value);
   return pair !== undefined && (storeOps.has(f) || (pair[1].tag === 'nil' && f !== 'write'));
@@ -61,7 +61,7 @@ const unkeyed = (event: Event, keyed: boolean): Told => {
 const callOf = (f: string, { key, value }: Told): Call => {
   const named = key === undefined ? {} : { key };
   if (f === 'cas' && value.tag === 'vector') return { op: 'cas', ...named, args: value.items.map(plainOf) };
-  // A counter's increment by a number is told by Jepsen as its value.
+  // Jepsen gives the amount of an increment as the event's value.
   if (f === 'increment' && value.tag === 'number') return { op: 'add', ...named, args: [plainOf(value)] };
   // In a history that Knossos completed the invocation has the answer too.
   if (askingOps.has(f)) return { op: f, ...named, args: [] };
@@ -120,7 +120,7 @@ class Assembly {
     const told = unkeyed(event, this.#keyed);
     if (asked.key !== told.key)
       throw new TextError(event.line, `the reply is for key ${told.key}, but the call was for ${asked.key}`);
-    // What merely repeats the arguments says that the call was done.
+    // A reply that echoes the arguments is only an acknowledgment.
     const echo = !askingOps.has(event.f) && asked.value.tag !== 'nil' && ednText(asked.value) === ednText(told.value);
     const result = echo ? null : plainOf(told.value);
     const { client, call, calledAt, line } = operation;

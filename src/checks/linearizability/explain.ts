@@ -15,11 +15,11 @@ export interface PartialLinearization {
   readonly missing: readonly number[];
 }
 
-/** What shows that a part of a history is not linearizable. All operations are named by their index in the history. */
+/** Evidence that a partition is not linearizable. Operations are identified by their index in the history. */
 export interface Explanation {
   /** The part, as the model names it. */
   readonly part: string | undefined;
-  /** What all else here is about: the part's operations, or a few of them that have no order by themselves. */
+  /** The operations considered: the whole partition, or a subset that is not linearizable by itself. */
   readonly among: readonly number[];
   /**
    * A prefix in time that is not linearizable: operations called up to `culprit`'s return, in the order of their calls.
@@ -29,7 +29,7 @@ export interface Explanation {
   readonly smallest: boolean;
   /** The operation whose answer ends the prefix. Those that are answered later are open in it. */
   readonly culprit: number;
-  /** The longest partial linearizations of the prefix; none where the limits were reached. */
+  /** The longest partial linearizations of the prefix. Empty if a limit was reached first. */
   readonly partials: readonly PartialLinearization[];
   /** Answered operations of the prefix that none of `partials` places; `culprit` if each is placed by some. */
   readonly unplaced: readonly number[];
@@ -114,7 +114,7 @@ class Prefixes<S, Op, Out> {
   smallestFailing(from: number): { readonly length: number; readonly smallest: boolean } {
     let low = from;
     let high = this.#line.answered - 1;
-    // The first one tried is mostly the one.
+    // The first candidate usually fails, so gallop upwards from it.
     for (let reach = 0; low < high; reach = reach * 2 + 1) {
       const at = Math.min(low + reach, high - 1, Math.floor((low + high) / 2));
       const { answer } = search(this.#model, this.timeline(at), this.#budget);

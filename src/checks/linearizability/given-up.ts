@@ -1,6 +1,6 @@
 /**
- * Operations that took effect before their clients gave them up, or never: answered, as it were, with either. A model
- * gives one state for one answer, so that these lead from each state to two; the search walks over sets of states.
+ * Handles abandoned operations that took effect by a deadline or never. Each is treated as returning at its deadline
+ * with either outcome. A model's step yields a single state, so the model is lifted to sets of states.
  */
 import { O } from '../../spec/prelude.js';
 import type { Model, Operation } from './model.js';

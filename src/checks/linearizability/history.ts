@@ -23,10 +23,7 @@ export interface RecordedOperation {
   readonly givenUp?: number;
   /** The line of its call in the file it was read from. */
   readonly line: number | undefined;
-  /**
-   * A guess of when it took effect, among the others that have one: a number that grows. It spares a search where all
-   * are right, and is believed in nothing.
-   */
+  /** A guess of its position in the linearization. Correct guesses save the search; they are always verified. */
   readonly effect?: number;
 }
 
@@ -39,7 +36,7 @@ export interface RecordedHistory {
   readonly failed: number;
   /** Whether an absent key reads as the empty string, as in Porcupine's histories, rather than as nil. */
   readonly absentReadsEmpty: boolean;
-  /** Of a table: the longest value that it takes; IronKV's default where the recorder does not say. */
+  /** The maximum value size for the `table` model; 16 MiB by default. */
   readonly valueBytesMax?: number;
 }
 
@@ -71,7 +68,7 @@ const guessedOrder = ({ operations }: RecordedHistory): readonly number[] => {
   return guessed.sort((a, b) => (effects[a] as number) - (effects[b] as number));
 };
 
-/** Judges a recorded history by any model of calls; `Left` where it holds an operation that the model does not know. */
+/** Checks a recorded history against a model. `Left` if the model cannot read one of its operations. */
 export const judgeHistory = <S, Op extends Call, Out extends Result>(
   model: CallModel<S, Op, Out>,
   history: RecordedHistory,
@@ -99,7 +96,7 @@ export const judgeHistory = <S, Op extends Call, Out extends Result>(
   });
 };
 
-/** The first operation without a key in a history of keys: it is not known whose it is. */
+/** The first operation without a key, if other operations have keys. */
 const strayIn = ({ operations }: RecordedHistory): UnreadableOperation | undefined => {
   if (operations.every(({ call }) => call.key === undefined)) return undefined;
   const index = operations.findIndex(({ call }) => call.key === undefined);
@@ -107,9 +104,7 @@ const strayIn = ({ operations }: RecordedHistory): UnreadableOperation | undefin
   return stray && { line: stray.line, index, why: `${stray.call.op} needs a key, since other operations have one` };
 };
 
-/**
- * As `judgeHistory`, by a model that comes with Ironkeel. Where operations name keys, each key is an object of its own.
- */
+/** Like `judgeHistory`, with a built-in model. If operations have keys, each key is a separate object. */
 export const judgeByName = (
   name: ModelName,
   history: RecordedHistory,

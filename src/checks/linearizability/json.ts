@@ -8,15 +8,14 @@ export const format = 'ironkeel-history';
 /** The version that is written and read. */
 export const version = 1;
 
-/** An operation to be written; `returned` is when the client was told, or gave up. */
+/** An operation to write. `returned` is when the client got its reply or gave up. */
 export interface WrittenOperation extends RecordedOperation {
   readonly returned: number | undefined;
   readonly outcome: 'ok' | 'fail' | 'unknown';
 }
 
 /**
- * The text of a history, one operation a line. Times are in nanoseconds from any start. `limits` says what of the
- * object its model needs to know.
+ * Serializes a history, one operation per line. Times are nanoseconds from any origin. `limits` configures the model.
  */
 export const writeJsonHistory = (
   model: string | undefined,

@@ -1,8 +1,6 @@
 /** Lists from which the search takes operations out and puts them back (Knuth, Dancing links, 2000). */
 
-/**
- * A doubly linked list of the numbers `at(0)` to `at(count - 1)`; what was removed is restored in the opposite order.
- */
+/** A doubly linked list of `at(0)` to `at(count - 1)`. Removed items must be restored in reverse order. */
 export class Links {
   readonly #next: Int32Array;
   readonly #previous: Int32Array;

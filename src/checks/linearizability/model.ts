@@ -4,50 +4,41 @@
 import type { O } from '../../spec/prelude.js';
 
 /**
- * What may be an order of operations, or a few of them that have none. The latter must be so chosen that, where all
- * operations have an order, these have one by themselves. All are named by their index.
+ * A proposed linearization (`order`), or a subset suspected of having none (`core`), as indices. A core must be
+ * linearizable whenever the whole partition is, or the check would report a false violation.
  */
 export type Guess = { readonly order: readonly number[] } | { readonly core: readonly number[] };
 
 /**
- * What an object does when its operations come one after the other. `Op` is what a client asked, `Out` what it was
- * told; `Out` never is `undefined`. States are values: `step` changes none.
+ * The sequential specification of an object. `Op` is a request, and `Out` is a reply, which is never `undefined`.
+ * States are immutable.
  */
 export interface Model<S, Op, Out> {
   readonly name: string;
   readonly init: S;
   /**
-   * The state after `op`, or `none` where `op` cannot be answered with `output` in `state`. `undefined` is an unknown
-   * outcome: any answer will do.
+   * The state after `op`, or `none` if `op` cannot return `output` in `state`. An `undefined` output is an unknown
+   * outcome, which matches any reply.
    */
   step(state: S, op: Op, output: Out | undefined): O.Option<S>;
   /** The same for equal states, and different for others. */
   stateKey(state: S): string | number;
   /**
-   * The part of the object that `op` is about. Parts are judged apart, which is sound because linearizability is local
-   * (P-compositionality: Horn and Kroening, FORTE 2015); `init` and `step` then are those of one part. `undefined` is a
-   * part like others.
+   * The partition that `op` belongs to. Partitions are checked separately, which is sound because linearizability is
+   * local (P-compositionality: Horn and Kroening, FORTE 2015). `init` and `step` then describe one partition.
+   * `undefined` is an ordinary partition name.
    */
   partition?(op: Op): string | undefined;
-  /**
-   * The same for operations that do the same. Given, it spares the search the orders of equal operations whose outcome
-   * is unknown.
-   */
+  /** Equal for equivalent operations. Lets the search skip permutations of those with unknown outcomes. */
   operationKey?(op: Op): string;
-  /**
-   * Whether `op`, answered so, never changes a state that allows it. Given, it spares the search the orders of
-   * operations that only look.
-   */
+  /** Whether `op` with this output never changes the state. Lets the search skip permutations of reads. */
   readOnly?(op: Op, output: Out): boolean;
   /**
-   * Whether `op` may be answered with `output` in `state`, or in any state that the operations in `others`, each once,
-   * lead to from there. When in doubt, true. Given, it tells the search early that an order leads nowhere.
+   * Whether `op` could return `output` in `state`, or after some of `others`, each applied at most once. Lets the
+   * search prune dead ends. Return true when in doubt.
    */
   stillPossible?(state: S, op: Op, output: Out, others: () => Iterable<Op>): boolean;
-  /**
-   * A quick look at the operations of one part. What it says is tried before the search, and believed only then: an
-   * order must be one, and a core is searched.
-   */
+  /** A fast heuristic for one partition, tried before the search. An order is verified, and a core is searched. */
   guess?(operations: readonly Operation<Op, Out>[]): Guess | undefined;
   /** An operation in words, with its answer; `undefined` is an unknown one. */
   describe(op: Op, output: Out | undefined): string;
@@ -59,13 +50,13 @@ export interface Model<S, Op, Out> {
  * the other was called; equal times do not order them.
  */
 export interface Operation<Op, Out> {
-  /** Who asked; one operation at a time. */
+  /** The caller. Each client has one operation in flight at a time. */
   readonly client: string;
   readonly op: Op;
   readonly call: number;
   /**
-   * When the answer came, and what it was. Without one the outcome is unknown: the operation may take effect at any
-   * time after its call, or never.
+   * The reply and its time. Without a reply or `givenUp`, the operation may take effect at any time after its call, or
+   * never.
    */
   readonly answer: { readonly time: number; readonly output: Out } | undefined;
   /** Without an answer: it took effect by this time, or never. */

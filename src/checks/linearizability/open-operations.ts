@@ -1,7 +1,7 @@
 /** The operations of unknown outcome in a search: which are placed, and which may be next. */
 import { setBit } from './bits.js';
 
-/** Of operations that do the same, the one called first is placed first: the others' orders would tell nothing new. */
+/** Equivalent operations are placed in call order, because other orders would reach no new states. */
 export class OpenOperations {
   /** The placed ones, a bit each; what configurations are compared by. */
   readonly bits: Int32Array;
@@ -21,7 +21,7 @@ export class OpenOperations {
     for (const [i, list] of alike.entries()) for (const n of list) this.#alikeOf[n - answered] = i;
   }
 
-  /** Of those that do the same the first one left. */
+  /** The first unplaced operation of each equivalence class. */
   *next(): Iterable<number> {
     for (let i = 0; i < this.#alike.length; i++) {
       const n = this.#alike[i]?.[this.#used[i] as number];

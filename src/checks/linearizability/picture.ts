@@ -1,8 +1,8 @@
-/** What shows a person that a history is not linearizable: sentences, and a picture of the operations in time. */
+/** Explains a non-linearizable history in text, with a timeline of its operations. */
 import { printable } from '../../text/printable.js';
 import type { Explanation, PartialLinearization } from './explain.js';
 
-/** An operation as a person sees it. */
+/** An operation, formatted for display. */
 export interface ShownOperation {
   readonly client: string;
   readonly words: string;
@@ -15,7 +15,7 @@ export interface ShownOperation {
 /** Operations in a picture, at most. */
 const rowsMax = 24;
 
-/** Of the operations that could be placed, the last so many are shown. */
+/** The number of final operations that are shown from each partial linearization. */
 const placedShown = 8;
 
 const wordsMax = 60;
@@ -33,7 +33,7 @@ const shownOf = (operations: readonly ShownOperation[], e: Explanation): readonl
   const chosen = new Set<number>([e.culprit, ...e.unplaced]);
   const also = [
     ...e.partials.flatMap((p) => [...p.missing, ...p.order.slice(-placedShown)]),
-    // What was under way with the culprit, latest call first.
+    // Operations concurrent with the culprit, latest call first.
     ...e.prefix.filter((i) => (operations[i]?.return ?? Number.POSITIVE_INFINITY) > culprit.call).reverse(),
   ];
   for (const i of also) if (chosen.size < rowsMax) chosen.add(i);
@@ -73,10 +73,7 @@ const columnsOf = (
 
 const pad = (text: string, width: number): string => text.padEnd(width);
 
-/**
- * One operation a line: its place in the longest partial linearization, its client and words, and when it was under
- * way.
- */
+/** One row per operation: its position in the longest partial linearization, client, description and time span. */
 const rowsOf = (operations: readonly ShownOperation[], e: Explanation, shown: readonly number[]): readonly string[] => {
   const until = operations[e.culprit]?.return ?? Number.POSITIVE_INFINITY;
   const { calls, returns, width } = columnsOf(operations, shown, until);

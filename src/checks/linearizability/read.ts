@@ -15,11 +15,11 @@ export interface UnreadableHistory {
   readonly why: string;
 }
 
-/** What a file does not say for certain. */
+/** Options that resolve ambiguities in a history file. */
 export interface ReadOptions {
   /**
-   * Whether each value of a Jepsen history is a pair of a key and a value; found out where it is left out
-   * (docs/linearizability.md, "Keys").
+   * Whether the values of a Jepsen history are [key value] pairs. Detected by default (docs/linearizability.md,
+   * "Keys").
    */
   readonly keyed?: boolean | undefined;
 }

@@ -1,10 +1,10 @@
-/** Records what clients asked and what they were told, in a simulation or in the real world. */
+/** Records client requests and replies, in a simulation or against a real cluster. */
 import type { RecordedHistory } from './history.js';
 import { type WrittenOperation, writeJsonHistory } from './json.js';
 import type { Operation } from './model.js';
 import type { Call, Result } from './value.js';
 
-/** A call under way, of the recorder that gave it. */
+/** Identifies a call within its recorder. */
 export type CallId = number & { readonly CallId: unique symbol };
 
 interface Recorded<Op, Out> {
@@ -15,31 +15,31 @@ interface Recorded<Op, Out> {
   outcome: 'ok' | 'fail' | 'unknown';
   output: Out | undefined;
   effect: number | undefined;
-  /** The latest time at which it can have taken effect; its return alone says so where this is undefined. */
+  /** The latest time at which it can have taken effect, if known apart from its return. */
   effectBy: number | undefined;
-  /** Of what was given up: when it takes no effect any more, if that was promised. */
+  /** For an abandoned call: the time after which it cannot take effect, if the system guarantees that. */
   possibleUntil: number;
 }
 
 const earlier = (returned: number, effectBy: number | undefined): number => Math.min(returned, effectBy ?? returned);
 
 /**
- * Collects calls and returns in the order in which it is told of them: tell it of a call before the request leaves, and
- * of a return after the answer came. What never returns stays open for ever.
+ * Collects calls and returns in the order in which they are reported. Report a call before sending the request, and a
+ * return after receiving the reply. A call that never returns stays pending.
  */
 export class HistoryRecorder<Op, Out> {
   readonly #nowNs: () => number;
   readonly #recorded: Recorded<Op, Out>[] = [];
-  /** Calls under way, by client. */
+  /** Calls in flight, by client. */
   readonly #open = new Map<string, CallId>();
   #lastNs = Number.NEGATIVE_INFINITY;
 
-  /** `nowNs` gives nanoseconds since some start. Events that it gives one time are still kept in their order. */
+  /** `nowNs` returns nanoseconds from any origin. Events with equal readings keep their order. */
   constructor(nowNs: () => number) {
     this.#nowNs = nowNs;
   }
 
-  /** `client` asks. Throws where its last call is still under way. */
+  /** Records a call. Throws if `client` already has a call in flight. */
   call(client: string, op: Op): CallId {
     if (this.#open.has(client)) throw new Error(`client ${client} already has a call in flight`);
     const id = this.#recorded.length as CallId;
@@ -58,7 +58,7 @@ export class HistoryRecorder<Op, Out> {
     return id;
   }
 
-  /** The answer came. */
+  /** Records a reply. */
   returned(id: CallId, output: Out): void {
     const recorded = this.#close(id);
     recorded.outcome = 'ok';
@@ -71,26 +71,23 @@ export class HistoryRecorder<Op, Out> {
   }
 
   /**
-   * The client gave up; the operation may still happen. Where it was promised that it does so in time, or never:
-   * `lastNs` is when its time is over, if that is later than now; `Infinity` if it never is.
+   * Records that the client gave up; the operation may still take effect. If the history is checked with `inTime`, it
+   * must do so by `lastNs` or by now, whichever is later. Pass `Infinity` for no deadline.
    */
   gaveUp(id: CallId, lastNs = 0): void {
     const recorded = this.#close(id);
     recorded.possibleUntil = Math.max(recorded.returned as number, lastNs);
   }
 
-  /**
-   * A guess, by somebody who sees more than the client: the operation took effect at `place` among those that have one.
-   * The last guess counts.
-   */
+  /** Records a guess of the operation's position in the linearization, replacing any earlier guess. */
   tookEffect(id: CallId, place: number): void {
     const recorded = this.#recorded[id];
     if (recorded !== undefined) recorded.effect = place;
   }
 
   /**
-   * The operation, if it ever returns, had taken effect by the last event: something behind it in an order that was
-   * promised returned then. The first such time counts.
+   * Records that the operation, if it ever returns, took effect by the latest event. Use it when an operation that is
+   * guaranteed to follow it has returned. Only the first call counts.
    */
   tookEffectByNow(id: CallId): void {
     const recorded = this.#recorded[id];
@@ -144,8 +141,8 @@ const writtenOf = (recorder: HistoryRecorder<Call, Result>, inTime = false): rea
   }));
 
 /**
- * What was recorded, for `judgeByName`. `inTime`: what a client gave up took effect before that, or never; by default
- * it may do so at any time.
+ * The recorded history, for `judgeByName`. With `inTime`, an abandoned call takes effect by its deadline or never. By
+ * default, it may take effect at any later time.
  */
 export const recordedHistory = (recorder: HistoryRecorder<Call, Result>, inTime = false): RecordedHistory => {
   const written = writtenOf(recorder, inTime);
@@ -153,10 +150,7 @@ export const recordedHistory = (recorder: HistoryRecorder<Call, Result>, inTime 
   return { model: undefined, operations, failed: written.length - operations.length, absentReadsEmpty: false };
 };
 
-/**
- * What was recorded as the text of a file that `ironkeel lincheck` reads; with the longest value, where that is not
- * IronKV's default.
- */
+/** Serializes the history for `ironkeel lincheck`. Pass `limits` if the maximum value size is not the default. */
 export const jsonHistory = (
   recorder: HistoryRecorder<Call, Result>,
   model: string,

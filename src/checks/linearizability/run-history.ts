@@ -1,4 +1,4 @@
-/** The judgement of what the clients of one run were told. */
+/** Checks the client history of one run. */
 
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
@@ -30,9 +30,9 @@ export type HistoryVerdict =
 
 /** How a run's history is judged. */
 export interface RunJudgement {
-  /** By default none that read a clock: equal runs have equal answers. */
+  /** The default limits do not read a clock, so the verdict is deterministic. */
   readonly limits?: CheckLimits;
-  /** What a client gave up took effect before that, or never. By default it may do so at any time. */
+  /** Whether an abandoned call takes effect by its deadline or never. By default, it may take effect at any time. */
   readonly inTime?: boolean;
 }
 
@@ -55,7 +55,7 @@ export const judgeRecorded = (
   return verdictOn(model, history, judgeByName(model, history, limits));
 };
 
-/** As `judgeRecorded`, by a model of one's own. */
+/** Like `judgeRecorded`, with a custom model. */
 export const judgeRecordedBy = <S, Op extends Call, Out extends Result>(
   model: CallModel<S, Op, Out>,
   recorder: HistoryRecorder<Call, Result>,

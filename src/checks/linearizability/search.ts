@@ -1,11 +1,11 @@
 /**
- * The search for a linearization of one part of a history: Wing and Gong's (Testing and verifying concurrent objects,
- * 1993) with Lowe's memoization (Testing for linearizability, 2017), without recursion.
+ * Searches for a linearization of one partition. This is an iterative version of Wing and Gong's algorithm (Testing and
+ * verifying concurrent objects, 1993) with Lowe's memoization (Testing for linearizability, 2017).
  *
- * What is ours: an operation that fits and only looks is placed at once, since any linearization stays one when it is
- * moved to here (not so one that happens to change nothing now, but might later); an operation of unknown outcome is
- * placed only where it changes the state; of those that do the same the one called first goes first; and configurations
- * are kept relative to the first return that is not placed, which makes them short however long the history is.
+ * It adds four optimizations. A matching read-only operation is placed at once, since moving it earlier preserves any
+ * linearization; that is not true of a write that merely changes nothing now. A pending operation is placed only if it
+ * changes the state. Equivalent pending operations are placed in call order. Configurations are stored relative to the
+ * first unplaced return, which keeps them small in long histories.
  */
 
 import { setBit } from './bits.js';
@@ -23,7 +23,7 @@ export interface Placed<S> {
   readonly state: S;
 }
 
-/** What a search found out. */
+/** The result of a search. */
 export interface Searched<S> {
   readonly answer: 'linearizable' | 'not' | Limit;
   /** The linearization, if there is one. */
@@ -42,7 +42,7 @@ export interface Searched<S> {
 /** How many partial linearizations a search collects. */
 export const partialsMax = 3;
 
-/** Looks for a linearization. With `collect` it also keeps partial ones that place so many answered operations. */
+/** Searches for a linearization. Also keeps partial ones that place exactly `collect` answered operations. */
 export const search = <S, Op, Out>(
   model: Model<S, Op, Out>,
   timeline: Timeline<Op, Out>,
@@ -50,12 +50,12 @@ export const search = <S, Op, Out>(
   collect: number = Number.POSITIVE_INFINITY,
 ): Searched<S> => new Search(model, timeline, budget, collect).run();
 
-/** A point of the search to come back to. */
+/** A backtracking point. */
 interface Frame {
   /** Operations placed, and the state, before the choice that led here. */
   readonly trail: number;
   readonly state: number;
-  /** Where its own choices begin. */
+  /** The start of this frame's entries in the stack of choices. */
   readonly choices: number;
   /** The next choice to try, an index into the stack of choices. */
   next: number;
@@ -74,7 +74,7 @@ class Search<S, Op, Out> {
   readonly #mask: Int32Array;
   readonly #head: Int32Array;
   readonly #open: OpenOperations;
-  /** By number: 1 where the operation only looks. */
+  /** By operation number: 1 if it is read-only. */
   readonly #looks: Uint8Array;
   readonly #cache: ConfigurationCache;
   readonly #trail: number[] = [];
@@ -191,7 +191,7 @@ class Search<S, Op, Out> {
     this.#partials.push({ order: [...this.#trail], state: this.#state });
   }
 
-  /** False if this configuration, or one that can do as much, was here before. */
+  /** Memoizes the configuration. Returns false if a visited configuration subsumes it. */
   #remember(): boolean {
     this.#head[0] = this.#line.rank[this.#returns.first] as number;
     this.#head[1] = this.#state;
@@ -211,7 +211,7 @@ class Search<S, Op, Out> {
     }
   }
 
-  /** False where an operation under way at the first return fits nowhere any more. */
+  /** False if an operation in flight at the first unplaced return can no longer produce its output. */
   #mayReturn(): boolean {
     const model = this.#model;
     if (model.stillPossible === undefined) return true;
@@ -240,7 +240,7 @@ class Search<S, Op, Out> {
       if ((call[n] as number) >= before) continue;
       const next = this.#states.step(this.#state, n);
       if (next === refused || next === this.#state) continue;
-      // Where the open operation before this one makes no difference, it need not have happened.
+      // Skip it if it masks the pending operation just placed: the branch without that operation covers this case.
       if (beforeOpen !== refused && this.#states.step(beforeOpen, n) === next) continue;
       this.#choices.push(n, next);
     }
@@ -277,7 +277,7 @@ class Search<S, Op, Out> {
       setBit(this.#mask, slot[n] as number, true);
       return;
     }
-    // Slots are given anew after a return: those of returns that were passed must not be seen any more.
+    // Slots are reused after a return. Clear the passed ones, or later operations would appear to be placed.
     const until = this.#placed === answered ? answered : (rank[this.#returns.first] as number);
     for (let r = rank[n] as number; r < until; r++) setBit(this.#mask, slot[byReturn[r] as number] as number, false);
   }

@@ -1,4 +1,4 @@
-/** What no order explains, for checks of the checker. */
+/** Non-linearizable operations, for self-tests of the checker. */
 import type { ModelName } from './history.js';
 import type { HistoryRecorder } from './recorder.js';
 import type { Call, Result } from './value.js';
@@ -27,7 +27,7 @@ const impossible: Readonly<Record<ModelName, Told>> = {
   ],
 };
 
-/** Adds a client that was told what no order explains; where the others' objects have keys, of one of its own. */
+/** Makes the history non-linearizable by adding a client with impossible replies, on its own key if keys are used. */
 export const spoil = (recorder: HistoryRecorder<Call, Result>, model: ModelName): void => {
   const keyed = model === 'kv' || model === 'table' || recorder.recorded().some(({ op }) => op.key !== undefined);
   for (const [call, result] of impossible[model])

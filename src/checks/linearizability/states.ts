@@ -29,7 +29,7 @@ export class States<S, Op, Out> {
     return this.#numberOf(this.#model.init);
   }
 
-  /** What they take, roughly. */
+  /** The approximate memory in use. */
   get bytes(): number {
     return this.#bytes;
   }

@@ -6,14 +6,14 @@ export type Value = null | boolean | number | string;
 /** The answer to a call: a value, or the name of the error with which the object refused it, changing nothing. */
 export type Result = Value | { readonly error: string };
 
-/** What a client asked, before any model has looked at it. */
+/** A client request, not yet validated by a model. */
 export interface Call {
   readonly op: string;
   readonly key?: string;
   readonly args: readonly Value[];
 }
 
-/** Whether two values are one, as everywhere in the checks: 0 and -0 are, and NaN is itself. */
+/** Value equality in all checks: 0 equals -0, and NaN equals itself. */
 export const sameValue = (a: Value | undefined, b: Value | undefined): boolean =>
   a === b || (Number.isNaN(a) && Number.isNaN(b));
 
@@ -26,10 +26,7 @@ export const valueText = (value: Value): string => {
   return typeof value === 'string' ? JSON.stringify(value) : String(value);
 };
 
-/**
- * Operations that only ask, so that a null in answer to them is a value; in answer to others it says that they were
- * done.
- */
+/** Operations whose null reply is a value. For all others, null is an acknowledgment. */
 export const askingOps: ReadonlySet<string> = new Set(['read', 'get', 'length', 'dequeue']);
 
 /** A call in words, with its result; `undefined` is an unknown one. */

@@ -1,14 +1,13 @@
 /**
- * Histories whose order somebody proposes. Finding an order is hard (Gibbons and Korach, Testing Shared Memories, SIAM
- * J. Comput. 1997: NP-complete); checking one costs a step of the model for each operation. The proposal needs no
- * trust: an order that holds is a proof.
+ * Verifies a proposed linearization. Finding one is NP-complete (Gibbons and Korach, Testing Shared Memories, SIAM J.
+ * Comput. 1997), but verifying takes one model step per operation, and needs no trust in the proposer.
  */
 import { O } from '../../spec/prelude.js';
 import type { Model, Operation } from './model.js';
 
 /**
- * Whether `order`, indices into `history`, is a linearization of it: it has every answered operation once, others at
- * most once, none stands before one that ended before it was called, and the model gives every answer.
+ * Whether `order`, a list of indices, is a linearization of `history`. It must contain each answered operation once and
+ * each other at most once, respect real-time order, and produce every reply in the model.
  */
 export const isLinearization = <S, Op, Out>(
   model: Model<S, Op, Out>,

@@ -6,7 +6,7 @@ import type { CheckKind } from '../../spec/check.js';
 import type { Steering } from '../simulator/steering.js';
 import type { SystemOptions } from '../simulator/system-options.js';
 
-/** One change of one built file: `find` must occur exactly once, blanks counting as equal, or the plant has failed. */
+/** A change to one built file. `find` must occur exactly once; all runs of whitespace match each other. */
 export interface Patch {
   /** Path of the source below the package's root, with the ending `.js`. */
   readonly file: string;
@@ -25,60 +25,59 @@ export interface Hunt<P = Record<string, number>, O = SystemOptions> extends Ste
   /** Mixes light and full runs, as `ironkeel simulate` does. `steps` then applies only to the full runs. */
   readonly mixed?: boolean;
   readonly nodes?: number;
-  /** Names of faults; all unless given. */
+  /** The names of the faults to inject; all by default. */
   readonly faults?: readonly string[];
   /** Whether the cluster's members change throughout. */
   readonly changes?: boolean;
-  /** Whether leaders hand over now and then. */
+  /** Whether leaders transfer leadership periodically. */
   readonly handOvers?: boolean;
 }
 
-/** A known bug; or a control, an equivalent change that must stay green; or a fault of a check. */
+/** An injected change: a known bug, a harmless control that must pass, or a sabotaged check. */
 export interface Plant<H extends Hunt = Hunt> {
   readonly id: string;
   readonly title: string;
   /** Systems or texts in which the bug was seen. */
   readonly seenIn: string;
-  /** Where it is planted here, and what stands in for the original form if that has no place. */
+  /** Describes the injected change, and how it was adapted if the original bug does not apply directly. */
   readonly planted: string;
   /**
-   * The checks that must report it, of which one suffices; none for a control. Of a fault of a check: those that must
-   * fall silent.
+   * At least one of these checks must report the bug. Empty for a control. For a sabotaged check, these must miss it.
    */
   readonly checks: readonly CheckKind[];
   readonly patches: readonly Patch[];
   /**
-   * The patches are a fault of a check, and this is the id of a bug that the check reports: both are planted together,
-   * and the fault is noticed by that bug no longer being reported by `checks`, or not before something left the node.
+   * Marks the patches as sabotaging a check, and gives the ID of a bug that this check reports. With both applied,
+   * `checks` must miss the bug, or report it only after a packet has left the node.
    */
   readonly breaks?: string;
-  /** No node of a real cluster shows it soon, or its own judge does not see it. */
+  /** Set if a real cluster would not trigger the bug quickly, or a node's judge cannot detect it. */
   readonly simulatedOnly?: boolean;
   readonly hunt: H;
 }
 
-/** A bug of the protocol, and where the explorer must find it: `ironkeel explore MODEL --plant ID`. */
+/** A protocol bug that the model checker must find: `ironkeel explore MODEL --plant ID`. */
 export interface ExplorationPlant {
   readonly id: string;
   readonly title: string;
   readonly seenIn: string;
   readonly patches: readonly Patch[];
-  /** The flags of `explore` with which it is looked for, where it is not told otherwise. */
+  /** `size`, `bound` and `operations` are the default flags of `explore` for this plant. */
   readonly size: number;
   readonly bound: number;
   readonly operations?: number;
 }
 
-/** What a plant is there to show. */
+/** The purpose of a plant. */
 export type PlantKind = 'bug' | 'control' | 'check fault';
 
-/** What `plant` is there to show. */
+/** Classifies a plant. */
 export const kindOf = ({ checks, breaks }: Plant): PlantKind =>
   breaks !== undefined ? 'check fault' : checks.length === 0 ? 'control' : 'bug';
 
 /**
- * Whether the plant is a bug of host code alone, so that a protocol can go on without it; no protocol can stand in for
- * what writes to a disk. What checks are patched with only makes a simulation show the bug sooner.
+ * Whether the bug is confined to host code, so that the protocol can take over. Durability bugs are excluded, since the
+ * protocol does not replace storage. Patches to checks are ignored: they only make the bug appear sooner.
  */
 export const isOfHostAlone = (plant: Plant): boolean => {
   const files = plant.patches.map(({ file }) => file).filter((file) => !file.includes('/checks/'));
@@ -86,7 +85,7 @@ export const isOfHostAlone = (plant: Plant): boolean => {
   return kindOf(plant) === 'bug' && isOfHost && !plant.checks.includes('DUR') && plant.simulatedOnly !== true;
 };
 
-/** Thrown where a patch does not fit the file: the plant is out of date, and has shown nothing. */
+/** Thrown if a patch does not match exactly once, which means that the plant is out of date. */
 export class PatchMismatch extends Error {
   override readonly name = 'PatchMismatch';
 }

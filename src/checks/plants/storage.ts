@@ -1,7 +1,7 @@
-/** What plants of a system's storage have in common. */
+/** Shared parts of the systems' storage plants. */
 import type { ExplorationPlant, Hunt, Patch } from './plant.js';
 
-/** Processes that end, power that fails, and disks that do; nothing else, so that nodes are busy. */
+/** Only restarts, power failures and disk faults, so that the nodes stay busy. */
 export const crashes: Hunt = { runs: 200, steps: 1000, faults: ['restart', 'power', 'disk'] };
 
 /** Messages of one kind do not wait for the disk. `kind`: its number among the system's messages, from 0. */
@@ -14,7 +14,7 @@ export const leavesEarly = (kind: number): Patch => ({
 
 const crashModelFile = 'src/checks/explorer/crash-model.js';
 
-/** Wrong ways to be durable, for a model that is made by `crashModel` and takes these two numbers. */
+/** Durability bugs for a `crashModel` with this size and bound. */
 export const crashPlants = (size: number, bound: number): readonly ExplorationPlant[] => [
   {
     id: 'U1',

@@ -1,4 +1,4 @@
-/** What a step changed, as short lines that people read. */
+/** Formats a step's state changes as short lines. */
 
 import { kindIfAny } from '../../protocol/values/kind.js';
 import { equalValues, showValue } from '../../refinement/values/index.js';

@@ -1,19 +1,19 @@
 /**
- * The text of a scenario: commands after `> `, remarks after `#`, and below each command what it led to; of those after
- * `>> ` nothing is told. After the interaction tests of etcd's raft.
+ * Parses scenarios. A command starts with `> ` and is followed by its output; `>> ` suppresses the output. Comments
+ * start with `#`. After the interaction tests of etcd's raft.
  */
 import { withLineFeeds } from '../../text/decode.js';
 import { excerpt } from '../../text/text-error.js';
 
-/** A way from one to another: `a -> b`, perhaps with a kind of message. */
+/** A link, `a -> b`, with an optional message tag. */
 export interface Way {
   readonly from: string;
   readonly to: string;
-  /** Any kind where it is absent. */
+  /** `undefined` matches any message. */
   readonly tag: string | undefined;
 }
 
-/** What a line asks for. */
+/** A parsed command. */
 export type Order =
   | { readonly do: 'cluster'; readonly nodes: number; readonly settings: Readonly<Record<string, string>> }
   | { readonly do: 'tick'; readonly ms: number }
@@ -27,21 +27,21 @@ export type Order =
   | { readonly do: 'show'; readonly node: string | undefined }
   | { readonly do: 'hide' | 'only'; readonly names: readonly string[] };
 
-/** A line of a scenario: a remark, or an order with its text. `line` counts from 1. */
+/** A comment or a command. `line` counts from 1. */
 export interface Line {
   readonly line: number;
   readonly text: string;
   readonly order: Order | undefined;
-  /** Whether it is told what the order leads to. */
+  /** Whether the command's output is printed. */
   readonly isTold: boolean;
 }
 
-/** What is wrong with a scenario: one sentence without its full stop. */
+/** An error in a scenario. The message is one sentence, without a final period. */
 export class ScenarioFault extends Error {
   override readonly name = 'ScenarioFault';
 }
 
-/** Commands as people write them; whoever mistypes one is shown all. */
+/** The syntax of all commands, shown after an unknown command. */
 export const commands = [
   'cluster N [parameter=value ...]',
   'tick MS',
@@ -167,6 +167,6 @@ export const normalScenario = (text: string): string => {
   return `${lines.join('\n').trimEnd()}\n`;
 };
 
-/** The lines that count: what commands led to is left out. Throws a `ScenarioFault`. */
+/** Parses the comments and commands, and skips their output. Throws a `ScenarioFault`. */
 export const readScenario = (text: string): readonly Line[] =>
   linesOf(text).flatMap((raw, i) => lineIn(raw, i + 1) ?? []);

@@ -26,7 +26,7 @@ import { type Line, linesMax, type Order, readScenario, ScenarioFault, type Way 
 import { scenarioCluster } from './settings.js';
 import { textAsBytes } from './text-as-bytes.js';
 
-/** A system whose stories are told. */
+/** The parts of a system that scenarios need. */
 export interface ToldSystem<T extends SystemTypes> {
   readonly system: SimulatedSystem<T>;
   readonly parts: {
@@ -34,7 +34,7 @@ export interface ToldSystem<T extends SystemTypes> {
     readonly parameters: ParameterTable;
     readonly libraries?: unknown;
   };
-  /** `Left`: what is wrong with the cluster. */
+  /** `Left` lists the errors in the cluster's description. */
   readonly constants: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>;
   /**
    * The message that a client sends who says `words`, in which nodes stand by their addresses, with its number for the
@@ -51,7 +51,7 @@ interface Sent {
   readonly tag: string;
 }
 
-/** Steps that one order may lead to. */
+/** The maximum number of deliveries when draining the network. */
 const stepsMax = 200;
 
 /** Characters of a message. */
@@ -84,7 +84,7 @@ class Teller<T extends SystemTypes> {
   readonly #lives = new Map<string, number>();
   readonly #states = new Map<EndPoint, T['state'] | undefined>();
   readonly #delivered: Sent[] = [];
-  /** Requests that each client made in words. */
+  /** Each client's latest sequence number for `said`. */
   readonly #requests = new Map<string, number>();
   readonly #filter = new OutputFilter();
   /** One side of the partition; empty if there is none. */
@@ -221,7 +221,7 @@ class Teller<T extends SystemTypes> {
     return address;
   }
 
-  /** Whoever is no node is a client, with an address of its own. */
+  /** The address of `name`. An unknown name becomes a new client. */
   #client(name: string): EndPoint {
     const known = this.#addresses.get(name);
     if (known !== undefined) return known;
@@ -252,7 +252,7 @@ class Teller<T extends SystemTypes> {
     try {
       bytes = codec.encode(said ?? (convert(parseYaml(this.#addressed(words)).value) as T['message']));
     } catch {
-      // What is no message cannot be read, or not be written down.
+      // Parse and encoding errors are reported below.
     }
     if (bytes === undefined || E.isLeft(codec.decode(bytes)))
       throw new ScenarioFault(`${words.length > messageMax ? excerpt(words) : words} is not a valid message`);
@@ -289,7 +289,7 @@ class Teller<T extends SystemTypes> {
     if (verb !== 'drop') this.#arrive(target, meant);
   }
 
-  /** One packet after the other, also those that follow from them, until nothing is on its way to a node that runs. */
+  /** Delivers packets one at a time, including new ones, until none is in flight to a running node. */
   #deliverAll(): void {
     const crashed = new Set([...this.#crashed].map((name) => this.#addresses.get(name)));
     for (let steps = 0; !this.#isOver; steps++) {
@@ -351,7 +351,7 @@ class Teller<T extends SystemTypes> {
     for (const line of led) this.#lines.push(`  ${line}`);
   }
 
-  /** What changed, of what is told. */
+  /** The changes that pass the output filter. */
   #changes(before: unknown, after: unknown): string[] {
     const filter = this.#filter;
     return changesBetween(before, after, (path) => filter.looksInside(path)).filter((line) => filter.showsField(line));
@@ -385,8 +385,8 @@ class Teller<T extends SystemTypes> {
 }
 
 /**
- * `text` with what each command leads to below it: the same text again where it was up to date. Throws a
- * `ScenarioFault`.
+ * Runs a scenario, and returns its text with fresh output below each command. An up-to-date scenario is unchanged.
+ * Throws a `ScenarioFault`.
  */
 export const tellScenario = <T extends SystemTypes>(system: ToldSystem<T>, text: string): string => {
   const teller = new Teller(system);
@@ -396,7 +396,7 @@ export const tellScenario = <T extends SystemTypes>(system: ToldSystem<T>, text:
   if (lines.every(({ order }) => order === undefined))
     throw new ScenarioFault('found no commands; expected lines that start with "> ", first "> cluster N"');
   for (const line of lines) {
-    // After orders of which nothing is told, a remark or another order begins a paragraph.
+    // Start a new paragraph after commands that print nothing.
     const isPlain = line.isTold && !isFilter(line.order);
     if (isPlain && /^>/.test(told.at(-1) ?? '')) told.push('');
     try {

@@ -1,4 +1,4 @@
-/** What is asked of a codec: every message of the schema makes the way there and back, and no bytes make it throw. */
+/** Codec properties: every message survives a round trip, and decoding never throws. */
 import * as fc from 'fast-check';
 import type { Codec } from '../../network/codec/codec.js';
 import { equalValues } from '../../refinement/values/index.js';
@@ -7,7 +7,7 @@ import { E } from '../../spec/prelude.js';
 import { Watchdog } from '../simulator/watchdog.js';
 import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';
 
-/** Bytes near a message, and any others: what a network may hand to a node. */
+/** Corrupted or truncated messages, and random bytes. */
 const hostileBytes = <M>(codec: Codec<M>, messages: fc.Arbitrary<M>): fc.Arbitrary<Uint8Array> => {
   const near = fc
     .tuple(messages, fc.nat(), fc.integer({ min: 0, max: 255 }), fc.boolean())
@@ -21,7 +21,7 @@ const hostileBytes = <M>(codec: Codec<M>, messages: fc.Arbitrary<M>): fc.Arbitra
   return fc.oneof(near, fc.uint8Array({ maxLength: 256 }));
 };
 
-/** Drawn messages, or fewer, that are checked within the limit for one step: they take a tenth of a second. */
+/** One step's time limit covers this many messages, which take about a tenth of a second. */
 const runsPerLimit = 1_000;
 
 /** The properties of `codec`, for `messages` drawn from its schema. */
@@ -37,7 +37,7 @@ export const codecCase = <M>(
     return E.isRight(decoded) && equalValues(decoded.right, message);
   };
   const msMax = stepMsMax * Math.max(1, codecRuns / runsPerLimit);
-  /** `check` throws where the property does not hold, and here also where it does not end. */
+  /** Wraps `check`, so that a hang also fails the case. */
   const ending = (check: () => void) => () => {
     const once = (): IteratorResult<never, void> => {
       check();

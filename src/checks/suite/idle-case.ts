@@ -1,6 +1,6 @@
 /**
- * Whether a protocol lets its hosts do nothing with a packet that one of its actions is for: then it judges hosts right
- * that never do anything. A table of actions has an `ignore` that is not so; an action of one's own may be.
+ * Detects a protocol that lets hosts discard a packet that one of its actions could handle. A host that does nothing
+ * would refine such a protocol. The built-in `ignore` of an action table is guarded, but custom actions may not be.
  */
 import type { ActionProtocol } from '../../protocol/actions.js';
 import type { Transition } from '../../refinement/host/transition.js';
@@ -13,14 +13,14 @@ import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import type { Runs } from './runs.js';
 import { type SuiteCase, SuiteFailure } from './suite-case.js';
 
-/** Protocol steps from one look to the next: a look tries every action that may consume a packet. */
+/** Sampling period in consumed packets. A sample tries every action that may consume the packet. */
 const period = 4;
 
 type Table<T extends SystemTypes> = ActionProtocol<T['constants'], T['state'], T['message'], T['step']>;
 
 /** Looks at the packets of runs, one run after the other. */
 export class IdleActions<T extends SystemTypes> {
-  /** The system, watched: its runs are those of the system given. */
+  /** The instrumented system. Its runs are the same as the original's. */
   readonly watched: SimulatedSystem<T>;
   readonly #protocol: Table<T> | undefined;
   /** The last clock reading of each host: an action may need one, though the host took another that does not. */
@@ -40,7 +40,7 @@ export class IdleActions<T extends SystemTypes> {
     };
   }
 
-  /** Which action does nothing with what another is for. */
+  /** Describes each action that can discard a packet that another action handles. */
   get found(): readonly string[] {
     return [...this.#found].sort();
   }
@@ -61,7 +61,7 @@ export class IdleActions<T extends SystemTypes> {
         this.#found.add(`${name} can discard a ${packet.message.tag} that ${useful.name} should handle`);
   }
 
-  /** Whether an action changes or sends anything; `undefined` where it may not be taken. */
+  /** Whether an action changes or sends anything; `undefined` if it is disabled. */
   #acts(
     protocol: Table<T>,
     name: string,
@@ -78,7 +78,7 @@ export class IdleActions<T extends SystemTypes> {
   }
 }
 
-/** `runs` are those of what `idle` watches. */
+/** `runs` must simulate `idle.watched`. */
 export const idleCase = <T extends SystemTypes>(idle: IdleActions<T>, runs: Runs): SuiteCase => ({
   name: 'no packet can be discarded while an action can handle it',
   run: async () => {

@@ -1,4 +1,4 @@
-/** The parts of a protocol's state, and how each can be another: what a comparison of states must notice. */
+/** Enumerates the parts of a protocol state, and mutations of each that a state comparison must detect. */
 import type { MapValue } from '../../protocol/maps/map-value.js';
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
@@ -13,19 +13,19 @@ export interface Part {
   readonly put: (value: unknown) => unknown;
 }
 
-/** Something else that could stand in a place, and what was done to it, in words. */
+/** A mutation's description, and the mutated value. */
 export type Alteration = readonly [change: string, altered: unknown];
 
 type Table = PersistentMap<string | number, unknown> | OrderedMap<unknown>;
 
-/** `map` as one that takes any key. */
+/** Converts `map` to a kind that accepts new keys. */
 const tableOf = (map: MapValue<string | number, unknown>): Table =>
   map instanceof OrderedMap || map instanceof PersistentMap ? map : PersistentMap.of(map);
 
 /** `state` and all that is in it, from the outside in. */
 export function* partsOf(state: unknown, put: Part['put'] = (value) => value, path = ''): Generator<Part> {
   const v = kindIfAny(state);
-  // What no check can look into has no parts, and is none.
+  // Skip opaque values.
   if (v === undefined) return;
   yield { path, value: state, put };
   const at = (key: string): string => (path === '' ? key : `${path}.${key}`);
@@ -45,7 +45,7 @@ export function* partsOf(state: unknown, put: Part['put'] = (value) => value, pa
   }
 }
 
-/** What else could stand where `value` does: each differs from it. */
+/** Mutations of `value`, each different from it. */
 export const alterationsOf = (value: unknown): readonly Alteration[] => {
   const v = kindOf(value);
   switch (v.kind) {

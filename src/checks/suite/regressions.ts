@@ -1,4 +1,4 @@
-/** The file of runs that once failed: they run first, for ever. */
+/** The regressions file: runs that once failed, which every later suite runs first. */
 import { existsSync, writeFileSync } from 'node:fs';
 import * as t from 'io-ts';
 import { baseVersion } from '../../refinement/versions.js';

@@ -26,7 +26,7 @@ const caseOf: Readonly<Record<CheckKind, string>> = {
   LIVE: 'requests complete after the faults heal',
 };
 
-/** What the runs of a suite do, and must reach. */
+/** The settings and coverage goals of a suite's runs. */
 export interface RunsPlan extends SuiteBudget {
   /** The faults under which the system claims to be safe. */
   readonly faults: readonly AnyFaultName[];
@@ -75,14 +75,14 @@ export class Runs {
     };
   }
 
-  /** Makes one run; throws `SuiteFailure` where a check reports, and saves the run where that was asked for. */
+  /** Makes one run. Throws `SuiteFailure` if it fails or is inconclusive, and saves a failing run if configured to. */
   async passes(options: RunOptions): Promise<void> {
     const { found, inconclusive } = await this.#run({ ...options, stepMsMax: this.#budget.stepMsMax });
     if (found !== undefined) throw this.#failure(options, found);
     if (inconclusive !== undefined) throw new SuiteFailure(`seed ${options.seed} is inconclusive: ${inconclusive}`);
   }
 
-  /** The runs of all seeds: made once, when somebody first asks for them. */
+  /** The results of all seeds, computed on first use. */
   all(): Promise<readonly RunResult[]> {
     this.#results ??= this.#runAll();
     return this.#results;
@@ -95,7 +95,7 @@ export class Runs {
   async #runAll(): Promise<readonly RunResult[]> {
     const results: RunResult[] = [];
     const { seed, runs, stepMsMax, drawChecks } = this.#budget;
-    // Where a step has no end, each further run would take as long to find that out.
+    // Stop after a hung step, since each further run could take another full timeout.
     for (let i = 0; i < runs && results.at(-1)?.endless !== true; i++)
       results.push(await this.#run({ ...this.#optionsOf(seed + i), stepMsMax, drawChecks }));
     return results;
@@ -109,7 +109,7 @@ export class Runs {
     }
   }
 
-  /** One run cannot reach everything; many that did not have shown less than it seems. */
+  /** Each goal must be reached by at least one run. */
   async #goalsReached(): Promise<void> {
     const results = await this.all();
     const goals = this.#budget.goals ?? Object.keys(results[0]?.reached ?? {});
@@ -131,7 +131,7 @@ export class Runs {
     return this.failure(options, found);
   }
 
-  /** What is said of a run that violates something; it is not saved. */
+  /** The error for a failing run. It does not save the run. */
   failure(options: RunOptions, found: Found): SuiteFailure {
     const { seed, steps } = options;
     const faults = selectedFaults(options);

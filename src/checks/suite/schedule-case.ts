@@ -1,17 +1,13 @@
-/**
- * Runs whose seed, length and faults fast-check draws: where one fails it looks for one with fewer faults and fewer
- * steps.
- */
+/** Runs whose seed, length and faults fast-check generates, and shrinks on failure. */
 
 import * as fc from 'fast-check';
 import { selectFaults } from '../simulator/faults/faults.js';
 import type { Runs, RunsPlan } from './runs.js';
 import type { SuiteCase } from './suite-case.js';
 
-/** Runs tried to make a failing one smaller, at most. */
+/** The time limit for the whole case, including shrinking. */
 const shrinkingMs = 10_000;
 
-/** The case of `runs`. */
 export const scheduleCase = (runs: Runs, { seed, steps, scheduleRuns, faults: claimed }: RunsPlan): SuiteCase => ({
   name: 'runs of random length pass under random sets of faults',
   run: () =>

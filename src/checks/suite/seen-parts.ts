@@ -1,6 +1,6 @@
 /**
- * Whether the comparison of a host with the protocol's state looks at all of that state (docs/reduction.md, "Judging by
- * the change"): in the states that runs reach, each part is made another, and the comparison must notice.
+ * Tests that the judge compares all of the protocol's state (docs/reduction.md, "Judging by the change"). Each part of
+ * a reached state is mutated, and the comparison with the host must fail.
  */
 import { ComponentComparison } from '../../refinement/host/component-comparison.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
@@ -12,16 +12,16 @@ import { alterationsOf, partsOf } from './parts.js';
 import type { Runs } from './runs.js';
 import { type SuiteCase, SuiteFailure } from './suite-case.js';
 
-/** Protocol steps from one look to the next: a look costs as much as the state is large. */
+/** Sampling period in protocol steps. The cost of a sample grows with the state's size. */
 const period = 4;
 
 /** Looks at the states of runs, one run after the other. */
 export class SeenParts<T extends SystemTypes> {
-  /** The system, watched: its runs are those of the system given. */
+  /** The instrumented system. Its runs are the same as the original's. */
   readonly watched: SimulatedSystem<T>;
   readonly #system: SimulatedSystem<T>;
   readonly #hosts = new Map<EndPoint, T['host']>();
-  /** By path, how often it was there. */
+  /** How often each path was seen. */
   readonly #met = new Map<string, number>();
   readonly #altered = new Set<string>();
   /** The paths that held something other than the node's own address, which a host need not store. */
@@ -52,26 +52,26 @@ export class SeenParts<T extends SystemTypes> {
     };
   }
 
-  /** The paths of all parts that were made others. */
+  /** The paths of all mutated parts. */
   get altered(): readonly string[] {
     return [...this.#altered].sort();
   }
 
-  /** What was done, and where, without being noticed. */
+  /** The mutations that the comparison missed. */
   get unseen(): readonly string[] {
     return [...this.#unseen].flatMap(([description, path]) => (this.#variable.has(path) ? [description] : [])).sort();
   }
 
   #look(me: EndPoint, state: T['state']): void {
     const host = this.#hosts.get(me);
-    // The host is where its whole step led: the states in between are not its own.
+    // The host has finished its whole step, so it need not match the intermediate protocol states.
     if (!this.#equal(host, state)) return;
     const { trace } = this.#system.definition.refinement;
     for (const { path, value, put } of partsOf(trace.strip(state))) {
       if (value !== me) this.#variable.add(path);
       const met = (this.#met.get(path) ?? 0) + 1;
       if (path !== '') this.#met.set(path, met);
-      // The first, the second, the fourth: early and late ones, and few.
+      // Mutate at occurrences 1, 2, 4, ..., which covers early and late states cheaply.
       if (path === '' || (met & (met - 1)) !== 0 || this.#isExcepted(path)) continue;
       for (const [change, altered] of alterationsOf(value)) {
         const other = this.#otherState(state, put(altered));
@@ -114,7 +114,7 @@ export class SeenParts<T extends SystemTypes> {
   }
 }
 
-/** `runs` are those of what `parts` watches. */
+/** `runs` must simulate `parts.watched`. */
 export const partsCase = <T extends SystemTypes>(parts: SeenParts<T>, runs: Runs): SuiteCase => ({
   name: 'the judge compares every part of the protocol state',
   run: async () => {

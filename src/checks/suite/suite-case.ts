@@ -1,8 +1,8 @@
-/** What a suite consists of. */
+/** The types of a refinement suite. */
 
-/** How much a suite does. */
+/** The size of a suite. */
 export interface SuiteBudget {
-  /** Of the first simulated run, and of what fast-check draws. */
+  /** The seed of the first simulated run, and of fast-check. */
   readonly seed: number;
   /** Simulated runs. */
   readonly runs: number;
@@ -10,19 +10,19 @@ export interface SuiteBudget {
   readonly steps: number;
   /** Messages that fast-check draws for each property of the codec. */
   readonly codecRuns: number;
-  /** Runs whose size, faults and length fast-check draws, and makes smaller where one fails. */
+  /** The number of runs whose seed, length and faults fast-check generates, and shrinks on failure. */
   readonly scheduleRuns: number;
-  /** Real time after which a step of a simulated run, or its judgement, counts as one without an end. */
+  /** The real time after which a simulated step or its check counts as hung. */
   readonly stepMsMax: number;
 }
 
-/** One case: `run` throws or rejects where it does not hold. */
+/** A test case. `run` throws or rejects on failure. */
 export interface SuiteCase {
   readonly name: string;
   readonly run: () => void | Promise<void>;
 }
 
-/** A case that does not hold; the message says why, and how to see it again. */
+/** A failed case. The message gives the reason and, for a failed run, how to reproduce it. */
 export class SuiteFailure extends Error {
   override readonly name = 'SuiteFailure';
 }

@@ -22,9 +22,9 @@ import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js'
 export { type Regression, type Regressions, readRegressions } from './regressions.js';
 export { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';
 
-/** What a suite is asked for. */
+/** Options for a refinement suite. */
 export interface SuiteOptions extends Partial<Omit<SuiteBudget, 'seed'>> {
-  /** Of the first simulated run, and of what fast-check draws; 1 unless given. */
+  /** The seed of the first simulated run, and of fast-check. Default 1. */
   readonly seed?: number | undefined;
   /** Path of the file of runs that once failed; they run first. Without it none are kept. */
   readonly regressions?: string | undefined;
@@ -56,8 +56,8 @@ const withoutUndefined = (options: SuiteOptions): Partial<SuiteBudget> =>
   Object.fromEntries(Object.entries(options).filter(([key, value]) => key in defaults && value !== undefined));
 
 /**
- * The suite of `system`. Its simulated runs have the seeds `seed` to `seed + runs - 1` and are made once, by the first
- * case that looks at them. Throws where the file of regressions cannot be read.
+ * The refinement suite of `system`. Its cases share the runs of the seeds `seed` to `seed + runs - 1`, which are made
+ * on first use. Throws if the regressions file cannot be read.
  */
 export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, options: SuiteOptions = {}): Suite => {
   const { name } = system.definition;
@@ -92,7 +92,7 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
           const patience = { stepMsMax: budget.stepMsMax };
           // A suite makes only full runs.
           const { silent, untried, violating } = await tryCanaries(system, simulate, patience, ['full']);
-          // Every suite runs it first, so that there is no need to save it.
+          // Every suite repeats this run, so it need not be saved as a regression.
           if (violating?.result.found !== undefined) throw runs.failure(violating.options, violating.result.found);
           if (silent.length + untried.length > 0) throw new SuiteFailure([...silent, ...untried].join('\n'));
         },

@@ -79,7 +79,7 @@ export class Automaton<S> {
     this.#addState(this.#normalized(formula, false, positions));
   }
 
-  /** Where the automaton may go from `state` on a step with the letter `label`. */
+  /** The transitions from `state` on the letter `label`. */
   moves(state: number, label: number): readonly Move[] {
     const { node, byLetter, byAtoms } = this.#states[state] as AutomatonState;
     const known = byLetter[label];

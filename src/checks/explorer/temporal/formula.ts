@@ -45,7 +45,7 @@ export const atomsOf = <S>(formula: Formula<S>): Atom<S>[] => {
   return 'operand' in formula ? atomsOf(formula.operand) : formula.operands.flatMap(atomsOf);
 };
 
-/** Whether the formula speaks of more than one step. */
+/** Whether the formula contains a temporal operator. */
 export const isTemporal = <S>(formula: Formula<S>): boolean => {
   if ('holds' in formula) return false;
   return 'operands' in formula

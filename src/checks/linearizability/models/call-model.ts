@@ -1,4 +1,4 @@
-/** Models whose operations are calls as files and recorders hold them, and how calls are read as theirs. */
+/** Models that can read the calls in history files and recorders. */
 import { E } from '../../../spec/prelude.js';
 import type { Model } from '../model.js';
 import { type Call, isError, type Result, type Value, valueText } from '../value.js';
@@ -11,13 +11,13 @@ export interface ReadCall<Op, Out> {
 
 /** A model that can judge recorded histories. `Out` never is `undefined`. */
 export interface CallModel<S, Op extends Call, Out extends Result> extends Model<S, Op, Out> {
-  /** A call as one of this model, with its result (undefined: unknown); `Left` says why it is none. */
+  /** Validates a call and its result (`undefined` if unknown). `Left` says why the model cannot accept them. */
   read(call: Call, result: Result | undefined): E.Either<string, ReadCall<Op, Out>>;
 }
 
 /**
- * What an operation is answered with: any value; nothing that counts; whether it was done, where nil says that it was;
- * a number, where nil leaves open which.
+ * The type of a reply. `value`: any value. `ack`: ignored. `done`: a boolean, with nil meaning true. `number`: an
+ * integer, or nil if it was not reported.
  */
 export type ResultShape = 'value' | 'ack' | 'done' | 'number';
 
@@ -29,7 +29,7 @@ export interface CallShape {
   readonly result: ResultShape;
   /** Whether it may be answered with an error. */
   readonly refusable?: boolean;
-  /** What is wrong with these arguments, if anything. */
+  /** Returns an error message if the arguments are invalid. */
   readonly wrong?: (args: readonly Value[]) => string | undefined;
 }
 
@@ -47,7 +47,7 @@ const wrongCall = (call: Call, shape: CallShape): string | undefined => {
   return shape.wrong?.(call.args);
 };
 
-/** A result in the form that the model compares; `Left` where it cannot be one. */
+/** Normalizes a result for comparison. `Left` if it does not fit the shape. */
 const readResult = (op: string, result: Result, shape: CallShape): E.Either<string, Result> => {
   if (isError(result)) return shape.refusable === true ? E.right(result) : E.left(`${op} cannot return an error`);
   const wrong = (what: string): E.Either<string, never> =>

@@ -3,7 +3,7 @@ import { O, unreachable } from '../../../spec/prelude.js';
 import { callKey, callText, keyOf } from '../value.js';
 import { type CallModel, readerOf } from './call-model.js';
 
-/** What a counter is asked. `increment` and `add` are answered with the new value, or with null: it was done. */
+/** A counter operation. `increment` and `add` return the new value, or null as a bare acknowledgment. */
 export type CounterCall =
   | { readonly op: 'increment' | 'read'; readonly args: readonly [] }
   | { readonly op: 'add'; readonly args: readonly [number] };

@@ -1,8 +1,8 @@
-/** Sums of decimals for the table's model: exact to 17 places, below 10^40. Written apart from what stores add with. */
+/** Decimal addition for the table model, exact to 17 places and below 10^40. It is independent of the stores' code. */
 
 const one = 10n ** 17n;
 
-/** A text in units of 10^-17, cut off towards zero; `undefined` where it is no number. */
+/** Parses a decimal in units of 10^-17, truncated towards zero; `undefined` if it is invalid. */
 const read = (text: string): bigint | undefined => {
   if (text.length > 128 || !/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d\d?)?$/i.test(text)) return undefined;
   const [mantissa = '', exponent = '0'] = text.split(/e/i);

@@ -10,9 +10,7 @@ interface Keyed {
   readonly key: string;
 }
 
-/**
- * What a store is asked. `set` is another name for `put`. In `cas`, an old value of null means that the key is absent.
- */
+/** A key-value operation. `set` is an alias of `put`. In `cas`, an old value of null means that the key is absent. */
 export type KvCall = Keyed &
   (
     | { readonly op: 'get' | 'del' | 'incr'; readonly args: readonly [] }
@@ -84,7 +82,7 @@ const stepOf =
     }
   };
 
-/** Whether `call` may be what brings `state` closer to `needed`, or starts anew at something that may grow to it. */
+/** Whether `call` could extend `state` towards `needed`, or replace it by a prefix of `needed`. */
 const leadsTo = (state: KvValue, needed: KvValue, call: KvCall): boolean => {
   switch (call.op) {
     case 'put':

@@ -3,13 +3,13 @@ import { O } from '../../../spec/prelude.js';
 import { callKey, callText, keyOf, sameValue, type Value, valueText } from '../value.js';
 import { type CallModel, readerOf } from './call-model.js';
 
-/** What a lock is asked. An owner may be named: then a release must name the one who holds the lock. */
+/** A lock operation, with an optional owner. If both the acquire and the release name an owner, they must match. */
 export interface LockCall {
   readonly op: 'acquire' | 'release';
   readonly args: readonly [] | readonly [Value];
 }
 
-/** Who holds it: an owner, someone (true), or nobody (null). */
+/** The lock's holder: a named owner, `true` for an anonymous one, or `null` if the lock is free. */
 export type LockState = { readonly owner: Value } | true | null;
 
 const describeState = (state: LockState): string => {

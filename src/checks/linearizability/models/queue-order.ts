@@ -1,36 +1,35 @@
 /**
- * Answers for histories of a queue without a search, where no value is enqueued twice. Values come and go in one order,
- * which the times of both force in part; a history goes wrong over two values at most, or where a queue is said to be
- * empty (Henzinger, Sezgin and Vafeiadis, Aspect-Oriented Linearizability Proofs, CONCUR 2013). What is found here is
- * a proposal: an order is tried on the model, and operations that shall have none are searched.
+ * A fast path for queue histories in which no value is enqueued twice. Values enter and leave in the same order, and
+ * any violation involves at most two values or an empty dequeue (Henzinger, Sezgin and Vafeiadis, Aspect-Oriented
+ * Linearizability Proofs, CONCUR 2013). The result is only a guess, which the checker verifies.
  */
 import type { Guess, Operation } from '../model.js';
 import { type Value, valueKey } from '../value.js';
 
-/** What a queue is asked. `dequeue` is answered with the oldest value, or null where there is none. */
+/** A queue operation. `dequeue` returns the oldest value, or null if the queue is empty. */
 export type QueueCall =
   | { readonly op: 'enqueue'; readonly args: readonly [Value] }
   | { readonly op: 'dequeue'; readonly args: readonly [] };
 
 type QueueOperation = Operation<QueueCall, Value>;
 
-/** A value's way through the queue, with times narrowed by each other; `dequeue` is absent where nobody took it. */
+/** A value's enqueue and its dequeue, if any. Each narrows the other's time window. */
 interface Passage {
   readonly enqueue: number;
   readonly dequeue: number | undefined;
-  /** It is enqueued between these times, and dequeued between those. */
+  /** The time windows of the enqueue (`in`) and the dequeue (`out`). */
   readonly inFrom: number;
   readonly inBy: number;
   readonly outFrom: number;
   readonly outBy: number;
 }
 
-/** Values beyond which the time for all pairs of them is no longer small. */
+/** Ordering the values takes quadratic time, so give up above this many. */
 const passagesMax = 8_000;
 
 const endOf = ({ answer }: QueueOperation): number => answer?.time ?? Number.POSITIVE_INFINITY;
 
-/** An order for `operations`, or a few of them that have none; nothing where neither is easy to see. */
+/** Guesses a linearization or a failing core. Returns `undefined` if neither is easy to find. */
 export const guessQueue = (operations: readonly QueueOperation[]): Guess | undefined => {
   const sorted = sortedOut(operations);
   if (sorted === undefined || 'core' in sorted) return sorted;
@@ -43,14 +42,14 @@ export const guessQueue = (operations: readonly QueueOperation[]): Guess | undef
       enqueue,
       ...(dequeue === undefined ? [] : [dequeue]),
     ]);
-    // Whoever has no answer may have taken one of them.
+    // A pending dequeue may have removed either value, so the core must include those.
     return { core: [...new Set([...core, ...open])] };
   }
   const order = new Replay(operations, ordered.passages, empties).run();
   return order && { order };
 };
 
-/** Who enqueued and dequeued each value, who found nothing, and whose dequeue has no answer; by their indices. */
+/** Operation indices: enqueues and dequeues by value, empty dequeues, and pending dequeues. */
 interface Sorted {
   readonly enqueues: ReadonlyMap<string, number>;
   readonly dequeues: ReadonlyMap<string, number>;
@@ -88,7 +87,7 @@ const sortedOut = (
   return { enqueues, dequeues, empties, open };
 };
 
-/** The ways of all values but those that nobody need have enqueued. */
+/** The passages of all values, except pending enqueues whose value was never dequeued. */
 const passagesOf = (
   operations: readonly QueueOperation[],
   enqueues: ReadonlyMap<string, number>,
@@ -138,8 +137,8 @@ const withTakers = (
 };
 
 /**
- * The order in which values pass: the next is one that no other must precede, the first to be in for certain. Or two
- * that must precede each other.
+ * Sorts the values topologically, preferring the earliest enqueue deadline. On failure, returns two values that must
+ * each precede the other.
  */
 const inOrder = (
   passages: readonly Passage[],
@@ -177,7 +176,7 @@ class Replay {
     }
   }
 
-  /** The order; none where a queue that is said to be empty cannot be emptied in time. */
+  /** The order, or `undefined` if the queue cannot be drained in time for an empty dequeue. */
   run(): readonly number[] | undefined {
     const events = this.#operations.flatMap(({ call, answer }, i) => [
       { time: call, returns: false, i },
@@ -191,7 +190,7 @@ class Replay {
       else if (this.#empties.has(i)) this.#finding.add(i);
       if (this.#finding.size > 0) this.#empty(time);
     }
-    // Those without an answer that took a value: each before the end of time.
+    // Place the remaining pending dequeues that were assigned a value.
     while (this.#out < this.#passages.length && this.#passages[this.#out]?.dequeue !== undefined) this.#takeNext();
     return this.#order;
   }
@@ -216,7 +215,7 @@ class Replay {
     if (dequeue !== undefined) this.#order.push(dequeue);
   }
 
-  /** Whoever finds the queue empty does so now, if all that is in it may be out. */
+  /** Places the waiting empty dequeues now, if every queued value can already be dequeued. */
   #empty(time: number): void {
     for (let place = this.#out; place < this.#in; place++)
       if ((this.#passages[place] as Passage).outFrom > time) return;

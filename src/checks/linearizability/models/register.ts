@@ -5,7 +5,7 @@ import { O, unreachable } from '../../../spec/prelude.js';
 import { callKey, callText, keyOf, sameValue, type Value, valueKey, valueText } from '../value.js';
 import { type CallModel, readerOf } from './call-model.js';
 
-/** What a register is asked. A read is answered with the value. */
+/** A register operation. A read returns the value. */
 export type RegisterCall =
   | { readonly op: 'read'; readonly args: readonly [] }
   | { readonly op: 'write'; readonly args: readonly [Value] };

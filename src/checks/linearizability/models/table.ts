@@ -1,7 +1,6 @@
 /**
- * A hash table with conditional writes and keys that end, whose every operation tells something: the commands of IronKV
- * and of IronRSM's key-value application as a sequential object (Herlihy and Wing, 1990), written apart from what
- * serves them.
+ * A sequential specification (Herlihy and Wing, 1990) of the commands of IronKV and of IronRSM's key-value application:
+ * a hash table with conditional writes and TTLs. It is independent of their implementations.
  */
 import { O, unreachable } from '../../../spec/prelude.js';
 import { callKey, callText, isError, keyOf, type Result, valueText } from '../value.js';
@@ -11,16 +10,13 @@ import { sumOfDecimals } from './decimals.js';
 /** A key's value; null is an absent key. */
 export type TableValue = string | null;
 
-/** What a key may hold, and the most that may be left of its TTL, in milliseconds; null: it lives for ever. */
+/** A possible value of a key, and an upper bound on its remaining TTL; null means no TTL. */
 interface Held {
   readonly value: TableValue;
   readonly ttlMs: number | null;
 }
 
-/**
- * What is known of a key. A history has no clock that a table could go by, so that a key which does not live for ever
- * may have ended before any operation; then there are several things that it may hold.
- */
+/** The possible contents of a key. The model has no clock, so a key with a TTL may expire before any operation. */
 export type TableState = TableValue | readonly Held[];
 
 interface Keyed {
@@ -28,9 +24,9 @@ interface Keyed {
 }
 
 /**
- * What a table is asked. In `compareAndSet`, an old value of null means that the key is absent. `setWithTtl` is a
- * value, when it is set, and for how long (null: as long as the key has); `expire` a TTL (null: for ever), and when it
- * is given; `ttl` is told -1 for a key that lives for ever; `add` is a number as text, and `integer` or `decimal`.
+ * A table operation. In `compareAndSet`, an old value of null means that the key is absent. `setWithTtl` takes a value,
+ * a condition, and a TTL (null keeps the current one). `expire` takes a TTL (null removes it) and a condition. `ttl`
+ * returns -1 for a key without a TTL. `add` takes a number as text, and `integer` or `decimal`.
  */
 export type TableCall = Keyed &
   (
@@ -62,7 +58,7 @@ const shapes: Readonly<Record<TableCall['op'], CallShape>> = {
   expire: { keyed: true, args: [2, 2], result: 'done' },
 };
 
-/** What an operation leaves and tells. */
+/** An operation's resulting contents and its reply. */
 interface Told {
   readonly held: Held;
   readonly result: Result;
@@ -72,13 +68,13 @@ const gone: Held = { value: null, ttlMs: null };
 
 const told = (result: Result, held: Held): Told => ({ held, result });
 
-/** `after` with no TTL, where it took place. */
+/** The outcome of a conditional write. If it succeeds, it stores `after` and clears the TTL. */
 const wrote = (took: boolean, held: Held, after: TableValue): Told =>
   told(took, took ? { value: after, ttlMs: null } : held);
 
 const isInteger = (text: string): boolean => /^-?[0-9]+$/.test(text) && text === String(BigInt(text));
 
-/** The sum as text; `bits` bounds it: 53 and a sign, or 64 with it. */
+/** The sum as text. The old value and the sum must both lie between `least` and `most`. */
 const summed = (held: Held, by: string, least: bigint, most: bigint): string | { readonly error: string } => {
   const text = held.value ?? '0';
   const isWithin = (n: bigint): boolean => least <= n && n <= most;
@@ -117,7 +113,7 @@ const lengthened = (held: Held, after: string, lengthMax: number): Told =>
 const overwritten = (held: Held, at: number, piece: string, lengthMax: number): Told => {
   const before = held.value ?? '';
   if (piece === '') return told(before.length, held);
-  // Before such a text is made: a stranger may ask for any place.
+  // Check before padding: an unauthorized sender may use a huge offset.
   if (at + piece.length > lengthMax) return told({ error: 'VALUE_TOO_LARGE' }, held);
   return lengthened(held, before.slice(0, at).padEnd(at, '\0') + piece + before.slice(at + piece.length), lengthMax);
 };
@@ -125,7 +121,7 @@ const overwritten = (held: Held, at: number, piece: string, lengthMax: number): 
 const isAllowed = (when: string, { value }: Held): boolean =>
   when === 'always' || (when === 'absent') === (value === null);
 
-/** Whether a TTL may be given, as far as is known: what is left of the one before may be anything up to its most. */
+/** The outcomes of `expire`. Only an upper bound of the old TTL is known, so a comparison may go either way. */
 const expiring = (held: Held, ttlMs: number | null, when: string): readonly Told[] => {
   const yes = told(true, { value: held.value, ttlMs });
   const no = told(false, held);
@@ -141,7 +137,7 @@ const expiring = (held: Held, ttlMs: number | null, when: string): readonly Told
   return [yes, no];
 };
 
-/** What is there once the operation is over, if it is all that may be said of one thing that the key may hold. */
+/** The possible outcomes of `call` if the key contains `held`. */
 const answered = (held: Held, call: TableCall, lengthMax: number): readonly Told[] => {
   const { value } = held;
   switch (call.op) {
@@ -191,7 +187,7 @@ const answered = (held: Held, call: TableCall, lengthMax: number): readonly Told
 
 const sameResult = (a: Result, b: Result): boolean => (isError(a) ? isError(b) && a.error === b.error : a === b);
 
-/** What the key may hold after an operation that was answered so; `undefined` where it cannot have been. */
+/** The key's possible contents after `call` returned `output`. Empty if that output is impossible. */
 const after = (held: Held, call: TableCall, output: Result | undefined, lengthMax: number): readonly Held[] => {
   const all = answered(held, call, lengthMax);
   if (output === undefined) return all.map((one) => one.held);
@@ -205,15 +201,12 @@ const heldIn = (state: TableState): readonly Held[] =>
 
 const textOf = ({ value, ttlMs }: Held): string => JSON.stringify([value, ttlMs]);
 
-/** Whether all that may follow from `less` may follow from `more`: what may end at any time may have ended. */
+/** Whether `more` subsumes `less`. A key with a TTL covers the same value with a shorter TTL, and an absent key. */
 const covers = (more: Held, less: Held): boolean =>
   more.ttlMs !== null &&
   (less.value === null || (less.value === more.value && less.ttlMs !== null && less.ttlMs <= more.ttlMs));
 
-/**
- * The least that says the same, in an order of its own; a value alone where that is all, so that tables without TTLs
- * cost no more.
- */
+/** The minimal, sorted form of a state. A single value without a TTL is stored bare, which keeps that case cheap. */
 const stateOf = (held: readonly Held[]): TableState => {
   const [only] = held;
   if (held.length === 1 && only?.ttlMs === null) return only.value;
@@ -229,7 +222,7 @@ const stepOf =
     const next: Held[] = [];
     for (const held of heldIn(state)) {
       next.push(...after(held, call, output, lengthMax));
-      // It may have ended before.
+      // The key may already have expired.
       if (held.ttlMs !== null) next.push(...after(gone, call, output, lengthMax));
     }
     return next.length === 0 ? O.none : O.some(stateOf(next));
@@ -267,7 +260,7 @@ const stillPossible = (
   if (call.op === 'get' || call.op === 'swap') needed = output;
   else if (call.op === 'compareAndSet' && output === true) needed = call.args[0];
   else return true;
-  // What may end, or be written over, may come to anything.
+  // Do not prune if the key has a TTL or several possible values.
   if (state === needed || Array.isArray(state) || (needed !== null && typeof needed !== 'string')) return true;
   for (const other of others()) if (leadsTo(needed, other)) return true;
   return false;
@@ -278,14 +271,14 @@ const describeState = (state: TableState): string =>
     .map(({ value, ttlMs }) => `${valueText(value)}${ttlMs === null ? '' : ` for at most ${ttlMs} ms`}`)
     .join(' or ');
 
-/** A table, a part for each key. Texts stand for bytes, a unit each; none is longer than `lengthMax`. */
+/** A table, partitioned by key. Each code unit of a string stands for one byte. `lengthMax` limits growing values. */
 export const tableModelOf = (lengthMax: number): CallModel<TableState, TableCall, Result> => ({
   name: 'table',
   init: null,
   step: stepOf(lengthMax),
   stateKey: (state) => {
     if (state === null) return 0;
-    // No text of a value begins so: those of several things are told apart from it.
+    // The leading quote keeps a single value from colliding with a list of possibilities.
     return typeof state === 'string' ? `"${state}` : state.map(textOf).join();
   },
   partition: keyOf,

@@ -12,7 +12,7 @@ type TryLockCall =
 const step = (state: LockState, call: TryLockCall, output: Value | undefined): O.Option<LockState> => {
   switch (call.op) {
     case 'holder':
-      // An `acquire` without an argument does not say who holds the lock.
+      // An `acquire` without an argument leaves the holder unknown.
       if (state === true) return output === null ? O.none : O.some(state);
       return output === undefined || sameValue(output, state?.owner ?? null) ? O.some(state) : O.none;
     case 'lock':
