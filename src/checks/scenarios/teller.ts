@@ -37,8 +37,8 @@ export interface ToldSystem<T extends SystemTypes> {
   /** `Left` lists the errors in the cluster's description. */
   readonly constants: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>;
   /**
-   * The message that a client sends who says `words`, in which nodes stand by their addresses, with its number for the
-   * request; `undefined` for no words.
+   * Converts the text of a `send` command to request number `seqno`. Node references in `words` are already replaced by
+   * addresses. Return `undefined` to have the text parsed as YAML.
    */
   readonly said?: (constants: T['constants'], words: string, seqno: number) => T['message'] | undefined;
 }
