@@ -1,4 +1,4 @@
-/** Which application a cluster replicates: one of IronRSM's own, or one from a module of the user's. */
+/** Loads the application that a cluster replicates: a built-in one, or a user's module. */
 
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +12,7 @@ import { counter } from './shared/applications/counter.js';
 import { kv } from './shared/applications/kv.js';
 import { heldToContract } from './shared/contract.js';
 
-/** The applications that a configuration may name. Tests hold them to their contract, so that no request needs to. */
+/** The built-in applications, by name. Tests check their contract, so it is not checked on each request. */
 export const applications: Readonly<Record<string, AnyApplication>> = { kv, counter };
 
 /** The name of the built-in application that is not in `applications`, because it loads on use. */
@@ -38,8 +38,8 @@ const applicationIn = (exported: unknown): E.Either<string, AnyApplication> => {
 };
 
 /**
- * The application of the name, or in the module at the path `place`, perhaps with `#` and the name of an export; in a
- * copy of its own with all that it loads. `Left`: one sentence.
+ * Loads an application by name or by `PATH[#EXPORT]`. Except for etcd, each `copy` gets separate instances of the
+ * module and its imports. Returns `Left` with the reason on failure.
  */
 export const applicationApart = async (place: string, copy: string): Promise<E.Either<string, AnyApplication>> => {
   if (place === etcdApplication) return E.right((await import('../etcd/store/application.js')).etcd);

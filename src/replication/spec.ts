@@ -1,7 +1,7 @@
 /**
- * What clients of IronRSM may rely on: one state machine that executes each request of a session at most once, and
- * answers with the result of that one execution. Trusted: read it. (IronFleet, SOSP 2015, section 5.1.1, which does not
- * demand exactly-once.)
+ * The guarantee to clients: a single state machine executes each request of a session at most once, and replies with
+ * the result of that execution. This spec is trusted, so review it. It follows IronFleet (SOSP 2015, section 5.1.1),
+ * which does not require exactly-once execution.
  */
 import { PersistentMap } from '../protocol/maps/persistent-map.js';
 import { equalBytes } from '../spec/bytes.js';
@@ -34,64 +34,61 @@ export interface Executed {
   readonly until: number;
   readonly value: Uint8Array;
   readonly reply: Uint8Array;
-  /** Whether the reply may be gone. */
+  /** Whether replicas may have discarded the reply. */
   readonly gone: boolean;
 }
 
 /**
- * A live session. `token`: who names it speaks for the session. `high`: the highest seqno executed; `done`: what was
- * executed at or above the floor, by seqno; `usedAt`: when it was opened, or executed something last.
+ * A live session. `token` authenticates its requests, and `high` is the highest executed seqno. `done` holds the
+ * executed requests at or above the floor, by seqno. `usedAt` is the time of its opening or last execution.
  */
 export interface SpecSession {
   readonly token: number;
   readonly floor: number;
   readonly high: number;
   readonly ordered: boolean;
-  /** The key of who opened it; empty where there are no keys. */
+  /** The public key of the client that opened it, or empty if the cluster has no keys. */
   readonly opener: string;
   readonly usedAt: number;
   readonly done: PersistentMap<number, Executed>;
 }
 
-/** The service. What replicas hold of it is bounded; the ghosts are not. */
+/** The service's state. The ghost fields grow without bound, and replicas do not store them. */
 export interface RsmSpec {
-  /** The log's, which never goes back. */
+  /** The log's time, which never decreases. */
   readonly time: number;
   /** How far the application's time is behind `time`. Absent while it is 0. */
   readonly pausedMs?: number;
-  /** What bounds sessions. */
+  /** The session limits. */
   readonly limits: Limits;
   readonly app: unknown;
   readonly nextSession: number;
   readonly sessions: PersistentMap<number, SpecSession>;
   /** Live sessions by token. */
   readonly tokens: PersistentMap<number, number>;
-  /** Of all replies in `done` that are not gone. */
+  /** The total size of the replies in `done` that are not `gone`. */
   readonly replyBytes: number;
-  /** Ghost: the token of each session, by id; of those that ended too. */
+  /** Ghost: the token of every session ever opened, by ID. */
   readonly opened: PersistentMap<number, number>;
-  /** Ghost: the highest seqno executed of each session that gave room to another, by id. */
+  /** Ghost: the highest executed seqno of each evicted session, by ID. */
   readonly highs: PersistentMap<number, number>;
   /** Ghost: every request ever executed, by `requestName`. */
   readonly executed: PersistentMap<string, Executed>;
-  /**
-   * Ghost: the application's states by number, a further one with each execution, tick or upgrade; the last is
-   * `version`.
-   */
+  /** Ghost: all application states, by number. Each execution, tick or upgrade adds one. The latest is `version`. */
   readonly apps: PersistentMap<number, unknown>;
   readonly version: number;
-  /** Ghost: by `readName`, the version when it was asked first. */
+  /** Ghost: the `version` at which each read was first sent, by `readName`. */
   readonly reads: PersistentMap<string, number>;
 }
 
 /** One atomic step. */
 export type RsmStep =
   | { readonly tag: 'advance'; readonly time: number }
-  /** The log's time moves past an outage, or a gap that nobody measured. The application's stands still. */
+  /** The log's time moves past an outage or an unmeasured gap. The application's time stands still. */
   | { readonly tag: 'skip'; readonly time: number; readonly unmeasured?: boolean }
   /** The application removes expired entries. */
   | { readonly tag: 'tick' }
-  /** An administrator sets other bounds: of those who are served nobody is told, and what is live stays. */
+  /** An administrator changes the session limits. Live sessions stay, and clients are not notified. */
   | { readonly tag: 'limit'; readonly limits: Limits }
   /** The application converts its state for a protocol version, gets a memory quota, or executes a command. */
   | {
@@ -101,7 +98,7 @@ export type RsmStep =
       readonly command?: ServiceCommand['command'];
       readonly values?: readonly number[];
     }
-  /** `instead`: the session that gives room to this one; null where there is some. */
+  /** `instead` is the session that is evicted for the new one, or null if there is room. */
   | {
       readonly tag: 'open';
       readonly client: EndPoint;
@@ -128,15 +125,15 @@ export type RsmStep =
       readonly until: number;
       readonly value: Uint8Array;
     }
-  /** A client begins to ask for a read. The answer comes from this version, or a later one. */
+  /** A client starts a read. The answer must come from the current version or a later one. */
   | { readonly tag: 'ask'; readonly client: EndPoint; readonly reader: number; readonly number: number }
-  /** There is no room for the replies to these requests. */
+  /** Discards the replies to these requests, because the kept replies exceed `replyBytesMax`. */
   | { readonly tag: 'forget'; readonly session: number; readonly seqnos: readonly number[] };
 
-/** Which request this is, for ever: ids of sessions never recur. */
+/** A request's unique name. Session IDs are never reused. */
 export const requestName = (session: number, seqno: number): string => `${session}.${seqno}`;
 
-/** Which read this is, for ever: a client draws a `reader` of its own. */
+/** A read's unique name. Each client generates its own `reader`. */
 export const readName = (client: EndPoint, { reader, number }: { reader: number; number: number }): string =>
   `${client}#${reader}.${number}`;
 
@@ -154,8 +151,8 @@ const without = (s: RsmSpec, id: number, session: SpecSession): RsmSpec => ({
 });
 
 /**
- * Who has its share of sessions gives up one of its own. Else only an idle session gives room to another, and only
- * where there is none.
+ * Makes room for a session. An opener that has reached `sessionShare` loses one of its own sessions. Otherwise only an
+ * idle session may be evicted, and only if the table is full.
  */
 const roomFor = (
   s: RsmSpec,
@@ -172,7 +169,7 @@ const roomFor = (
   return { ...without(s, instead, session), highs: s.highs.set(instead, session.high) };
 };
 
-/** An open whose token a live session has opens nothing. */
+/** Opens a session. Not enabled if a live session already has the token. */
 const opened = (before: RsmSpec, step: RsmStep & { tag: 'open' }): RsmSpec | undefined => {
   const { token, ordered, opener } = step;
   const id = before.nextSession;
@@ -209,8 +206,8 @@ const raised = (s: RsmSpec, { session: id, token, floor }: RsmStep & { tag: 'rai
 const lengthBytes = 4;
 
 /**
- * The operations in a request's value: the length of each, big-endian, and its bytes; none where the value is nothing
- * of the kind. Read here, and not as replicas do.
+ * Splits a request's value into its length-prefixed operations. A malformed value has none. The spec has its own
+ * parser, so that it does not depend on the replicas' code.
  */
 export const operationsIn = (value: Uint8Array): readonly Uint8Array[] => {
   const view = new DataView(value.buffer, value.byteOffset, value.length);
@@ -224,7 +221,7 @@ export const operationsIn = (value: Uint8Array): readonly Uint8Array[] => {
   return at === value.length ? operations : [];
 };
 
-/** What a client is told: the replies to its operations, in the same form. */
+/** Encodes the replies to a request's operations, in the format that `operationsIn` reads. */
 export const replyOf = (replies: readonly Uint8Array[]): Uint8Array => {
   const bytes = new Uint8Array(replies.reduce((sum, { length }) => sum + lengthBytes + length, 0));
   const view = new DataView(bytes.buffer);
@@ -242,8 +239,8 @@ export const timeOfApplication = ({ time, pausedMs = 0 }: Pick<RsmSpec, 'time' |
   time - pausedMs;
 
 /**
- * The operations of `value`, one after the other; or none of them, with an empty reply, where no message has room for
- * their replies.
+ * Applies the operations of `value` in order. If their replies would not fit into a message, none takes effect and the
+ * reply is empty.
  */
 const applied = (
   s: Pick<RsmSpec, 'app' | 'time' | 'pausedMs'>,
@@ -267,12 +264,12 @@ const executed = (s: RsmSpec, step: RsmStep & { tag: 'execute' }, c: Configurati
   const { session: id, token, seqno, until, value } = step;
   const session = s.sessions.get(id);
   const name = requestName(id, seqno);
-  // The bounded part forbids a second execution, and so does, apart from it, the ghost.
+  // The session table and the ghost history each forbid a second execution, independently.
   if (session === undefined || session.done.has(seqno) || s.executed.has(name)) return undefined;
   if (token !== session.token || s.time >= until) return undefined;
   const { floor, high, ordered, done } = session;
   if (seqno < floor || seqno - floor >= c.parameters.sessionWindow) return undefined;
-  // In order, but for those that their client has given up.
+  // An ordered session may skip only seqnos that its client has abandoned.
   if (ordered && seqno !== Math.max(high + 1, floor)) return undefined;
   if (value.length > c.parameters.requestBytesMax) return undefined;
   const { app, reply } = applied(s, value, c);
@@ -293,7 +290,7 @@ const executed = (s: RsmSpec, step: RsmStep & { tag: 'execute' }, c: Configurati
   };
 };
 
-/** What was executed stays known, without its reply. */
+/** Discards replies, but keeps the record that their requests were executed. */
 const forgotten = (s: RsmSpec, step: RsmStep & { tag: 'forget' }): RsmSpec | undefined => {
   const { session: id, seqnos } = step;
   const session = s.sessions.get(id);
@@ -389,13 +386,13 @@ const isSame = (a: Limits, b: Limits): boolean => limitNames.every((name) => a[n
 const didSend = (sent: SentSet<ServiceMessage>, client: EndPoint, predicate: (m: ServiceMessage) => boolean): boolean =>
   sent.from(client).findLast(({ message }) => predicate(message)) !== undefined;
 
-/** What replicas tell clients of their sessions. */
+/** The messages that replicas send to clients about their sessions. */
 const answers = ['opened', 'noRoom', 'reply', 'refused', 'ended'] as const;
 
 const isAnswer = (m: ServiceMessage): m is Message<(typeof answers)[number]> =>
   (answers as readonly string[]).includes(m.tag);
 
-/** Why no replica may have sent this answer to `client`; undefined where one may. */
+/** The reason why the spec forbids this answer to `client`, or `undefined` if it is allowed. */
 const objection = (
   s: RsmSpec,
   client: EndPoint,
@@ -403,7 +400,7 @@ const objection = (
   sent: SentSet<ServiceMessage>,
   { requestBytesMax }: ServiceParameters,
 ): string | undefined => {
-  // Who is told a time trusts that nothing is executed that was to be before.
+  // A client that receives a time relies on requests with an earlier deadline never executing afterwards.
   if (m.time > s.time) return "the log's time is not there yet";
   const didOpen = (token: number): boolean => didSend(sent, client, (r) => r.tag === 'open' && r.token === token);
   if (m.tag === 'noRoom') return didOpen(m.token) ? undefined : 'the client did not ask for a session';
@@ -413,7 +410,7 @@ const objection = (
   if (m.tag === 'ended') {
     if (token === undefined || s.sessions.has(m.session)) return 'the session has not ended';
     if (m.high !== null && m.high !== s.highs.get(m.session)) return 'another request was its last';
-    // Whose it was is no secret any more, and who asks may be told.
+    // Any requester may learn that a session has ended, so the token is not checked.
     return didSend(sent, client, (r) => r.tag === 'request' && r.session === m.session)
       ? undefined
       : 'the client did not ask this';
@@ -440,7 +437,7 @@ const objection = (
       if (done?.gone !== true) return 'the reply is kept, or there was none';
       return asked((value) => equalBytes(value, done.value)) ? undefined : 'the client did not ask this';
     case 'TOO_LATE':
-      // Another copy, which named a later time, may have been executed elsewhere.
+      // Another copy of the request, with a later deadline, may have been executed.
       return named((r) => r.token === token && r.until <= s.time && (done === undefined || done.until > r.until))
         ? undefined
         : 'the request was executed, or may be';
@@ -448,8 +445,8 @@ const objection = (
 };
 
 /**
- * Why no replica may have given this answer to a read of `client`: it is that of one moment since the read was asked
- * first, and changes nothing. Null says that there is none without the log.
+ * The reason why the spec forbids this answer to a read, or `undefined` if it is allowed. The answer must match some
+ * state since the read was first sent, and leave that state unchanged. A null answer means that the read needs the log.
  */
 const misread = (
   s: RsmSpec,

@@ -27,7 +27,7 @@ type SharedPart =
 export type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>> &
   Pick<SystemParts<T>, 'changesAdministrators' | 'userCode'>;
 
-/** What `serviceParts` needs to know of an engine. */
+/** Describes an engine to `serviceParts`. */
 export interface EngineParts<H> {
   /** Why the replica has not caught up since it started. Its gateway answers LOADING until this is `undefined`. */
   readonly loading?: (host: H) => string | undefined;

@@ -10,14 +10,14 @@ type Components = readonly Component<ServiceRoles, ServiceReplica>[];
 
 type Table = PersistentMap<string | number, unknown>;
 
-/** What is asked of a map of the host. */
+/** The methods that a host's map must provide. */
 interface Native {
   readonly size: number;
   get(key: string | number): unknown;
   keys(): Iterable<string | number>;
 }
 
-/** A host's map that is a table of the protocol. */
+/** A component that compares a host's map with a table of the protocol. */
 export const table = <H, S>(
   name: string,
   native: (host: H) => Native,
@@ -33,7 +33,7 @@ export const table = <H, S>(
 
 const none = PersistentMap.empty();
 
-/** A queue by absolute positions, on the host an array behind `at`. */
+/** A component that compares a host's queue with the protocol's, by absolute position. */
 export const positions = <H, S>(
   name: string,
   native: (host: H) => { readonly first: number; readonly next: number; at(position: number): unknown },
@@ -50,7 +50,7 @@ export const positions = <H, S>(
   protocol: (state) => protocol(state) as Table,
 });
 
-/** Of a state that is being received, all but what was received. */
+/** The metadata of an inbound transfer, without the received data. */
 const progressOf = ({ supplier, opn, at, fresh, tries }: InboundState | Inbound) => [supplier, opn, at, fresh, tries];
 
 const app: PersistentComponent<ServiceRoles, ServiceReplica> = {

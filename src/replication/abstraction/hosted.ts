@@ -1,9 +1,9 @@
-/** What a running node asks of any engine's host. */
+/** The accessors through which a running node inspects any engine's host. */
 import type { KnownMembers } from '../../refinement/definition.js';
 import type { ServiceRoles } from '../host/service-host.js';
 import { newcomersIn } from '../refinement/nodes.js';
 
-/** What a replica counts, by name. */
+/** A replica's counters, by name. */
 export const counters = ({ executor }: ServiceRoles) => ({
   operationsExecuted: executor.opsComplete,
   operationsDropped: executor.logStart,
@@ -13,7 +13,7 @@ export const counters = ({ executor }: ServiceRoles) => ({
 /** The protocol version that the replica's log has reached. */
 export const activeVersion = (host: ServiceRoles): number => host.members.version;
 
-/** What a replica's host knows of the members. */
+/** Reads the membership from a replica's host. */
 export const knownMembers = <H extends ServiceRoles>(hasLeft: (host: H) => boolean): KnownMembers<H> => ({
   isIn: (host) => host.members.includeMe,
   hasLeft,
@@ -21,5 +21,5 @@ export const knownMembers = <H extends ServiceRoles>(hasLeft: (host: H) => boole
   parameters: (host) => host.members.current.limits,
 });
 
-/** Both of the above that need nothing from the engine. */
+/** The accessors that need nothing from the engine. */
 export const serviceHosted = { counters, activeVersion };

@@ -15,7 +15,7 @@ export const fill = <K, V>(native: { set(key: K, value: V): void }, entries: Ite
   for (const [key, value] of entries) native.set(key, value);
 };
 
-/** As another replica would send it. */
+/** The sessions in the form of a state transfer. */
 const recordOf = ({ time, sessions, membership }: Machine): SessionsRecord => ({
   time,
   uses: sessions.uses,

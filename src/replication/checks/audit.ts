@@ -1,4 +1,4 @@
-/** What `ironkeel audit` needs to know of any engine's journals. */
+/** Describes an engine's journals to `ironkeel audit`. */
 import type { AuditedSystem } from '../../checks/audit/index.js';
 import type { EngineTypes } from '../refinement/types.js';
 import { parted } from '../shared/messages.js';

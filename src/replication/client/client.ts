@@ -1,6 +1,6 @@
 /**
- * The client of IronRSM: asks again until a reply comes, finds the leader, and fails with a typed error that says what
- * is known.
+ * The client of a replicated service. It finds the leader and retries. Its errors say whether a request may have
+ * executed.
  */
 import { badArgument, closedError, timeoutProblem } from '../../client/failure.js';
 import type { SessionChoices } from '../../client/session-port.js';
@@ -28,10 +28,10 @@ export {
   type RequestOptions,
 } from './typed.js';
 
-/** How long a request may take where the caller does not say. */
+/** The default timeout of a request. */
 export const requestTimeoutMsDefault = 5000;
 
-/** What `RsmClient.open` takes. */
+/** The options of `RsmClient.open`. */
 export type RsmClientOptions = ClientOptions;
 
 /** The public part of a `ClientPort`, so that an engine's own subclass fits too. */
@@ -55,23 +55,24 @@ export class RsmClient implements Requester {
     this.#requestBytesMax = requestBytesMax;
   }
 
-  /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
+  /** Opens a client on its own socket. Returns `Left` with the reason on failure. */
   static async open(options: RsmClientOptions): Promise<E.Either<string, RsmClient>> {
     const port = await ClientPort.open(options);
     return E.isLeft(port) ? port : E.right(new RsmClient(port.right, options.requestBytesMax));
   }
 
   /**
-   * One more client, with a session of its own on this one's socket: what they ask in one turn travels together. It has
-   * this one's options but for `choices`. Each is closed by itself, and the last closes the socket; then this throws.
+   * Creates a client with its own session on the same socket, so that requests of the same event-loop turn are sent
+   * together. `choices` override this client's options. Close each client separately. The last one closes the socket,
+   * after which this method throws.
    */
   another(choices?: SessionChoices): RsmClient {
     return new RsmClient(this.#port.another(choices), this.#requestBytesMax);
   }
 
   /**
-   * Has `value` executed, at most once, and gives the reply. `value` must not change until then. Requests made without
-   * waiting in between leave together.
+   * Executes `value` at most once, and resolves to the reply. Do not modify `value` until then. Requests made without
+   * an `await` between them are sent together.
    */
   request(value: Uint8Array, options: RequestOptions = {}): Promise<E.Either<ClientError, Uint8Array>> {
     if (this.#client.closed) return Promise.resolve(E.left(closedError(false)));
@@ -82,13 +83,13 @@ export class RsmClient implements Requester {
     if (refused !== undefined) return Promise.resolve(E.left(refused));
     return new Promise((resolve) => {
       this.#client.ask(reads ? { reads: value } : value, timeoutMs, (outcome) =>
-        // A copy: whoever keeps a reply should not keep the datagram that it came in.
+        // Copy the reply, so that it does not keep its whole datagram alive.
         resolve(outcome.tag === 'reply' ? E.right(new Uint8Array(outcome.value)) : E.left(outcome.error)),
       );
     });
   }
 
-  /** Closes the socket, unless others share it; what is unanswered fails as `Closed`. May be called again. */
+  /** Fails pending requests with `Closed`, and closes the socket unless other clients share it. Idempotent. */
   close(): Promise<void> {
     return this.#client.close();
   }

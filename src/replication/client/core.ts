@@ -36,13 +36,13 @@ import {
 } from './pending.js';
 import { Reads } from './reads.js';
 
-/** Bytes that share a request: more gain little, and are executed, or lost, together. */
+/** Caps the operations batched into one request. A larger batch gains little, and is executed or lost as a whole. */
 const sharedBytesMax = 65_536;
 
 /** An idle session with more bytes of replies is closed. A gateway has thousands of sessions. */
 const [libraryKeptBytesMax, gatewayKeptBytesMax] = [2 * 2 ** 20, 128 * 1024];
 
-/** The same end for all that requests carry. */
+/** Gives every open operation of `requests` the same outcome. */
 const endedAll = (requests: readonly Pending[], outcome: Outcome): readonly Ended<Outcome>[] =>
   requests.flatMap(({ open }) => open.map(({ id }) => [id, outcome] as const));
 
@@ -54,12 +54,12 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   readonly #reads: Reads;
   readonly #members: MembersWatch;
   #window: Window | undefined;
-  /** Of the session that it asks for. Kept where nobody waits any more, so that one that was opened is not lost. */
+  /** The token of the session being opened. It outlives timeouts, so that a session that did open is not orphaned. */
   #token: number | undefined;
-  /** The replicas had no room for it when it last asked. */
+  /** Whether the last `open` was answered with `noRoom`. */
   #hasNoRoom = false;
   #log = new LogTime();
-  /** Its `bytesMax` falls where the cluster takes less than was believed. */
+  /** Its `bytesMax` shrinks when the cluster refuses a request as too large. */
   #sharing: Sharing;
   #deferred = false;
   /** The replies since the window was last empty. */
@@ -121,7 +121,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
       }
       case 'status':
         this.#members.onStatus(message, nowMs);
-        // As if it had sent this client to who leads.
+        // A status identifies the leader, so treat it as a redirect.
         this.#onRedirect(source, message.view);
         return;
       case 'redirect':
@@ -133,7 +133,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     }
   }
 
-  /** Asks who the members are by now. */
+  /** Requests the current membership. */
   look(): void {
     this.#members.look();
   }
@@ -142,7 +142,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     return this.#leader.isReplica(source);
   }
 
-  /** The log's time begins anew. */
+  /** The cluster was bootstrapped again, so the log's time restarts and the session is gone. */
   protected override onAnotherBirth(nowMs: number): void {
     this.#log = new LogTime();
     if (this.#window !== undefined) this.#leave(this.#window, null, nowMs);
@@ -184,7 +184,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.effects.send(this.#leader.targets, { tag: 'close', session: id, token });
   }
 
-  /** Sends what waits, as far as the window has room. */
+  /** Sends as many queued operations as the window allows. */
   flush(nowMs: number): void {
     this.#deferred = false;
     this.#send(nowMs);
@@ -200,11 +200,11 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.effects.defer();
   }
 
-  /** Sends what the window has room for; opens a session where there is none. */
+  /** Sends as many queued operations as the window allows, or first opens a session. */
   #send(nowMs: number): void {
     const window = this.#window;
     const { ordered, idleMsMax = Infinity } = this.#options;
-    // What is read without the log may find later requests executed, and earlier ones not.
+    // A read that bypasses the log could see later requests and miss earlier ones, which would break the order.
     const mayRead = !ordered || ((window?.size ?? 0) === 0 && this.waiting.every(readsOnly));
     if (mayRead) this.#reads.ask(this.waiting, this.#sharing, nowMs);
     if (this.waiting.empty || (ordered && this.#reads.underWay)) return;
@@ -224,7 +224,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
       const pending = pendingOf(operations);
       window.add(pending);
       this.#idleSinceMs = Infinity;
-      // What was given up is not to happen later, whoever asks on for what shared the request.
+      // Use the earliest deadline, so that retries for other operations cannot execute one that has timed out.
       pending.until = this.#log.at(pending.deadlineMs);
       pending.target = target;
       pending.sentAtMs = nowMs;
@@ -260,7 +260,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     const pending = session === this.#window?.session.id ? this.#window.get(seqno) : undefined;
     if (pending === undefined) return;
     this.#log.hear(time, nowMs);
-    // Any replica answers a retry from what it keeps, so that the one known to lead is believed until it is silent.
+    // Any replica can answer a retry from its cache, so a reply does not replace a known leader.
     if (this.#leader.believed === undefined) this.#leader.isLed(replica);
     this.clock.answeredAfter(nowMs - pending.sentAtMs, nowMs);
     this.#members.isServed(replica, nowMs);
@@ -311,7 +311,10 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.#leave(window, high, nowMs);
   }
 
-  /** What was executed of the rest is unknown; all above `high` was not, and is asked for in the next session. */
+  /**
+   * Abandons the session. Requests above `high` never executed, and are requeued. The others fail with an unknown
+   * outcome.
+   */
   #leave(window: Window, high: number | null, nowMs: number): void {
     this.#window = undefined;
     const outstanding = window.all();
@@ -322,7 +325,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.advance(nowMs);
   }
 
-  /** Has the operations of a request that no replica takes asked for in smaller ones. */
+  /** Requeues the operations of an oversized request, to be sent in smaller ones. */
   #split(window: Window, pending: Pending): void {
     const bytesMax = Math.min(this.#sharing.bytesMax, Math.floor(pending.value.length / 2));
     this.#sharing = { ...this.#sharing, bytesMax };
@@ -330,10 +333,9 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   }
 
   /**
-   * Has the operations of a request that never is executed asked for in others. A seqno is used for one request only,
-   * so these get new ones; and where there is an order what was sent behind it is sent again behind them: none of it
-   * was executed, since it named a floor at or below the refused seqno, and nothing will be once the floor has passed
-   * it.
+   * Requeues the operations of a request that will never execute. They get new seqnos, since a seqno is used only once.
+   * An ordered session also requeues all later requests. None of those has executed, because their floor was at or
+   * below the refused seqno, and none will once the floor has passed them.
    */
   #askAnew(window: Window, pending: Pending): void {
     const back = this.#options.ordered ? window.all().filter(({ seqno }) => seqno >= pending.seqno) : [pending];
@@ -341,14 +343,14 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.waiting.putBack(back.flatMap(({ open }) => open));
   }
 
-  /** Asks the replica to which `source` sends this client for all that was sent to another one. */
+  /** Follows a redirect, and resends the requests that went to a different replica. */
   #onRedirect(source: EndPoint, view: Ballot): void {
     const proposer = this.#leader.redirect(source, view);
     if (proposer === undefined) return;
     const { targets } = this.#leader;
     this.#reads.redirect(proposer);
     const opening = this.#opener.underWay;
-    // What went to all went to this one too.
+    // A message without a target was broadcast, so it already went to the new leader.
     if (opening?.target !== undefined && opening.target !== proposer) {
       opening.target = proposer;
       this.effects.send(targets, opening.message);
@@ -363,7 +365,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
 
   #onReplies(pending: Pending, value: Uint8Array): void {
     const ended = repliesTo(pending, value);
-    // A replica answers every operation: what answers more or fewer is the reply to another program's request.
+    // A replica answers every operation, so a different count means that the reply is for another program.
     if (ended === undefined) return;
     this.#window?.remove(pending);
     this.end(ended);
@@ -375,8 +377,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   }
 
   /**
-   * Sends again, in one bundle, what has waited long enough; all of it in an ordered session, where one lost request
-   * holds up the rest.
+   * Resends the requests whose retry is due. An ordered session resends all, since one lost request blocks the rest.
    */
   protected askAgain(nowMs: number): void {
     if (!this.busy) {
@@ -394,11 +395,11 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     const again = this.#options.ordered ? outstanding : due;
     const silent = this.#leader.believed;
     if (opening?.target === silent || due.some((p) => p.target === silent)) this.#leader.isSilent();
-    // To all: a leader that does not answer may be dead, and only replicas that have the request come to suspect it.
+    // Broadcast: the leader may be dead, and only replicas that hold the request will suspect it.
     const { replicas } = this.#leader;
     this.#members.isNotServed();
     if (opening !== undefined) {
-      // Nobody answers any more: there may be room by now.
+      // The earlier `noRoom` is stale: there may be room by now.
       this.#hasNoRoom = false;
       this.#opener.again(opening, nowMs);
       opening.target = undefined;

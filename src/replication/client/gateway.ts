@@ -1,6 +1,6 @@
 /**
- * What stands behind a gateway in a replica's process (README.md, "The gateway of the Redis protocol"): ordered
- * sessions, whose requests enter the replicas as packets like any other client's, journaled and judged.
+ * The backend of a gateway in a replica's process (README.md, "The gateway of the Redis protocol"). It uses ordered
+ * sessions, whose requests are journaled and judged like any other client's packets.
  */
 import { drawToken } from '../../client/draw-token.js';
 import { type GatewayPlace, GatewaySessions } from '../../client/gateway-sessions.js';
@@ -12,7 +12,7 @@ import type { Outcome } from './outcome.js';
 import type { Asked } from './pending.js';
 import { type ClientOptions, membersMs, naming, openClientTransport } from './port.js';
 
-/** What a gateway works on. */
+/** The dependencies of `openRsmGateway`. */
 export interface GatewayParts extends GatewayPlace<ServiceMessage> {
   readonly cluster: ClientOptions;
   readonly configuration: Configuration;
@@ -20,7 +20,7 @@ export interface GatewayParts extends GatewayPlace<ServiceMessage> {
 
 const retries = { retryMs: 150, retryMsMax: 1000, paced: true, random: Math.random, membersMs };
 
-/** The sessions of a gateway; what they are asked is an operation each. `Left`: one sentence. */
+/** Opens a gateway's sessions, which take one operation per call. Returns `Left` with the reason on failure. */
 export const openRsmGateway = async (
   parts: GatewayParts,
 ): Promise<E.Either<string, GatewaySessions<ServiceMessage, Asked, Outcome>>> => {

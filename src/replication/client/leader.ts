@@ -1,15 +1,15 @@
-/** Whom a client asks: the replica that it believes to lead, or all (README.md, "What clients add"). */
+/** Chooses a client's targets: the presumed leader, or all replicas (README.md, "What clients add"). */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { type Ballot, ballotOrd, configurationOf } from '../shared/messages.js';
 
-/** What one client knows of the replicas. */
+/** A client's view of the members and their leader. */
 export class Leader {
-  /** The members of the last configuration that it heard of, by index. */
+  /** The members of the latest known configuration, by index. */
   #replicas: readonly EndPoint[];
   #configuration = 1;
-  /** All that were ever members, each as a list of targets: those that were removed may still have something to say. */
+  /** A one-element target list for every replica ever known. Removed replicas stay, because they may still reply. */
   readonly #single: Map<EndPoint, readonly EndPoint[]>;
-  /** As a list of targets. */
+  /** The presumed leader, as a target list. */
   #believed: readonly EndPoint[] | undefined;
   /** The highest view that a redirect named. */
   #view: Ballot | undefined;
@@ -19,12 +19,12 @@ export class Leader {
     this.#single = new Map(replicas.map((replica) => [replica, [replica]]));
   }
 
-  /** The replica that is believed to lead; `undefined` where none is. */
+  /** The presumed leader, if any. */
   get believed(): EndPoint | undefined {
     return this.#believed?.[0];
   }
 
-  /** Whom to ask: the believed one, or all. Must not be changed. */
+  /** The presumed leader, or else all members. Do not modify the array. */
   get targets(): readonly EndPoint[] {
     return this.#believed ?? this.#replicas;
   }
@@ -34,17 +34,17 @@ export class Leader {
     return this.#replicas;
   }
 
-  /** All that it was made with or heard of, members or not, the caller's own. */
+  /** Every replica ever known, including former members, in a new array. */
   get known(): readonly EndPoint[] {
     return [...this.#single.keys()];
   }
 
-  /** Whether `view` names its proposer by its place among members that this client does not know. */
+  /** Whether `view` belongs to a later configuration, whose member indices this client cannot resolve. */
   isBehind(view: Ballot): boolean {
     return configurationOf(view) > this.#configuration;
   }
 
-  /** A replica in `view` tells who the members are. */
+  /** Adopts the members that a replica in `view` reported, if their configuration is newer. */
   learn(view: Ballot, members: readonly EndPoint[]): void {
     const configuration = configurationOf(view);
     if (configuration <= this.#configuration || members.length === 0) return;
@@ -58,23 +58,23 @@ export class Leader {
     return this.#single.has(source);
   }
 
-  /** A replica did what only the leader does. */
+  /** Makes `by` the presumed leader. */
   isLed(by: EndPoint): void {
     this.#believed = this.#single.get(by);
   }
 
-  /** The believed one is silent: nobody is believed any more. */
+  /** Forgets the presumed leader, because it did not reply. */
   isSilent(): void {
     this.#believed = undefined;
   }
 
   /**
-   * Follows a redirect to a higher view, or away from the replica that was believed to lead; the one that is believed
-   * now, `undefined` where the redirect is not followed. Not to a view that was followed before and whose proposer was
-   * silent: so two replicas cannot send a client to and fro.
+   * Follows a redirect to a higher view, or one to the same view that comes from the presumed leader. Returns the new
+   * leader, or `undefined` if the redirect is ignored. Ignoring all others keeps two replicas from sending a client
+   * back and forth.
    */
   redirect(source: EndPoint, view: Ballot): EndPoint | undefined {
-    // Of another configuration the index would be that of somebody else.
+    // In another configuration, the index could refer to a different replica.
     if (configurationOf(view) !== this.#configuration) return undefined;
     const proposer = this.#replicas[view.proposer];
     const order = this.#view === undefined ? 1 : ballotOrd.compare(view, this.#view);

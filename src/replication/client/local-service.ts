@@ -18,7 +18,7 @@ const replyIn = (outcome: Outcome): Uint8Array | CommandFailure => {
 
 /**
  * Opens two sessions, so that reads do not queue behind writes. The commands of one event-loop turn share a request.
- * `Left`: one sentence.
+ * Returns `Left` with the reason on failure.
  */
 export const openLocalService = async <H extends ServiceRoles>(
   parts: RespStoreParts<ServiceTypes & { readonly host: H }>,

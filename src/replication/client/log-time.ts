@@ -1,19 +1,16 @@
-/** The log's time as a client knows it, from what it was told and its own clock (README.md, "The log's clock"). */
+/** A client's estimate of the log's time, from replies and its own clock (README.md, "The log's clock"). */
 import { natMax } from '../../spec/nat.js';
 
-/**
- * One millisecond in so many is left out: what a client says to be the log's time should not be later than any replica
- * takes it to be.
- */
+/** The estimate loses one millisecond per period, so that clock drift does not put it ahead of a replica's. */
 const lagPeriodMs = 1024;
 
-/** What one client knows. */
+/** Extrapolates from the times that replicas report. */
 export class LogTime {
   #time = 0;
-  /** By the client's clock, which has nothing to do with the log's; `undefined` before it heard of any time. */
+  /** The client's clock when it received `#time`; `undefined` before the first report. */
   #heardAtMs: number | undefined;
 
-  /** A replica told `time`. */
+  /** Records a time that a replica reported, unless the estimate is already later. */
   hear(time: number, nowMs: number): void {
     if (this.#heardAtMs !== undefined && time <= this.at(nowMs)) return;
     this.#time = time;
@@ -21,8 +18,8 @@ export class LogTime {
   }
 
   /**
-   * The log's time at `ms` of the client's clock, which may lie ahead, at the latest; of `Infinity`, the last of all. 0
-   * for who never heard of one.
+   * A low estimate of the log's time when the client's clock reads `ms`, which may be in the future. Returns `natMax`
+   * for `Infinity`, and otherwise 0 before the first report.
    */
   at(ms: number): number {
     if (ms === Infinity) return natMax;

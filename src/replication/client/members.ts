@@ -1,11 +1,11 @@
-/** How a client hears of other members: it asks a replica now and then (README.md, "What clients add"). */
+/** A client discovers membership changes by polling replicas (README.md, "What clients add"). */
 import { Lookout } from '../../client/lookout.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Message } from '../shared/messages.js';
 import type { Leader } from './leader.js';
 import type { ClientEffects } from './options.js';
 
-/** Asks who the members are. */
+/** Keeps a client's list of members up to date. */
 export class MembersWatch {
   readonly #leader: Leader;
   readonly #effects: ClientEffects;
@@ -13,14 +13,14 @@ export class MembersWatch {
   readonly #lookout = new Lookout();
   #heardAtMs: number | undefined;
 
-  /** `periodMs`: how old the news may be while the client is served. */
+  /** `periodMs` is the polling interval while the client gets replies. */
   constructor(leader: Leader, effects: ClientEffects, periodMs: number) {
     this.#leader = leader;
     this.#effects = effects;
     this.#periodMs = periodMs;
   }
 
-  /** A replica answered something. */
+  /** Called on each reply. Polls its sender if the list is due for a refresh. */
   isServed(by: EndPoint, nowMs: number): void {
     this.#heardAtMs ??= nowMs;
     if (nowMs - this.#heardAtMs < this.#periodMs) return;
@@ -28,12 +28,12 @@ export class MembersWatch {
     this.ask([by]);
   }
 
-  /** Nobody answers: those who lead may be others by now, and none of the last members that it heard of. */
+  /** Called on a retry. Polls every replica ever known, since the leader may not be among the last known members. */
   isNotServed(): void {
     if (this.#periodMs < Infinity) this.ask(this.#leader.known);
   }
 
-  /** Asks whether or not the client is served. */
+  /** Polls now, whether or not the client gets replies. */
   look(): void {
     this.ask(this.#lookout.next(this.#leader.replicas, this.#leader.known));
   }
@@ -42,7 +42,7 @@ export class MembersWatch {
     this.#effects.send(replicas, { tag: 'statusRequest', nonce: 0 });
   }
 
-  /** A replica says how it is. */
+  /** Learns the members and their public keys from a status message. */
   onStatus({ view, members }: Message<'status'>, nowMs: number): void {
     this.#heardAtMs = nowMs;
     this.#lookout.answered();

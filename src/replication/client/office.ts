@@ -1,4 +1,4 @@
-/** Adds, removes and replaces replicas of a cluster that runs (README.md, "Configurations"). */
+/** Adds, removes and replaces replicas of a running cluster (README.md, "Configurations"). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { askAll } from '../../client/ask-all.js';
 import { openClientSocket } from '../../client/session-port.js';
@@ -11,20 +11,20 @@ import type { ChangeEnd, MemberChange, MemberOffice, MembersTold } from '../../s
 import { type Message, type ServiceMessage, serviceCodec, serviceWireName } from '../shared/messages.js';
 import { fateOf, orderFor, toldIn } from './orders.js';
 
-/** Between two looks at what became of an order. */
+/** The interval between polls for the outcome of an admin command. */
 const pollMs = 50;
-/** How long one look waits for answers. */
+/** The timeout of one poll. */
 const lookMs = 1000;
 
 type Status = Message<'status'>;
 
-/** The members by the replica that has come furthest. */
+/** The membership according to the replica with the highest view. */
 const toldBy = (answers: ReadonlyMap<EndPoint, Status>): MembersTold | undefined => {
   const [latest] = [...answers.values()].sort((a, b) => b.view.seqno - a.view.seqno);
   return latest && toldIn(latest, (member) => answers.has(member));
 };
 
-/** Asks these, and those whom they name as members; `undefined` where nobody answers. */
+/** Polls `contacts`, and then any other members that they report. Returns `undefined` if no replica answers. */
 const look = async (
   transport: Transport<ServiceMessage>,
   contacts: readonly EndPoint[],
@@ -62,7 +62,7 @@ const ask: MemberOffice['ask'] = async (config, timeoutMs) => {
   return told === undefined ? E.left(nobody) : E.right(told);
 };
 
-/** A socket at an end point from which orders are heard. */
+/** Opens a socket at one of the addresses from which replicas accept admin commands. */
 export const openAdministrator = async (
   config: ClusterConfig,
 ): Promise<E.Either<string, Transport<ServiceMessage>>> => {
@@ -98,14 +98,14 @@ const watched = async (
   const deadlineMs = monotonicNowMs() + timeoutMs;
   let now = told;
   for (;;) {
-    // Again and again: in another configuration it has no effect.
+    // Resending is safe, because the command has no effect in a later configuration.
     if (now.configuration === configuration) {
       for (const member of told.members) transport.send(member, order);
       transport.flush();
     }
     const isLast = monotonicNowMs() >= deadlineMs;
     const seen = await look(transport, isLast ? contacts : told.members, lookMs);
-    // Who answers may lag.
+    // The replica that answered may be lagging.
     if (seen !== undefined && seen.configuration >= now.configuration) now = seen;
     const fate = fateOf(configuration, change, now);
     if (fate === 'lost') return E.left('another change was made first. Check the member list, and repeat the command');
@@ -126,5 +126,5 @@ const order: MemberOffice['order'] = async (config, told, change, timeoutMs) => 
   }
 };
 
-/** How the members of a replicated service change. */
+/** The admin commands that list and change the members of a replicated service. */
 export const serviceOffice: MemberOffice = { ask, order };

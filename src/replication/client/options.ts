@@ -1,34 +1,31 @@
-/** What a client of IronRSM is made of, and what it does to the world. */
+/** The options and side effects of `ClientCore`. */
 import type { RetryOptions } from '../../client/retry-clock.js';
 import type * as client from '../../client/session-port.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ServiceMessage } from '../shared/messages.js';
 import type { Outcome } from './outcome.js';
 
-/** What a client does to the world. */
+/** The callbacks through which a client sends packets and reports outcomes. */
 export type ClientEffects = client.ClientEffects<ServiceMessage, Outcome>;
 
-/** What a client is made of. */
+/** The options of `ClientCore`. */
 export interface ClientCoreOptions extends RetryOptions {
   readonly replicas: readonly EndPoint[];
   /** Whether requests are executed in the order in which they were made. */
   readonly ordered: boolean;
-  /**
-   * Bytes of a request that carries several operations, at most the cluster's `requestBytesMax`; learnt from refusals
-   * where it is not told.
-   */
+  /** Caps a request with several operations; at most the cluster's limit. By default, it is learned from refusals. */
   readonly requestBytesMax?: number | undefined;
-  /** Bytes of the longest message that leaves in one datagram; where it is not told, all do. */
+  /** The size of the largest message that fits one datagram. Unlimited by default. */
   readonly unchunkedBytesMax?: number;
   /** Requests that may be outstanding, at most the cluster's `sessionWindow`; more wait for their turn. */
   readonly window: number;
-  /** A natural that nobody guesses, another one each time: the token of the next session. */
+  /** Generates an unguessable natural number, as the token of the next session. */
   readonly token: () => number;
-  /** How old the news of the members may be while the client is served; without it, it asks only where it must. */
+  /** How often the client refreshes the member list while it gets replies. By default, it does so only when needed. */
   readonly membersMs?: number;
   /** An ordered session that was idle for this long is replaced before its next request. By default, it never is. */
   readonly idleMsMax?: number;
-  /** The client's public key, where the cluster has keys. */
+  /** The client's public key, if the cluster has keys. */
   readonly opener?: string;
 }
 

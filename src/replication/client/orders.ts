@@ -1,10 +1,10 @@
-/** What an administrator orders, and what it concludes from the replicas' status; the same on UDP and in simulation. */
+/** Builds admin commands and derives their outcomes from replica status. The CLI and the simulator share this code. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { MemberChange, MembersTold } from '../../system/member-office.js';
 import type { Limits } from '../shared/configuration.js';
 import { configurationOf, type Message } from '../shared/messages.js';
 
-/** The members by one replica's status. */
+/** The membership according to one replica's status. */
 export const toldIn = (status: Message<'status'>, hasAnswered: (member: EndPoint) => boolean): MembersTold => {
   const members = status.members.map(({ address }) => address);
   return {
@@ -16,13 +16,13 @@ export const toldIn = (status: Message<'status'>, hasAnswered: (member: EndPoint
   };
 };
 
-/** The order for `change`, which counts in the configuration that was told, and in no other. */
+/** The admin command for `change`. It is valid only in the configuration that `told` reports. */
 export const orderFor = (told: MembersTold, { add, remove, parameters }: MemberChange): Message<'change'> => ({
   ...{ tag: 'change', configuration: told.configuration, add, remove },
   limits: parameters === undefined ? null : ({ ...told.parameters, ...parameters } as Limits),
 });
 
-/** Whether all is as the order wants it, but that who is added may have to catch up. */
+/** Whether the change is in effect, except that an added replica may still be catching up. */
 const isFollowed = (now: MembersTold, { add, remove, parameters = {} }: MemberChange): boolean => {
   const known = [...now.members, ...now.awaited];
   const isOut = remove === null || remove === add?.address || !known.includes(remove);
@@ -31,13 +31,16 @@ const isFollowed = (now: MembersTold, { add, remove, parameters = {} }: MemberCh
 };
 
 /**
- * What became of an order. `open`: its configuration still lasts. `awaited`: who was added does not count yet. `lost`:
- * another change ended its configuration, and it never takes effect. `overtaken`: it is not in force, and several
- * changes were made since, of which it may have been the first.
+ * The outcome of an admin command.
+ * - `open`: its configuration is still current.
+ * - `awaited`: the added replica is not a voting member yet.
+ * - `done`: it is in effect.
+ * - `lost`: another change ended its configuration, so it will never take effect.
+ * - `overtaken`: it is not in effect, but may have been the first of several changes since.
  */
 export type Fate = 'open' | 'awaited' | 'done' | 'lost' | 'overtaken';
 
-/** The fate of `change`, ordered in `configuration`, where the members are as `now` told. */
+/** The outcome of `change`, issued in `configuration`, given the membership `now`. */
 export const fateOf = (configuration: number, change: MemberChange, now: MembersTold): Fate => {
   if (now.configuration <= configuration) return 'open';
   if (!isFollowed(now, change)) return now.configuration === configuration + 1 ? 'lost' : 'overtaken';

@@ -1,10 +1,8 @@
-/**
- * How a request of a client of IronRSM ends, and what is known where it has no reply (README.md, "What clients add").
- */
+/** The outcomes and errors of a client's requests (README.md, "What clients add"). */
 import type { BadArgument, SessionFailure } from '../../client/failure.js';
 import { partHeaderBytes, wireMax } from '../shared/messages.js';
 
-/** Why a request has no reply. `message` says in a sentence what `known` says to a program. */
+/** Why a request has no reply. `known` says whether it was executed, and `message` explains the error to a user. */
 export type ClientError =
   | SessionFailure
   | BadArgument
@@ -29,10 +27,7 @@ export const tooLarge = (bytes: number): ClientError => ({
   message: `REQUEST_TOO_LARGE: the request has ${bytes} bytes, which exceeds the cluster's limit; it was not executed`,
 });
 
-/**
- * Why an operation is not sent to a cluster whose requests have at most `requestBytesMax` bytes; `undefined` where it
- * may be.
- */
+/** The error for an operation that does not fit into `requestBytesMax`, or `undefined` if it fits. */
 export const refusedAsTooLarge = ({ length }: Uint8Array, requestBytesMax: number): ClientError | undefined =>
   length > Math.min(requestBytesMax, wireMax.valueBytes) - partHeaderBytes ? tooLarge(length) : undefined;
 
@@ -59,7 +54,7 @@ export const noRoom = (timeoutMs: number): ClientError => ({
   message: `NO_ROOM: for ${timeoutMs} ms the cluster had no room for another session; the request was not sent, and will not be executed`,
 });
 
-/** The request was executed, and its reply did not arrive in time to be kept. */
+/** The request was executed, but the replicas discarded its reply before the client received it. */
 export const replyGone: ClientError = {
   tag: 'ReplyGone',
   known: 'executed',

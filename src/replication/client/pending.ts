@@ -1,4 +1,4 @@
-/** What a client of IronRSM was asked for, and the requests that carry it. */
+/** A client's pending operations, and the requests that carry them. */
 import type { Ended, Request } from '../../client/request-core.js';
 import type { Retry } from '../../client/retry-clock.js';
 import type { SessionWindow } from '../../client/session-window.js';
@@ -7,10 +7,10 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { joined, type Message, parted, partHeaderBytes } from '../shared/messages.js';
 import type { Outcome } from './outcome.js';
 
-/** What a client is asked for: an operation, or one that only reads, which need not go through the log. */
+/** An encoded operation. Wrap a read-only operation in `reads`, so that it can bypass the log. */
 export type Asked = Uint8Array | { readonly reads: Uint8Array };
 
-/** What a caller asked for, without an outcome. */
+/** A caller's operation that has no outcome yet. */
 export type Operation = Request<Asked>;
 
 /** The operation itself. */
@@ -18,25 +18,22 @@ export const operationIn = (asked: Asked): Uint8Array => (asked instanceof Uint8
 
 /** A request without an outcome. */
 export interface Pending extends Retry {
-  /** What it carries, in order. Those that were given up are no longer in `open`. */
+  /** All operations of the request, in order. `open` omits those that have timed out. */
   readonly operations: readonly Operation[];
   readonly value: Uint8Array;
   open: readonly Operation[];
-  /** Of the first of `open` to be given up. */
+  /** The earliest deadline in `open`. */
   deadlineMs: number;
   seqno: number;
-  /**
-   * The log's time from which on it is not executed: the same in every copy, so that a refusal as too late is the last
-   * word.
-   */
+  /** The deadline in log time. Every retry carries the same value, so that a `TOO_LATE` refusal is final. */
   until: number;
-  /** Whom it was sent to last; `undefined` for all replicas. */
+  /** The last recipient; `undefined` after a broadcast. */
   target: EndPoint | undefined;
   /** When it was sent first. */
   sentAtMs: number;
 }
 
-/** A session by its number, and what proves that it is one's own. */
+/** A session's ID and secret token. */
 export interface OwnSession {
   readonly id: number;
   readonly token: number;
@@ -76,7 +73,7 @@ export const requestOf = ({ session, floor }: Window, { seqno, until, value }: P
   value,
 });
 
-/** Gives up what is overdue of one request, the caller's own. */
+/** Removes and returns a request's timed-out operations. */
 export const takeOverdueOf = (pending: Pending, nowMs: number): readonly Operation[] => {
   if (nowMs < pending.deadlineMs) return [];
   const overdue = pending.open.filter(({ deadlineMs }) => nowMs >= deadlineMs);
@@ -86,8 +83,8 @@ export const takeOverdueOf = (pending: Pending, nowMs: number): readonly Operati
 };
 
 /**
- * Gives up what is outstanding and overdue, the caller's own: the floor passes requests of which nobody waits for
- * anything, so that they are not executed after what follows them.
+ * Removes and returns all timed-out operations. The floor then passes requests that have no open operation, so that
+ * they cannot execute after later ones.
  */
 export const takeOverdue = (window: Window, nowMs: number): readonly Operation[] => {
   const overdue: Operation[] = [];
@@ -98,7 +95,7 @@ export const takeOverdue = (window: Window, nowMs: number): readonly Operation[]
   return overdue;
 };
 
-/** How those of whom nobody gave up end with the replies in `value`; `undefined` where it has more or fewer. */
+/** Matches the replies in `value` to the open operations. Returns `undefined` if their number is wrong. */
 export const repliesTo = ({ operations, open }: Pending, value: Uint8Array): readonly Ended<Outcome>[] | undefined => {
   const replies = parted(value);
   if (replies.length !== operations.length) return undefined;
@@ -111,30 +108,30 @@ export const repliesTo = ({ operations, open }: Pending, value: Uint8Array): rea
   return ended;
 };
 
-/** Reads without an answer as operations that go through the log. */
+/** Converts unanswered reads into operations that go through the log. */
 export const asRequested = (reads: readonly Pending[]): readonly Operation[] =>
   reads.flatMap(({ open }) => open.map((operation) => ({ ...operation, asked: operationIn(operation.asked) })));
 
-/** Operations that share a request: more gain little, and are executed, or lost, together. */
+/** Caps the operations in one request. A larger batch gains little, and is executed or lost as a whole. */
 const operationsMax = 64;
 
-/** So many are worth a request of their own, where one more would make it too large for a datagram. */
+/** A request with this many operations takes no more if it would then outgrow a datagram. */
 const operationsEnough = 16;
 
-/** Bytes of a request or a read beside its value, at most. */
+/** The maximum size of a request or read without its value. */
 const requestHeaderBytes = 52;
 
 /** Bounds on the operations that share a request. */
 export interface Sharing {
   readonly bytesMax: number;
-  /** Of a message that needs no chunks, which cost acks and copies. */
+  /** The size of the largest message that is not split into chunks, which cost acks and copies. */
   readonly unchunkedBytesMax: number;
 }
 
-/** For `takeTogether`: those that read. */
+/** Selects read-only operations in `takeTogether`. */
 export const readsOnly = ({ asked }: Operation): boolean => !(asked instanceof Uint8Array);
 
-/** Takes as many of the first as fit into one request and are `wanted`, at least one; none where the first is not. */
+/** Dequeues the leading `wanted` operations that fit into one request. The first may have any size. */
 export const takeTogether = (
   waiting: WaitingQueue<Operation>,
   { bytesMax, unchunkedBytesMax }: Sharing,

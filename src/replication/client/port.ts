@@ -1,6 +1,4 @@
-/**
- * A client of IronRSM on a socket. The light way in: outcomes come by callback, and the caller tells the time.
- */
+/** The low-level client on a socket. It reports outcomes by callback, and the caller drives its timers. */
 import { drawToken } from '../../client/draw-token.js';
 import {
   openClientSocket,
@@ -21,7 +19,7 @@ import type { Asked } from './pending.js';
 
 /** How a client reaches a cluster. */
 export interface ClientOptions extends SessionClientOptions {
-  /** The nodes of the cluster's file: those with which it began, in their order, and behind them those that joined. */
+  /** The nodes of the cluster configuration: the founding members in order, then those that joined later. */
   readonly replicas: readonly EndPoint[];
   /**
    * The cluster's `requestBytesMax`: a larger operation fails at once, and requests of several stay within it. Without
@@ -30,10 +28,10 @@ export interface ClientOptions extends SessionClientOptions {
   readonly requestBytesMax?: number;
 }
 
-/** How old the news of the members may be while a client is served. */
+/** How often a client refreshes the member list while it gets replies. */
 export const membersMs = 2000;
 
-/** Opens the socket of a client or of a question for the status of replicas. `Left`: one sentence. */
+/** Opens a socket for requests or status queries. Returns `Left` with the reason on failure. */
 export const openClientTransport = (options: ClientOptions): Promise<E.Either<string, Transport<ServiceMessage>>> =>
   openClientSocket(serviceWireName, serviceCodec, options);
 
@@ -56,7 +54,7 @@ const nameOf = (message: ServiceMessage): number | undefined => {
   }
 };
 
-/** How clients on one socket are told apart. */
+/** Routes messages to the clients that share a socket. */
 export const naming: Naming<ServiceMessage> = {
   nameOf,
   newsOf: (m) =>
@@ -67,7 +65,7 @@ export const naming: Naming<ServiceMessage> = {
 export class ClientPort extends SessionPort<ServiceMessage, Asked, Outcome, ClientCore> {
   readonly #options: ClientOptions;
 
-  /** Takes over a transport, or takes a place on a shared socket. */
+  /** Takes ownership of a transport, or attaches to a shared socket. */
   constructor(on: Transport<ServiceMessage> | SharedSocket<ServiceMessage>, options: ClientOptions) {
     const socket = on instanceof SharedSocket ? on : new SharedSocket(on, naming);
     const { replicas, ordered = false, requestBytesMax, retryMs = 150, retryMsMax = 1000 } = options;
@@ -87,13 +85,13 @@ export class ClientPort extends SessionPort<ServiceMessage, Asked, Outcome, Clie
     this.#options = options;
   }
 
-  /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
+  /** Opens a client on its own socket. Returns `Left` with the reason on failure. */
   static async open(options: ClientOptions): Promise<E.Either<string, ClientPort>> {
     const transport = await openClientTransport(options);
     return E.isLeft(transport) ? transport : E.right(new ClientPort(transport.right, options));
   }
 
-  /** One more client on this one's socket, with its options but for `choices`. Throws where the socket is closed. */
+  /** Creates another client on the same socket. `choices` override the options. Throws if the socket is closed. */
   another(choices: SessionChoices = {}): ClientPort {
     return new ClientPort(this.socket, { ...this.#options, ...choices });
   }

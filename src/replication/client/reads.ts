@@ -1,4 +1,4 @@
-/** What a client asks replicas to answer without the log (README.md, "Reads"). */
+/** The client side of reads that bypass the log (README.md, "Reads"). */
 import type { Ended } from '../../client/request-core.js';
 import type { RetryClock } from '../../client/retry-clock.js';
 import { UnderWay } from '../../client/under-way.js';
@@ -28,7 +28,7 @@ export class Reads {
   readonly #leader: Leader;
   /** By number. */
   readonly #asked = new UnderWay<Pending>();
-  /** Tells this client's reads from those of others at its end point. Drawn with the first. */
+  /** Distinguishes this client from others at the same endpoint. Generated for the first read. */
   #reader: number | undefined;
   #next = 0;
 
@@ -39,15 +39,15 @@ export class Reads {
     this.#leader = leader;
   }
 
-  /** Whether some wait for an answer. */
+  /** Whether any read is in flight. */
   get underWay(): boolean {
     return this.#asked.size > 0;
   }
 
-  /** Asks the first of those that wait, as far as they read. */
+  /** Sends the read-only operations at the head of the queue. */
   ask(waiting: WaitingQueue<Operation>, sharing: Sharing, nowMs: number): void {
     const { window, ordered } = this.#options;
-    // Two questions may be answered in either order.
+    // Two reads may be answered in either order, so an ordered client has only one in flight.
     while (this.#asked.size < (ordered ? 1 : window) && this.#clock.allows(this.#asked.size, nowMs)) {
       const operations = takeTogether(waiting, sharing, readsOnly);
       if (operations.length === 0) return;
@@ -61,7 +61,7 @@ export class Reads {
     }
   }
 
-  /** Takes an answer: how reads ended, and those that are to be requested. */
+  /** Handles an answer. Returns the completed operations, and those that must go through the log instead. */
   onAnswer(replica: EndPoint, m: Message<'answer'>, nowMs: number): [readonly Ended<Outcome>[], readonly Operation[]] {
     const pending = m.reader === this.#reader ? this.#asked.take(m.number) : undefined;
     if (pending === undefined) return [[], []];
@@ -71,7 +71,7 @@ export class Reads {
     return ended === undefined ? [[], asRequested([pending])] : [ended, []];
   }
 
-  /** What was sent to another replica is asked of the one that leads. */
+  /** Resends to the new leader the reads that went to another replica. */
   redirect(proposer: EndPoint): void {
     for (const pending of this.#asked.all()) {
       if (pending.target === undefined || pending.target === proposer) continue;
@@ -81,8 +81,8 @@ export class Reads {
   }
 
   /**
-   * Takes those whose wait is over. They are to be requested: only who holds a request comes to suspect a leader that
-   * is silent.
+   * Removes the reads whose retry is due. They are retried through the log, because only a replica that holds a request
+   * suspects a silent leader.
    */
   takeDue(nowMs: number): readonly Operation[] {
     const due = this.#asked.all().filter(({ retryAtMs }) => nowMs >= retryAtMs);
@@ -91,7 +91,7 @@ export class Reads {
     return asRequested(due);
   }
 
-  /** Gives up what is overdue, the caller's own. */
+  /** Removes and returns the timed-out operations. */
   takeOverdue(nowMs: number): readonly Operation[] {
     const overdue: Operation[] = [];
     for (const pending of this.#asked.all()) {
@@ -103,14 +103,14 @@ export class Reads {
     return overdue;
   }
 
-  /** Gives up all. */
+  /** Removes and returns all reads. */
   takeAll(): readonly Pending[] {
     const all = this.#asked.all();
     this.#asked.clear();
     return all;
   }
 
-  /** The next deadline, or end of a wait. */
+  /** The time of the next deadline or retry. */
   nextWakeMs(): number {
     let wakeMs = Infinity;
     for (const { deadlineMs, retryAtMs } of this.#asked.all()) wakeMs = Math.min(wakeMs, deadlineMs, retryAtMs);

@@ -48,7 +48,7 @@ const sentences = {
 const strange = (reply: KvOperationReply): StoreFailure =>
   failed(reply.tag === 'refused' ? sentences[reply.error] : 'the replicas sent an unexpected reply');
 
-/** The reply, which is to be of the kind `tag`, or why there is none. */
+/** The reply if it has the expected `tag`, and otherwise a failure. */
 const replyOf = <T extends KvOperationReply['tag']>(
   reply: E.Either<StoreFailure, KvOperationReply>,
   tag: T,
@@ -112,12 +112,12 @@ const rsmSession = (
         else settled(replyOf(reply, 'versions'));
       }),
     keys: async (cursor, count) => {
-      // Any number is a place to go on from, as in Redis.
+      // Any number is a valid cursor, as in Redis.
       const found = await keysFrom(Number(BigInt(cursor) % BigInt(positions)), count);
       return found.tag === 'failed' ? found.error.message : { keys: found.keys, next: String(found.next ?? 0) };
     },
     randomKey: async () => {
-      // From somewhere on to the end, and then all the way round.
+      // Scans from a random position to the end, and then once more from the start.
       let from = Math.floor(Math.random() * positions);
       // Each search may cost a batch, so it widens quickly where keys have expired and are still stored.
       for (let ends = 0, count = 1; ends < 2; count = Math.min(32 * count, keysMax)) {
@@ -148,13 +148,13 @@ export const rsmRespStore = async <H extends ServiceRoles>(
   loading: (host: H) => string | undefined,
 ): Promise<E.Either<string, RespStore>> => {
   const { config, constants, host, hostActs, guard, me, openDoor, timeoutMs } = parts;
-  // Those with which the cluster began may all have left.
+  // The founding members may all have been removed.
   const cluster = { ...clientSocketFor(config), replicas: [...constants.replicas, ...(constants.joined ?? [])] };
   const opened = await openRsmGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
   if (E.isLeft(opened)) return opened;
   const gateway = opened.right;
   const { requestBytesMax } = constants.parameters;
-  // The application is kv, as was checked, and its state what this replica executed so far.
+  // Startup has checked that the application is kv. The size comes from this replica's executed state.
   const sizeOf = guard(
     (key: Uint8Array) => BytesMap.sizeAt((host.executor.app as KvState).values, stateKey(key))?.length ?? 0,
     undefined,
@@ -168,7 +168,7 @@ export const rsmRespStore = async <H extends ServiceRoles>(
     keyBytesMax,
     valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
     session: () => rsmSession(connect(), requestBytesMax, sizeOf, versionsOf),
-    // How far an understudy has come is not known here; what it is asked goes through the log as ever.
+    // The understudy's progress is not visible here. Skipping the check is safe: the engine still orders commands.
     loading: guard(() => (hostActs() ? loading(host) : undefined), undefined),
     sizeOf,
     close: () => gateway.close(),

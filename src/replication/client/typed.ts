@@ -1,4 +1,4 @@
-/** Clients that speak the language of an application: key-value and counter. */
+/** Typed clients for the key-value and counter applications. */
 import { badArgument, type KeyTooLong, keyTooLong, type ValueTooLarge, valueTooLarge } from '../../client/failure.js';
 import { textOfKey, ttlMsMax } from '../../key-value/commands.js';
 import { isOutOfMemory, outOfMemoryError } from '../../key-value/quota.js';
@@ -22,23 +22,23 @@ import {
 } from '../shared/applications/kv.js';
 import { type ClientError, tooLarge } from './outcome.js';
 
-/** What typed clients need of a client. */
+/** The client interface on which typed clients are built. */
 export interface Requester {
   request(value: Uint8Array, options?: RequestOptions): Promise<E.Either<ClientError, Uint8Array>>;
 }
 
-/** How a request is made. */
+/** The options of one request. */
 export interface RequestOptions {
   /** How long it may take before its outcome is reported as unknown. */
   readonly timeoutMs?: number | undefined;
   /**
-   * The operation only reads: the leader answers it without the log. Where that is not so it goes through the log, a
-   * little later. Typed clients know it themselves.
+   * Marks the operation as read-only, so that the leader can answer it without the log. If it does write, it is resent
+   * through the log. Typed clients set this themselves.
    */
   readonly reads?: boolean;
 }
 
-/** The service answered, with a refusal of the application by name. Nothing was changed. */
+/** The application refused the command and changed nothing, or its reply could not be read (`UNREADABLE_REPLY`). */
 export interface ApplicationError {
   readonly tag: 'Application';
   readonly message: string;
@@ -77,7 +77,7 @@ const commandsIn = (command: KvCommand): readonly KvKeyCommand[] => {
   return 'key' in command ? [command] : [];
 };
 
-/** The part of a command that is above its bound, if one is. */
+/** The error for the first part of a command that exceeds its size limit, if any. */
 const excessOf = (command: KvCommand): CommandError | undefined => {
   const commands = commandsIn(command);
   if (commands.length > allCommandsMax) return tooLarge(bytesOf(command));
@@ -101,7 +101,7 @@ const keyCommandProblem = (command: KvKeyCommand): string | undefined => {
   return undefined;
 };
 
-/** Why `command` is none, whatever its size, if so: what the types do not rule out, or a caller without types. */
+/** Why `command` is invalid, apart from its size. It covers untyped callers, and limits that types cannot express. */
 const problemOf = (command: KvCommand): string | undefined => {
   for (const one of commandsIn(command)) {
     const problem = keyCommandProblem(one);
@@ -126,12 +126,12 @@ export class KvClient {
     this.#client = client;
   }
 
-  /** The value of `key`, `null` where there is none. */
+  /** The value of `key`, or `null` if it is absent. */
   get(key: BytesOrText, options?: RequestOptions): Result<Uint8Array | null> {
     return this.#ask({ tag: 'get', key }, 'value', (r) => r.value, options);
   }
 
-  /** Stores `value` under `key`; with a TTL, for so many milliseconds of the log's time. */
+  /** Stores `value` under `key`. With `ttlMs`, the key expires after that much of the application's time. */
   set(key: BytesOrText, value: BytesOrText, options?: RequestOptions & { readonly ttlMs?: number }): Result<void> {
     const { ttlMs } = options ?? {};
     const command = { key, value, when: 'always' } as const;
@@ -140,38 +140,38 @@ export class KvClient {
     return this.#ask(asked, 'done', () => undefined, options);
   }
 
-  /** Removes `key`; says whether it was there. */
+  /** Removes `key`, and returns whether it existed. */
   del(key: BytesOrText, options?: RequestOptions): Result<boolean> {
     return this.#ask({ tag: 'delete', key }, 'done', (r) => r.done, options);
   }
 
-  /** Stores `value` if `key` holds `old` (`null`: nothing); says whether it did. */
+  /** Stores `value` if `key` holds `old` (`null` means absent). Returns whether it did. */
   cas(key: BytesOrText, old: BytesOrText | null, value: BytesOrText, options?: RequestOptions): Result<boolean> {
     return this.#ask({ tag: 'compareAndSet', key, old, value }, 'done', (r) => r.done, options);
   }
 
-  /** Adds one to the decimal integer under `key` (absent counts as 0); the new number. */
+  /** Adds one to the decimal integer under `key` (0 if absent), and returns the result. */
   incr(key: BytesOrText, options?: RequestOptions): Result<number> {
     return this.add(key, 1, options);
   }
 
-  /** Adds `by` to the decimal integer under `key` (absent counts as 0); the sum. */
+  /** Adds `by` to the decimal integer under `key` (0 if absent), and returns the result. */
   add(key: BytesOrText, by: number, options?: RequestOptions): Result<number> {
-    // A sum may come out as -0, which messages do not know.
+    // Adding 0 turns -0, which messages cannot encode, into 0.
     return this.#ask({ tag: 'increment', key, by: by + 0 }, 'number', (r) => r.number, options);
   }
 
-  /** The length of the value of `key` in bytes, `null` where there is none. */
+  /** The length of the value of `key` in bytes, or `null` if it is absent. */
   length(key: BytesOrText, options?: RequestOptions): Result<number | null> {
     return this.#ask({ tag: 'length', key }, 'length', (r) => r.length, options);
   }
 
-  /** Stores `value` only if `key` is absent, or only if it is present; says whether it did. */
+  /** Stores `value` only if `key` is absent, or only if it is present. Returns whether it did. */
   setIf(key: BytesOrText, value: BytesOrText, when: 'absent' | 'present', options?: RequestOptions): Result<boolean> {
     return this.#ask({ tag: 'set', key, value, when }, 'done', (r) => r.done, options);
   }
 
-  /** Stores `value` under `key`; the value before, `null` where there was none. */
+  /** Stores `value` under `key`, and returns the previous value or `null`. */
   async swap(key: BytesOrText, value: BytesOrText, options?: RequestOptions): Result<Uint8Array | null> {
     const set = { tag: 'set', key, value, when: 'always' } as const;
     const told = await this.all([{ tag: 'get', key }, set], options);
@@ -180,12 +180,12 @@ export class KvClient {
     return before?.tag === 'value' ? E.right(before.value) : refused('UNREADABLE_REPLY');
   }
 
-  /** Appends `value` to that of `key`; the length of the result in bytes. */
+  /** Appends `value` to the value of `key`, and returns the new length in bytes. */
   append(key: BytesOrText, value: BytesOrText, options?: RequestOptions): Result<number> {
     return this.#ask({ tag: 'append', key, value }, 'number', (r) => r.number, options);
   }
 
-  /** Executes `commands` in order, and nothing else in between; the reply to each. */
+  /** Executes `commands` atomically and in order, and returns their replies. */
   all(commands: readonly WithText<KvKeyCommand>[], options?: RequestOptions): Result<readonly KvKeyReply[]> {
     return this.#ask({ tag: 'all', expected: [], commands }, 'all', (r) => r.replies ?? [], options);
   }
@@ -244,7 +244,7 @@ export class KvClient {
   }
 }
 
-/** The counter. */
+/** A client of the counter application. */
 export class CounterClient {
   readonly #client: Requester;
 
@@ -253,7 +253,7 @@ export class CounterClient {
     this.#client = client;
   }
 
-  /** Adds one; the new count. */
+  /** Adds one, and returns the new count. */
   async increment(options?: RequestOptions): Result<number> {
     const answer = await this.#client.request(new Uint8Array(0), options);
     if (E.isLeft(answer)) return answer;

@@ -17,7 +17,7 @@ class MemberPort extends ClientPort {
   readonly replicas = (): ClientOptions['replicas'] => this.core.replicas;
 }
 
-/** `Left`: one sentence. */
+/** Opens the socket and starts renewing watches. Returns `Left` with the reason on failure. */
 export const openWatchPort = async (options: ClientOptions): Promise<E.Either<string, WatchPort>> => {
   const opened = await openClientTransport(options);
   if (E.isLeft(opened)) return opened;

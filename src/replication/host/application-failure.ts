@@ -1,12 +1,12 @@
-/** How a replica ends whose application breaks its contract. */
+/** The error that stops a replica whose application breaks its contract. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ExecuteRequest } from '../shared/messages.js';
 
-/** The application threw, against its contract: which request it was, and as `cause` what it threw. The node stops. */
+/** The application threw, so the node stops. Identifies the request, and has the original error as `cause`. */
 export class ApplicationFailure extends Error {
   override readonly name = 'ApplicationFailure';
   readonly client: EndPoint;
-  /** `undefined` for what was read without the log. */
+  /** `undefined` for a read that bypassed the log. */
   readonly session: number | undefined;
   readonly seqno: number | undefined;
 

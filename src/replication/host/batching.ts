@@ -5,8 +5,7 @@ import { type Request, wireMax } from '../shared/messages.js';
 import type { PositionQueue } from './position-queue.js';
 import { bytesOfRequest } from './room.js';
 
-// In an encoded batch: the stamp and the length of the list, and of a request everything but its value (tag, client and
-// four numbers).
+// The encoding overhead of a batch (stamp and list length), and of a request (tag, client and four numbers).
 const listBytesMax = 13;
 const requestBytesMax = 57;
 

@@ -1,16 +1,16 @@
-/** What a replica knows of its cluster: who the members are now, which of them it is, and how many make a quorum. */
+/** A replica's view of its cluster: the current members, its own index, and the quorum size. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
 import type { Configuration, ServiceParameters } from '../shared/configuration.js';
 import { sessionIdsMax } from '../shared/messages.js';
 import { defaultSizes, type Sizes } from '../shared/sizes.js';
 
-/** One object for the life of a replica, handed to all its roles. A configuration of the log brings other members. */
+/** Shared by all roles of a replica, and updated in place when the membership changes. */
 export class Cluster<P extends ServiceParameters = ServiceParameters> {
   readonly me: EndPoint;
   readonly parameters: P;
   readonly sizes: Sizes;
-  /** -1 where this replica is no member. */
+  /** -1 if this replica is not a member. */
   myIndex = -1;
   /** The members by index. */
   replicas: readonly EndPoint[] = [];
@@ -20,8 +20,8 @@ export class Cluster<P extends ServiceParameters = ServiceParameters> {
   quorum = 0;
 
   /**
-   * The cluster as its file describes it, for the replica at `me`; throws where that names one end point twice, or has
-   * a window with which the keys of requests would leave the safe integers.
+   * Starts with the founding members. Throws if an endpoint is listed twice, or if the session window would take
+   * request keys beyond the safe integers.
    */
   constructor({ replicas, parameters, sizes }: Configuration<P>, me: EndPoint) {
     if (new Set(replicas).size !== replicas.length) throw new Error('the configuration lists a replica twice');
@@ -33,7 +33,7 @@ export class Cluster<P extends ServiceParameters = ServiceParameters> {
     this.consistOf(replicas);
   }
 
-  /** From now on these are the members. */
+  /** Replaces the list of members. */
   consistOf(replicas: readonly EndPoint[]): void {
     this.replicas = replicas;
     this.others = replicas.filter((replica) => replica !== this.me);
@@ -43,7 +43,7 @@ export class Cluster<P extends ServiceParameters = ServiceParameters> {
   }
 }
 
-/** Adds `index` to a list of indices that ascends, in place; says whether it was new. */
+/** Inserts `index` into a sorted list, in place. Returns whether it was new. */
 export const insertAscending = (list: number[], index: number): boolean => {
   let i = list.length;
   while (i > 0 && (list[i - 1] as number) > index) i--;

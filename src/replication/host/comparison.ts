@@ -1,6 +1,4 @@
-/**
- * How replicas find out that one of them has another state than the others (README.md, "Replicas compare themselves").
- */
+/** Detects a replica whose state has diverged (README.md, "Replicas compare themselves"). */
 import { StopNode } from '../../host/host.js';
 import { bothDigests, Digestion, valueDigest } from '../../protocol/maps/value-digest.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -10,10 +8,10 @@ import type { Cluster } from './cluster.js';
 /** The log's time between two comparisons. */
 const periodMs = 100;
 
-/** A majority has another state than this replica, or there is no majority with one state. The node stops. */
+/** Too many replicas differ from this one for a majority to share its state. The node stops. */
 export class StateDiffers extends StopNode {
   override readonly name = 'StateDiffers';
-  /** After how many batches. */
+  /** The number of executed batches at which the states differ. */
   readonly opn: number;
 
   constructor(opn: number, alike: number, different: number) {
@@ -47,9 +45,9 @@ interface UnderWay {
   readonly state: Digestion;
 }
 
-/** What one replica knows of the states of all. Nothing of the protocol rests on it. */
+/** Computes this replica's state digests and compares them with the others'. The protocol does not depend on it. */
 export class Comparison {
-  /** What is to be told to the others, the oldest first. */
+  /** The digests that have yet to be sent, oldest first. */
   readonly untold: StateDigest[] = [];
   readonly #cluster: Cluster;
   readonly #comparedPart: NonNullable<AnyApplication['comparedPart']>;
@@ -58,7 +56,7 @@ export class Comparison {
   /** Which comparison comes next. */
   #turn = 0;
   #replies = 0;
-  /** Whether this replica gave all replies since the last comparison itself, and not in a state that it took over. */
+  /** False after a state transfer, because `#replies` then misses some replies since the last comparison. */
   #isComplete = true;
   #underWay: UnderWay | undefined;
   /** Whether no batch was executed since the last heartbeat. */
@@ -69,14 +67,14 @@ export class Comparison {
     this.#cluster = cluster;
   }
 
-  /** A request was executed. So a wrong reply is found at once, whenever the state behind it has its turn. */
+  /** Adds a reply to the digest, so that a wrong reply is detected even if its part of the state is not sampled. */
   replied(reply: Uint8Array): void {
     this.#replies = bothDigests(this.#replies, valueDigest(reply, this.#turn));
   }
 
   /**
-   * A batch was executed. Each pays for a share of the digest: all replicas begin it after the same one, whose client
-   * would wait for the whole. Throws `StateDiffers`.
+   * Called after each batch, to hash a part of the state. All replicas start a digest after the same batch, so hashing
+   * it all at once would stall that batch's clients. Throws `StateDiffers`.
    */
   executed(state: ComparedState): void {
     const turn = Math.floor(state.time / periodMs);
@@ -85,19 +83,19 @@ export class Comparison {
     this.#advance(this.#cluster.sizes.digestEntriesMax);
   }
 
-  /** A heartbeat is sent. Where no batch came since the last, the digest waits for no more. Throws `StateDiffers`. */
+  /** Called at each heartbeat. Finishes the digest if no batch has executed since the last. Throws `StateDiffers`. */
   heartbeat(): void {
     if (this.#isIdle) this.#advance(Infinity);
     this.#isIdle = true;
   }
 
-  /** The state was taken over from another replica, at `time` of the log. */
+  /** Called after a state transfer. `time` is the log's time in the installed state. */
   installed(time: number): void {
     this.#turn = Math.floor(time / periodMs);
     this.#isComplete = false;
   }
 
-  /** A replica told its digest. Throws `StateDiffers`. */
+  /** Records a replica's digest. Throws `StateDiffers`. */
   told(replica: EndPoint, { opn, digest }: StateDigest): void {
     let digests = this.#digests.get(opn);
     if (digests === undefined) {

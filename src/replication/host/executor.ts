@@ -36,20 +36,20 @@ import type { Members } from './members.js';
 import { Sessions } from './sessions.js';
 import type { ServiceScope } from './step-scope.js';
 
-/** The batch of an operation that is decided. `ballot` null: it was learned from a replica that had executed it. */
+/** A decided batch. `ballot` is null if it was learned from a replica that had already executed it. */
 export interface Decided {
   readonly ballot: Ballot | null;
   readonly batch: Uint8Array;
 }
 
-/** What a replica has after `opn` operations. */
+/** The replicated state after `opn` operations. */
 export interface ExecutedState {
   readonly opn: number;
   readonly app: unknown;
   readonly sessions: SessionsRecord;
 }
 
-/** The executor's native state and its reactions. The application's state alone is a persistent value. */
+/** Executes decided batches. Its own state is mutable, and the application's is immutable. */
 export class Executor {
   opsComplete = 0;
   /** The log's time after the last batch. */
@@ -62,14 +62,14 @@ export class Executor {
   logStart = 0;
   /** The lengths of all batches in `log` together. */
   logBytes = 0;
-  /** Requests under sessions that had ended; nothing rests on it. */
+  /** Counts the requests of sessions that had ended; only for monitoring. */
   endedAsked = 0;
   /** Reads that this replica has answered without the log; only for monitoring. */
   readsAnswered = 0;
   readonly sessions: Sessions;
   readonly members: Members;
   readonly comparison: Comparison;
-  /** Whether the batch that is applied now stays chosen, whatever this replica forgets of its last steps. */
+  /** Whether the current batch stays committed even if this replica loses its unsynced steps. */
   #isSettled = false;
   readonly #application: AnyApplication;
   readonly #cluster: Cluster;
@@ -100,7 +100,7 @@ export class Executor {
     if (isOfMembers(request)) return request.configuration === this.members.current.configuration;
     if (request.tag === 'upgrade') return request.version > this.members.version;
     if (request.tag === 'tick') return request.opn >= this.opsComplete;
-    // A session whose close is lost gives room once it is idle: no leader is suspected for it.
+    // If a close is lost, the idle session can be evicted later. That is no reason to suspect the leader.
     if (request.tag === 'close') return false;
     const session = this.sessions.live.get(request.session);
     return (
@@ -111,7 +111,7 @@ export class Executor {
     );
   }
 
-  /** Whether the batch of operation `opn` is still to be learned; one far ahead is not yet. */
+  /** Whether the batch of operation `opn` is still unknown, and is less than `logLengthMax` ahead. */
   awaits(opn: number): boolean {
     const ahead = opn - this.opsComplete;
     return ahead >= (this.decided === undefined ? 0 : 1) && ahead < this.#cluster.parameters.logLengthMax;
@@ -126,17 +126,14 @@ export class Executor {
     this.#tell(client, { tag: 'opened', token, session, time: this.time });
   }
 
-  /**
-   * A client asks. It is told at once what is known of its request, or why that is not taken; says whether the request
-   * is still to be executed.
-   */
+  /** Answers a request at once if its outcome is known or it is refused. Returns whether it must still be executed. */
   onRequest(client: EndPoint, { session: id, token, seqno, floor, until, value }: Message<'request'>): boolean {
     const { requestBytesMax, sessionWindow } = this.#cluster.parameters;
     if (floor > seqno || id >= this.sessions.nextId) return false;
     const session = this.sessions.live.get(id);
     const known = this.sessions.outcomeOf(id, seqno);
     if (session === undefined) this.#tellEnded(client, id);
-    // A stranger's, maybe with the client's address: not even a refusal may go there.
+    // The sender is unauthorized and may have forged the client's address, so send nothing, not even a refusal.
     else if (token !== session.token) return false;
     else if (value.length > requestBytesMax) this.#refuse(client, id, seqno, 'REQUEST_TOO_LARGE');
     // The client has the outcome, and no longer listens for it.
@@ -147,14 +144,14 @@ export class Executor {
     return false;
   }
 
-  /** Tells a client that a session is not live any more, and what it had executed, as far as that is known. */
+  /** Reports that a session has ended, with its highest executed seqno if that is still known. */
   #tellEnded(client: EndPoint, session: number): void {
     this.endedAsked++;
     const high = this.sessions.highs.get(session) ?? null;
     this.#tell(client, { tag: 'ended', session, time: this.time, high });
   }
 
-  /** Sends what is known of an executed request, or that the seqno was used for another value. */
+  /** Answers a retry of an executed request. Refuses it if the value differs or the reply was discarded. */
   #answer(client: EndPoint, { session, seqno, digest, reply }: DoneRecord, asked: number): void {
     if (digest !== asked) this.#refuse(client, session, seqno, 'SEQNO_REUSED');
     else if (reply === null) this.#refuse(client, session, seqno, 'REPLY_GONE');
@@ -174,10 +171,12 @@ export class Executor {
   }
 
   /**
-   * Action: apply the decided batch, and return its requests; `undefined` where none is decided. Only the proposer
-   * whose ballot it was answers, so that a client gets one reply. No member asks for the first `executedByAll`
-   * operations any more. With `isSettled`, the batch stays committed whatever this replica loses of its last steps, so
-   * replies need not wait for its disk. Throws `ApplicationFailure` and `StateDiffers`.
+   * Action: applies the decided batch and returns its requests, or `undefined` if none is decided. Only the proposer of
+   * the batch's ballot answers, so that a client gets one reply.
+   *
+   * No member needs the first `executedByAll` operations any more. With `isSettled`, the batch stays committed even if
+   * this replica loses its last steps, so replies need not wait for its disk. Throws `ApplicationFailure` and
+   * `StateDiffers`.
    */
   execute(executedByAll: number, isSettled = false): readonly Request[] | undefined {
     const { decided } = this;
@@ -196,10 +195,7 @@ export class Executor {
     return requests;
   }
 
-  /**
-   * Takes over another replica's state, after more operations than this one executed. The replies come with it: without
-   * them a retry would be executed again.
-   */
+  /** Installs the state of a replica that is ahead. It includes the sessions, or a retry would execute twice. */
   install({ opn, app, sessions }: ExecutedState): void {
     this.app = app;
     this.time = sessions.time;
@@ -280,7 +276,7 @@ export class Executor {
 
   #open(request: OpenRequest, answering: boolean): void {
     const { client, token } = request;
-    // Its client asked again: a second session would be nobody's.
+    // A retried open must get the same session, because a second one would be orphaned.
     const session = this.sessions.tokens.get(token) ?? this.sessions.open(request, this.time);
     if (!answering || session === undefined) return;
     if (session === 'noRoom') this.#tell(client, { tag: 'noRoom', token, time: this.time });
@@ -319,7 +315,7 @@ export class Executor {
     const operations = parted(request.value);
     const replies = new Array<Uint8Array>(operations.length);
     const before = this.app;
-    // What this throws is no failure of `apply`, by which the protocol may go on.
+    // Outside the `try`: if `applyMany` throws, the understudy can still continue with `apply`.
     const first =
       operations.length > 1 ? this.#application.applyMany?.(before, operations, this.applicationTime) : undefined;
     if (first !== undefined) this.app = first.state;
@@ -347,7 +343,7 @@ export class Executor {
     return reply;
   }
 
-  // A replica that lags further behind than the log reaches gets a state.
+  // Appends a batch to the log and trims it. A replica that needs a trimmed batch gets a state transfer.
   #keep(batch: Uint8Array, needed: number): void {
     this.log.set(this.opsComplete, batch);
     this.logBytes += batch.length;

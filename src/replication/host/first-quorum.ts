@@ -1,7 +1,6 @@
 /**
- * What a replica knew when it had first heard from a quorum since its start. Nothing in the replica rests on it, so it
- * is no part of the protocol's state; its gateway waits until the replica has executed as much (README.md, "The gateway
- * of the Redis protocol").
+ * Records the cluster's progress when a replica first reaches a quorum after starting. The gateway waits until the
+ * replica has executed that far (README.md, "The gateway of the Redis protocol"). It is not protocol state.
  */
 
 import type { Cluster } from './cluster.js';
@@ -18,7 +17,7 @@ export class FirstQuorum {
     this.#cluster = cluster;
   }
 
-  /** A heartbeat came; `highestCheckpoint` counts what it reported. */
+  /** Records a heartbeat. `highestCheckpoint` must include the checkpoint that it reported. */
   heard(sender: number, highestCheckpoint: number): void {
     if (this.checkpoint !== undefined) return;
     this.#heard.add(sender);
@@ -26,7 +25,7 @@ export class FirstQuorum {
   }
 }
 
-/** Why a replica is not caught up with the others since its start; `undefined` for good once it is. */
+/** Why a replica has not caught up since its start. Once it has, the result stays `undefined`. */
 export const rsmLoading = ({
   firstQuorum,
   executor,

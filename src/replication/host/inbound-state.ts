@@ -1,15 +1,15 @@
-/** A state that a replica receives in pieces, and what a piece must be (README.md, "The state on the wire"). */
+/** An incoming state transfer, and the validation of its pieces (README.md, "The state on the wire"). */
 import { equalBytes } from '../../spec/bytes.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { type Cursor, type SessionsRecord, wireMax } from '../shared/messages.js';
 import { executeKey } from './keys.js';
 
-/** Where every state begins. */
+/** The cursor of a state's first piece. */
 export const firstCursor: Cursor = { tag: 'sessions', offset: 0 };
 
 /** A state that is being received. */
 export class InboundState {
-  /** Where the next piece begins. */
+  /** The cursor of the next piece. */
   at: Cursor = firstCursor;
   /** The application's state so far. */
   app: unknown;
@@ -19,7 +19,7 @@ export class InboundState {
   tries = 0;
   /** The replica that sends it. */
   readonly supplier: EndPoint;
-  /** After how many operations the state is. */
+  /** The number of operations that the state reflects. */
   readonly opn: number;
   /** The pieces of the sessions bytes so far, by offset and in order. */
   readonly sessions = new Map<number, Uint8Array>();
@@ -31,7 +31,7 @@ export class InboundState {
   }
 }
 
-/** Whether the sessions can be some replica's: what decodes may still contradict itself. */
+/** Whether decoded sessions satisfy the invariants that the schema cannot express. */
 export const isConsistent = (record: SessionsRecord, window: number): boolean => {
   const { uses, nextSession, sessions, done, first, ended, membership } = record;
   const addresses = new Set(membership.members.map(({ address }) => address));
@@ -63,9 +63,7 @@ export const isConsistent = (record: SessionsRecord, window: number): boolean =>
   return Number.isSafeInteger(first + ended.length);
 };
 
-/**
- * Whether the piece after one of `length` bytes at `at` can begin at `next`; what a transfer holds stays bounded by it.
- */
+/** Whether `next` is a valid cursor after a piece of `length` bytes at `at`. This bounds the received sessions. */
 export const isFollowedBy = (at: Cursor, length: number, next: Cursor | null): boolean => {
   if (at.tag === 'app') return next === null || (next.tag === 'app' && next.after !== null);
   if (next === null || next.tag === 'app') return next !== null && next.after === null;

@@ -1,4 +1,4 @@
-/** By what a replica finds a request again (README.md, "Terms": the key of a request). */
+/** The keys under which a replica holds requests (README.md, "Terms"). */
 import { limitNames } from '../shared/configuration.js';
 import type { Request } from '../shared/messages.js';
 
@@ -6,7 +6,7 @@ import type { Request } from '../shared/messages.js';
 export const executeKey = (session: number, seqno: number, window: number): number =>
   session * window + (seqno % window);
 
-/** The key of a request. That of a `close` is a text, so that it is none of an `execute`. */
+/** The key of a request. A `close` has a string key, so that it cannot collide with an `execute`. */
 export const keyOf = (request: Request, window: number): number | string => {
   if (request.tag === 'execute') return executeKey(request.session, request.seqno, window);
   if (request.tag === 'replace') return `${request.configuration}/${request.member}/${request.life}`;

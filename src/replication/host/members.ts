@@ -1,6 +1,4 @@
-/**
- * Who belongs to the cluster, as far as this replica has executed the log (README.md, "Configurations").
- */
+/** Cluster membership, as far as this replica has executed the log (README.md, "Configurations"). */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { frozen } from '../../spec/frozen.js';
 import { type Configuration, firstLimits, type Limits, limitNames } from '../shared/configuration.js';
@@ -19,14 +17,14 @@ import {
 } from '../shared/messages.js';
 import type { Cluster } from './cluster.js';
 
-/** What a request leads to, but for its number. */
+/** The result of a change, without its configuration number and log position. */
 type Next = Omit<Membership, 'configuration' | 'since'>;
 
-/** The members of one replica's cluster, and its own life. */
+/** A replica's current membership, and its own incarnation ID. */
 export class Members {
-  /** This replica's life: drawn where it is new, or came back without its memory; 0 where it began the cluster. */
+  /** The incarnation ID of a replica that is new or lost its state; 0 for a founding member. */
   life = 0;
-  /** Those that are no members, and are told what was decided, or tell it. */
+  /** The non-members with which this replica exchanges decided batches. */
   outsiders: ReadonlySet<EndPoint>;
   /** Whether one of these is still to become a member. */
   expectNewcomer: boolean;
@@ -51,7 +49,7 @@ export class Members {
     return this.#current;
   }
 
-  /** Follows the log, or a state, to another configuration. */
+  /** Switches to the membership from an executed batch or an installed state. */
   set current(membership: Membership) {
     this.#current = frozen(membership);
     const { members, awaited, former } = membership;
@@ -69,22 +67,22 @@ export class Members {
     return this.#current.version ?? 1;
   }
 
-  /** Whether this replica was one, in the life that it has, and is none any more. */
+  /** Whether this incarnation was a member and has been removed. */
   get excludeMe(): boolean {
     return this.#current.former.some(({ address, life }) => address === this.#cluster.me && life === this.life);
   }
 
-  /** Whether this replica may promise and vote: it remembers whatever it did in its place. */
+  /** Whether this incarnation is a voting member. Any other might contradict promises and votes that were lost. */
   get includeMe(): boolean {
     return this.#current.members[this.#cluster.myIndex]?.life === this.life;
   }
 
-  /** Whether a ballot belongs to the configuration that this replica has come to. */
+  /** Whether a ballot belongs to this replica's current configuration. */
   hold(ballot: Ballot): boolean {
     return configurationOf(ballot) === this.#current.configuration;
   }
 
-  /** What is to be executed for a replica that asks to be let in; `undefined` where nothing is. */
+  /** The request that makes `source` a voting member; `undefined` if it is ineligible or already is one. */
   requestOf(source: EndPoint, { configuration, life }: Message<'join'>): MembersRequest | undefined {
     const { members, awaited } = this.#current;
     let member = this.#cluster.indexOf.get(source);
@@ -93,7 +91,7 @@ export class Members {
     return members[member]?.life === life ? undefined : { tag: 'replace', configuration, member, life };
   }
 
-  /** What is to be executed for an order; `undefined` where `source` may give none, or nobody could follow it. */
+  /** The request for an admin command; `undefined` if it is unauthorized, invalid or has no effect. */
   orderOf(source: EndPoint, { configuration, add, remove, limits }: Message<'change'>): MembersRequest | undefined {
     const order: MembersRequest = { tag: 'change', configuration, add, remove, limits };
     const isHeard = this.#administrators.includes(source) && configuration === this.#current.configuration;
@@ -158,7 +156,7 @@ export class Members {
     return limits !== null && limitNames.some((name) => limits[name] !== now[name]);
   }
 
-  // A second one that is awaited would make two steps of one, and majorities that miss each other.
+  // Only one replica may be awaited. If two joined at once, the old and new majorities might not intersect.
   #hasRoomFor(add: Awaited, members: Membership['members'], awaited: Awaited | null): boolean {
     if (awaited !== null || members.length >= replicasMax) return false;
     return members.every(({ address }) => address !== add.address);

@@ -1,27 +1,21 @@
-/**
- * A queue whose items have absolute positions that never recur: the proposer's requests, and the sessions that gave
- * room to others.
- */
+/** A queue with absolute positions that are never reused, for example of requests or evicted sessions. */
 import { add, successor } from '../../spec/nat.js';
 
 /** A first-in-first-out queue over an array with a moving head. It holds the positions `first` to `next - 1`. */
 export class PositionQueue<A> {
-  /** The position of the oldest item, or of the next one where there is none. */
+  /** The position of the oldest item. Equals `next` if the queue is empty. */
   first: number;
   /** The position that the next item gets. */
   next: number;
-  /** Of all items together. */
+  /** The total size of the items. */
   bytes = 0;
   readonly #unusedMax: number;
   readonly #bytesOf: (item: A) => number;
-  /** `undefined` before the head: what was taken may be a megabyte. */
+  /** Slots before the head are cleared, because a removed item may hold a megabyte. */
   #items: (A | undefined)[] = [];
   #head = 0;
 
-  /**
-   * An empty queue whose first item will be at `first`. `unusedMax`: places that may lie unused before the array is
-   * made short again.
-   */
+  /** An empty queue that starts at position `first`. It tolerates `unusedMax` unused slots before compacting. */
   constructor(unusedMax: number, bytesOf: (item: A) => number = () => 0, first = 0) {
     this.#bytesOf = bytesOf;
     this.#unusedMax = unusedMax;
@@ -38,7 +32,7 @@ export class PositionQueue<A> {
     return this.next - this.first;
   }
 
-  /** The item at `position`, `undefined` where there is none. */
+  /** The item at `position`, if any. */
   at(position: number): A | undefined {
     return position < this.first || position >= this.next ? undefined : this.#items[this.#head + position - this.first];
   }
@@ -52,7 +46,7 @@ export class PositionQueue<A> {
     return position;
   }
 
-  /** Removes the oldest item; `undefined` where there is none. */
+  /** Removes and returns the oldest item, if any. */
   shift(): A | undefined {
     if (this.first === this.next) return undefined;
     const item = this.#items[this.#head];
@@ -60,10 +54,7 @@ export class PositionQueue<A> {
     return item;
   }
 
-  /**
-   * Removes the `count` oldest items, at most as many as there are, and returns them in order in an array of the
-   * caller's own.
-   */
+  /** Removes up to `count` of the oldest items, and returns them in order in a new array. */
   take(count: number): A[] {
     const taken = this.#items.slice(this.#head, this.#head + count) as A[];
     this.#drop(taken.length);

@@ -1,4 +1,4 @@
-/** What clients asked takes room, by number and by bytes (README.md, "Admission"). */
+/** Limits the held requests by count and by size (README.md, "Admission"). */
 import { TurnoverMap } from '../../host/turnover-map.js';
 import type { ServiceParameters } from '../shared/configuration.js';
 import type { Request } from '../shared/messages.js';

@@ -28,7 +28,7 @@ import { Transfer } from './transfer.js';
 
 const answeredBytesMax = 4 * 2 ** 20;
 
-/** A question that waits. */
+/** A queued read. */
 export interface WaitingRead {
   readonly client: EndPoint;
   readonly reader: number;
@@ -40,7 +40,7 @@ export interface WaitingRead {
   readonly opn: number;
 }
 
-/** What an engine's host exposes, so that the library's abstraction function and gateway can read it. */
+/** The parts of an engine's host that the library's abstraction function and gateway read. */
 export interface ServiceRoles {
   readonly members: Members;
   readonly executor: Executor;
@@ -177,8 +177,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
     return this.executor.sessions.live.get(session)?.token !== token ? undefined : { tag: 'close', client, session };
   }
 
-  // Null where it must go through the log: it changes something, or takes the log's time, or its replies are more than
-  // a message holds.
+  // Returns null if the read needs the log: it changes the state, depends on the time, or has too large a reply.
   #read(client: EndPoint, value: Uint8Array): Uint8Array | null {
     const { app } = this.executor;
     const operations = parted(value);
@@ -188,7 +187,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
       const read = this.#applied(client, operations[i] as Uint8Array);
       bytes += read.reply.length + partHeaderBytes;
       if (read.state !== app || bytes > wireMax.valueBytes) return null;
-      // Unless it says so of this very reply.
+      // If the application takes the time, only replies marked `timeless` may bypass the log.
       if (read.timeless === false || (read.timeless === undefined && this.#application.takesTime === true)) return null;
       replies.push(read.reply);
     }

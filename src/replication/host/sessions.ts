@@ -1,7 +1,4 @@
-/**
- * The sessions of the replicated state: what they executed, and which of them gives room (README.md, "Executing a
- * batch").
- */
+/** The session tables of the replicated state, and their eviction (README.md, "Executing a batch"). */
 import { TurnoverMap } from '../../host/turnover-map.js';
 import { successor } from '../../spec/nat.js';
 import type { Limits } from '../shared/configuration.js';
@@ -25,14 +22,14 @@ import { UseOrder } from './use-order.js';
 
 /** A live session. Changes in place. */
 export interface Session {
-  /** Known to its client alone. */
+  /** The secret that authenticates the session's requests. */
   readonly token: number;
   /** The client has the outcome of every seqno below it. */
   floor: number;
   /** The highest seqno executed, 0 before the first. */
   high: number;
   readonly ordered: boolean;
-  /** The key of who opened it; empty where there are no keys. */
+  /** The public key of the client that opened it, or empty if the cluster has no keys. */
   readonly opener: string;
   /** The number of its last use: its opening, or a request that it executed. */
   use: number;
@@ -52,18 +49,18 @@ export class Sessions {
   readonly live = new Map<number, Session>();
   /** The ids of the live sessions by token. */
   readonly tokens = new Map<number, number>();
-  /** How many live sessions who opened them has; of those who have a key. */
+  /** The number of live sessions per public key. */
   readonly openers = new Map<string, number>();
   /** The executed requests at or above their session's floor, by key. */
   readonly done = new TurnoverMap<number, DoneRecord>();
-  /** The last sessions that gave room to others. */
+  /** The most recently evicted sessions. */
   ended: PositionQueue<EndedRecord>;
-  /** Follows from `ended`: the highs by session. */
+  /** An index of `ended`: the highest executed seqno by session. */
   readonly highs = new Map<number, number>();
-  // Who gives room to the next session, and who to the next reply: sessions without replies are passed there.
+  // The eviction orders for sessions and for replies. The second skips sessions whose replies were discarded.
   #byUse = new UseOrder(this.live);
   #byUseWithReplies = new UseOrder(this.live);
-  /** What bounds them, from the next batch on. */
+  /** The session limits. A change takes effect with the next batch. */
   limits: Limits;
   readonly #cluster: Cluster;
   readonly #scope: ServiceScope;
@@ -75,15 +72,15 @@ export class Sessions {
     this.#scope = scope;
   }
 
-  /** What is known of `seqno` of `session`, `undefined` where it was not executed or lies below the floor. */
+  /** The record of an executed request; `undefined` if it was not executed or is below the floor. */
   outcomeOf(session: number, seqno: number): DoneRecord | undefined {
     const record = this.done.get(executeKey(session, seqno, this.#cluster.parameters.sessionWindow));
     return record?.seqno === seqno ? record : undefined;
   }
 
   /**
-   * Opens a session under a token that no live one has, at `time` of the log. Its id; `noRoom` where all were used
-   * lately, `undefined` where the ids are used up.
+   * Opens a session at the log's `time`. The token must not be in use. Returns the session's ID, `noRoom` if the table
+   * is full and no session is idle, or `undefined` if the IDs are exhausted.
    */
   open({ token, ordered, opener }: OpenRequest, time: number): number | 'noRoom' | undefined {
     const id = this.nextId;
@@ -115,7 +112,7 @@ export class Sessions {
     this.#dropDone(id, session.floor, session.high);
   }
 
-  /** Drops what `session` executed below `floor`, which is above its own. */
+  /** Raises the session's floor to `floor`, and drops the records below it. */
   raiseFloor(id: number, session: Session, floor: number): void {
     this.#dropDone(id, session.floor, Math.min(floor - 1, session.high));
     session.floor = floor;
@@ -134,13 +131,10 @@ export class Sessions {
     this.#makeRoom(id, seqno, reply.length);
   }
 
-  /**
-   * The sessions as a transfer carries them, in bytes of the caller's own. Costs as much as there are sessions and
-   * replies. `time` is the log's.
-   */
+  /** Encodes the sessions for a state transfer at the log's `time`. It visits every session and reply. */
   encode(time: number, membership: Membership): Uint8Array {
     const sessions: SessionRecord[] = [];
-    // Ascending: ids ascend as sessions are opened, and in what another replica sent.
+    // Insertion order is ID order, both for opened and for transferred sessions.
     for (const [id, { token, floor, high, ordered, opener, use, usedAt }] of this.live) {
       sessions.push({ id, token, floor, high, ordered, opener, use, usedAt });
     }
@@ -153,7 +147,7 @@ export class Sessions {
     return sessionsCodec.encode({ time, uses, nextSession, sessions, done, first, ended, membership });
   }
 
-  /** Takes another replica's sessions over. */
+  /** Replaces all sessions with those from a state transfer. */
   replaceBy({ uses, nextSession, sessions, done, first, ended }: SessionsRecord): void {
     this.#clear();
     this.uses = uses;
@@ -161,7 +155,7 @@ export class Sessions {
     for (const { id, token, floor, high, ordered, opener, use, usedAt } of sessions) {
       this.#add(id, { token, floor, high, ordered, opener, use, usedAt });
     }
-    // Own bytes: the supplied replies are views that would keep the bytes of all of them.
+    // The replies are views, and each would keep the whole transferred buffer alive.
     const { sizes } = this.#cluster;
     for (const record of done) this.#setDone({ ...record, reply: record.reply && ownBytes(record.reply, sizes) });
     this.ended = this.ended.emptyAt(first);
@@ -170,7 +164,7 @@ export class Sessions {
     this.#byUseWithReplies = new UseOrder(this.live);
   }
 
-  /** Ends the least recently used session where it was idle for long enough; says whether it was. */
+  /** Evicts the least recently used session if it has been idle for long enough. Returns whether it did. */
   #endIdle(time: number): boolean {
     const id = this.#idleAt(time);
     if (id === undefined) return false;
@@ -178,7 +172,7 @@ export class Sessions {
     return true;
   }
 
-  /** Ends that session of `opener`, who has some, which was used least recently. */
+  /** Evicts the least recently used session of `opener`, which must have one. */
   #endOwn(opener: string): void {
     let oldest = -1;
     let use = Infinity;
@@ -190,12 +184,12 @@ export class Sessions {
     this.#end(oldest);
   }
 
-  /** Drops a session, and remembers how far it came. */
+  /** Evicts a session, and records its highest executed seqno. */
   #end(id: number): void {
     const { high } = this.live.get(id) as Session;
     this.drop(id);
     this.#pushEnded({ session: id, high });
-    // Several where fewer may be kept than before.
+    // Drops several entries if the limit was lowered.
     while (this.ended.length > this.limits.sessionsMax) this.#shiftEnded();
   }
 
@@ -207,14 +201,14 @@ export class Sessions {
     return isIdle ? id : undefined;
   }
 
-  /** Forgets replies of the sessions that were idle longest, never the one that was just given to `seqno` of `id`. */
+  /** Discards the replies of the least recently used sessions, except the new reply to `seqno` of session `id`. */
   #makeRoom(id: number, seqno: number, replyBytes: number): void {
     const bytesMax = Math.max(this.limits.replyBytesMax, replyBytes);
     while (this.replyBytes > bytesMax) {
       const oldest = this.#byUseWithReplies.first();
       if (oldest === undefined) return;
       this.#forgetReplies(oldest, oldest === id ? seqno : undefined);
-      // It was used last: no other has replies. It keeps one, and with it its place.
+      // This is the newest session, so no other has replies left. It keeps one, and must stay in the order.
       if (oldest === id) return;
       this.#byUseWithReplies.pass();
     }
@@ -279,8 +273,7 @@ export class Sessions {
     }
   }
 
-  // No session has more than a window of executed requests. A state that another replica sent could say that one has,
-  // and counting up to there would not end.
+  // Caps a scan at one window. A corrupt `high` in a transferred state could otherwise make it nearly endless.
   #lastOfWindow(floor: number, high: number): number {
     return Math.min(high, floor + this.#cluster.parameters.sessionWindow - 1);
   }

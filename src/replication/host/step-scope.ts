@@ -18,7 +18,7 @@ export interface ServiceScope {
   touch(component: string, key?: string | number): void;
 }
 
-/** One object for the life of a replica, handed to all its roles; `begin` points it at the next step. */
+/** Shared by all roles of a replica and reused across steps. `begin` starts the next step. */
 export class StepScope<M, A> {
   /** The one clock reading of the step, in milliseconds. */
   now = 0;
@@ -42,7 +42,7 @@ export class StepScope<M, A> {
     this.answeredBytes = 0;
   }
 
-  /** Sends to every replica. Its own copy waits for `nextToSelf` in this very step. */
+  /** Sends to every replica. This replica's own copy is delivered by `drainToSelf`, in the same step. */
   sendToAll(message: M): void {
     const io = this.#current();
     io.broadcast(this.#cluster.others, message);
@@ -55,38 +55,37 @@ export class StepScope<M, A> {
   }
 
   /**
-   * Answers a client. `settled`: what it says is chosen, and this replica's part in that is on its disk
-   * (`StepIo.send`).
+   * Answers a client. `settled` means that the result is committed and this replica's part is durable (`StepIo.send`).
    */
   answer(client: EndPoint, message: M, settled: boolean): void {
     this.#current().send(client, message, settled);
   }
 
-  /** Sends to one end point, which may be this replica's own. */
+  /** Sends to one endpoint, which may be this replica's own. */
   send(target: EndPoint, message: M): void {
     const io = this.#current();
     if (target === this.#cluster.me) this.#deliverToSelf(io, message);
     else io.send(target, message);
   }
 
-  /** Ghost: what the replica is about to do. */
+  /** Records the next action in the ghost journal. */
   record(action: A): void {
     this.#current().record(action);
   }
 
-  /** Declares a change of a component of the state; before the first step, when a state is taken over, to nobody. */
+  /** Declares that a state component changed. Does nothing before the first step, while a state is being restored. */
   touch(component: string, key?: string | number): void {
     this.#io?.touch(component, key);
   }
 
-  /** Hands the packets to oneself, oldest first, to `consume`, with those that this adds. */
+  /** Passes the self-addressed packets to `consume`, oldest first, including those that `consume` sends. */
   drainToSelf(consume: (message: M, index: number) => void): void {
     if (this.#selfMessages.length === 0) return;
     while (this.#selfTaken < this.#selfMessages.length) {
       const i = this.#selfTaken++;
       consume(this.#selfMessages[i] as M, this.#selfIndices[i] as number);
     }
-    // New lists: emptying one is a call into the engine.
+    // Allocating new arrays avoids the V8 runtime call that truncating them needs.
     this.#selfMessages = [];
     this.#selfIndices = [];
     this.#selfTaken = 0;

@@ -4,13 +4,13 @@ import { type Request, tickPeriodMs, tickSilenceMsMax } from '../shared/messages
 import type { Executor } from './executor.js';
 import type { ServiceScope } from './step-scope.js';
 
-/** Between two samples of the keys with a TTL, at least. */
+/** The minimum interval between two samples of the keys with a TTL. */
 const samplePeriodMs = 100;
 
-/** Between two ticks for timers, at least. A timer that reschedules itself would otherwise fill the log. */
+/** The minimum interval between ticks for timers. A timer that reschedules itself would otherwise fill the log. */
 const timerGapMs = 10;
 
-/** What the ticker asks of an engine. */
+/** The engine state that the ticker reads. */
 export interface Leadership {
   leading(): boolean;
   /** While the replica leads: how far the log's time is ahead of its clock. */

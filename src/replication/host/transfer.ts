@@ -1,6 +1,5 @@
 /**
- * How replicas that lag catch up: from the log of another one, or by its state in pieces (README.md, "The state on the
- * wire").
+ * Catch-up of lagging replicas, from another replica's log or by state transfer (README.md, "The state on the wire").
  */
 
 import { equalBytes } from '../../spec/bytes.js';
@@ -24,7 +23,7 @@ export interface Outbound {
   fresh: boolean;
 }
 
-/** The native state of the transfers and their reactions. */
+/** The mutable state and the message handlers of catch-up and state transfer. */
 export class Transfer {
   /** By operation number, batches that a replica ahead supplied. */
   readonly supplied = new Map<number, Uint8Array>();
@@ -47,7 +46,7 @@ export class Transfer {
     this.#executor = executor;
   }
 
-  /** A replica asks for what was decided. */
+  /** Sends the requested batches, or starts a state transfer if the log no longer has them. */
   onCatchUpRequest(sender: EndPoint, { opn }: Message<'catchUpRequest'>): void {
     const executor = this.#executor;
     if (opn >= executor.opsComplete) return;
@@ -67,7 +66,7 @@ export class Transfer {
     this.#send(sender, { tag: 'catchUpSupply', opn, batches, opsComplete: executor.opsComplete });
   }
 
-  /** A replica supplies what was decided. */
+  /** Stores the supplied batches that this replica still needs. */
   onCatchUpSupply(sender: EndPoint, { opn, batches, opsComplete }: Message<'catchUpSupply'>): void {
     for (let i = 0; i < batches.length; i++) {
       const n = opn + i;
@@ -88,10 +87,7 @@ export class Transfer {
     this.#send(sender, piece);
   }
 
-  /**
-   * A piece of a state. Only the one that comes next, from the replica that sent the others, is taken in. The last one
-   * gives the state.
-   */
+  /** Accepts only the next piece from the transfer's supplier. Returns the state after the last piece. */
   onStatePiece(sender: EndPoint, message: Message<'statePiece'>): ExecutedState | undefined {
     const { opn, at, bytes, next, digest } = message;
     if (opn <= this.#executor.opsComplete) return undefined;
@@ -115,7 +111,7 @@ export class Transfer {
     return undefined;
   }
 
-  /** A replica reports how many operations it executed: what it was being sent may be needless now. */
+  /** Drops the snapshot for `sender` once it reports that it has executed at least that far. */
   reported(sender: EndPoint, opsComplete: number): void {
     const outbound = this.outbound.get(sender);
     if (outbound !== undefined && outbound.opn <= opsComplete) {
@@ -125,7 +121,7 @@ export class Transfer {
     }
   }
 
-  /** A replica is in a later configuration, and so has executed more: maybe nobody else will ever tell. */
+  /** If idle, catches up from a replica that is in a later configuration. No other replica may ever report it. */
   isAhead(replica: EndPoint): void {
     const { decided, opsComplete } = this.#executor;
     if (decided !== undefined || this.inbound !== undefined || this.supplied.has(opsComplete)) return;
@@ -134,13 +130,13 @@ export class Transfer {
     this.#scope.touch('transfer');
   }
 
-  /** The first `opsComplete` operations are executed: what would lead up to them is needless now. */
+  /** Drops the supplied batch and the inbound state that are obsolete after `opsComplete` operations. */
   executed(opsComplete: number): void {
     if (this.supplied.delete(opsComplete - 1)) this.#scope.touch('transfer.supplied', opsComplete - 1);
     if (this.inbound !== undefined && this.inbound.opn <= opsComplete) this.#setInbound(undefined);
   }
 
-  /** An epoch ended: states that nobody asked for in it are dropped, since they hold memory. */
+  /** Frees the snapshots that were not requested during the epoch. */
   endEpoch(): void {
     for (const [target, outbound] of this.outbound) {
       if (!outbound.fresh) {
@@ -152,7 +148,7 @@ export class Transfer {
     }
   }
 
-  /** Action: ask for what follows what was supplied, once that is executed. */
+  /** Action: requests more batches once the supplied ones have been executed. */
   catchUp(): boolean {
     const { opsComplete, decided } = this.#executor;
     if (this.source === null || this.askedOpn === opsComplete || this.inbound !== undefined) return false;
@@ -162,7 +158,7 @@ export class Transfer {
     return true;
   }
 
-  /** Asks a replica for what was decided from the next operation on. */
+  /** Asks a replica for the decided batches from the next operation on. */
   ask(target: EndPoint): void {
     const { opsComplete } = this.#executor;
     this.askedOpn = opsComplete;
@@ -170,7 +166,7 @@ export class Transfer {
     this.#send(target, { tag: 'catchUpRequest', opn: opsComplete });
   }
 
-  /** Sees to a state whose pieces fail to come; says whether it asked again. */
+  /** Retries or abandons a stalled inbound transfer. Returns whether it sent a request. */
   retry(): boolean {
     const inbound = this.inbound;
     if (inbound === undefined) return false;
@@ -192,7 +188,7 @@ export class Transfer {
   offer(sender: EndPoint, opn = -1): void {
     const { opsComplete, app, sessions, time, members } = this.#executor;
     let outbound = this.outbound.get(sender);
-    // One that is under way still serves: a request that was repeated must not restart it.
+    // A duplicate request must not restart a transfer that is in flight and still useful.
     if (outbound === undefined || outbound.opn <= opn) {
       outbound = { opn: opsComplete, app, sessions: sessions.encode(time, members.current), fresh: true };
       this.outbound.set(sender, outbound);

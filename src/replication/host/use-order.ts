@@ -9,9 +9,9 @@ interface Place {
 }
 
 /**
- * Finds the session that was idle longest, while using a session costs nothing here. All are sorted once; that list is
- * then walked, past who ended or was used since, and they are sorted again only when it is used up. This is exact:
- * every use is a new, higher number, so that whoever was used or opened since comes after all that is left of the list.
+ * Finds the least recently used session, without any work when a session is used. It sorts the sessions once, skips
+ * those that were used or ended since, and sorts again when the list is exhausted. This is exact, because a session
+ * used or opened after the sort is newer than every remaining entry.
  */
 export class UseOrder {
   readonly #live: ReadonlyMap<number, { readonly use: number }>;
@@ -20,12 +20,12 @@ export class UseOrder {
   /** The highest use that was ever listed. */
   #listed = -1;
 
-  /** `live`: the sessions by id, as they are at any time. Ids never recur. */
+  /** `live` is the mutable table of sessions by ID. IDs are never reused. */
   constructor(live: ReadonlyMap<number, { readonly use: number }>) {
     this.#live = live;
   }
 
-  /** The id of the least recently used session, without those that were passed since their last use. */
+  /** The ID of the least recently used session, excluding those skipped by `pass` since their last use. */
   first(): number | undefined {
     for (; this.#at < this.#places.length; this.#at++) {
       const { id, use } = this.#places[this.#at] as Place;
@@ -35,7 +35,7 @@ export class UseOrder {
     return this.#places[0]?.id;
   }
 
-  /** Leaves out what `first` gave, until it is used again. */
+  /** Skips the session that `first` returned, until it is used again. */
   pass(): void {
     this.#at++;
   }
@@ -43,7 +43,7 @@ export class UseOrder {
   #sort(): void {
     this.#places = [];
     this.#at = 0;
-    // The others were passed.
+    // Sessions with an older use were skipped by `pass`.
     for (const [id, { use }] of this.#live) if (use > this.#listed) this.#places.push({ id, use });
     this.#places.sort((a, b) => a.use - b.use);
     this.#listed = this.#places.at(-1)?.use ?? this.#listed;

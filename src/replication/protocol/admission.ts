@@ -59,7 +59,7 @@ const admitClose = (s: ServiceReplica, client: EndPoint, { session, token }: Mes
     ? { request: { tag: 'close', client, session } }
     : ignored;
 
-/** The request of a replica that asks to be let in; `undefined` where it asks in vain, or for nothing. */
+/** The request that makes `source` a voting member; `undefined` if it is ineligible or already is one. */
 const joinRequest = (
   s: ServiceReplica,
   source: EndPoint,
@@ -72,7 +72,7 @@ const joinRequest = (
   return { tag: 'replace', configuration, member, life };
 };
 
-/** An administrator's order; `undefined` where it is none, or cannot be followed. */
+/** The request for an admin command; `undefined` if it is unauthorized, invalid or has no effect. */
 const changeRequest = (s: ServiceReplica, source: EndPoint, m: Message<'change'>): MembersRequest | undefined => {
   if (s.constants.configuration.administrators?.includes(source) !== true) return undefined;
   const membership = membershipOf(s);
@@ -83,7 +83,7 @@ const changeRequest = (s: ServiceReplica, source: EndPoint, m: Message<'change'>
 const admitSetting = (s: ServiceReplica, source: EndPoint, m: Message<'upgrade'>, since: number): Admission =>
   source === versionSource && versionOf(membershipOf(s)) >= Math.max(since, m.version) ? { request: m } : ignored;
 
-/** What a replica does with `m`. It judges by what it has executed, so a request may be ordered more than once. */
+/** Decides how to handle `m`. It consults only the executed state, so a request may be ordered more than once. */
 export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): Admission => {
   switch (m.tag) {
     case 'request':
@@ -103,7 +103,7 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
   }
 };
 
-/** Whether executing `r` could still have an effect that somebody waits for. */
+/** Whether `r` is still outstanding, so that the replica must see it executed. */
 export const isOwed = (s: ServiceReplica, r: Request): boolean => {
   const { sessions, time, membership } = s.executor.machine;
   if (isOfMembers(r)) return r.configuration === membership.configuration;
@@ -116,7 +116,7 @@ export const isOwed = (s: ServiceReplica, r: Request): boolean => {
   return !settled && doneOf(sessions, r.session, r.seqno, sessionWindow) === undefined;
 };
 
-/** The name of a request within the tables of those that are held: of an `execute` a number, of an `open` a text. */
+/** A request's key in the tables of held requests: a number for `execute`, and otherwise a string. */
 export type RequestKey = number | string;
 
 const limitsText = (limits: Limits): string => limitNames.map((name) => String(limits[name])).join(',');

@@ -1,11 +1,11 @@
-/** What a replica answers from its executed state, without the log. */
+/** The answers that a replica computes from its executed state, without the log. */
 import { applicationTime, joined, type Message, parted, partHeaderBytes, wireMax } from '../shared/messages.js';
 import { isMember } from './members.js';
 import type { Read, ServiceReplica } from './state.js';
 
 /**
- * The replies to operations that leave the state as it is; null where one does not, or depends on the time, which goes
- * on with the log alone, or where no message has room for the replies.
+ * Evaluates read-only operations. Returns null if one changes the state, if one depends on the time (which only the log
+ * advances), or if the replies would not fit into a message.
  */
 const readOf = (s: ServiceReplica, value: Uint8Array): Uint8Array | null => {
   const { app: application } = s.constants.configuration;

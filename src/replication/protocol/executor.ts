@@ -6,8 +6,8 @@ import { expectsNewcomer } from './members.js';
 import { type Decided, type Executor, indexOf, type ServiceReplica, type Transfer } from './state.js';
 
 /**
- * The log of executed batches with one more, and without those that are too old to be kept. Of those that nobody needs
- * it keeps what one supply holds, for a replica that has just been removed.
+ * Appends a batch to the executed log and trims the log. Batches that no member needs are kept while the log fits one
+ * `catchUpSupply`, for a replica that has just been removed.
  */
 const logged = (
   s: ServiceReplica,
@@ -33,7 +33,7 @@ const logged = (
   return { log, logStart, logBytes };
 };
 
-/** Without what is of no use once operation `opn` is executed. */
+/** Drops the transfer state that is obsolete once operation `opn` has been executed. */
 const transferAfter = (t: Transfer, opn: number): Transfer => {
   const supplied = t.supplied.delete(opn);
   const inbound = t.inbound !== null && t.inbound.opn <= successor(opn) ? null : t.inbound;

@@ -2,7 +2,7 @@
 import { add } from '../../spec/nat.js';
 import type { SeenBatch } from '../shared/measured-time.js';
 
-/** A time of the log, and when it was heard of, by the replica's clock. */
+/** A log time, and the reading of the replica's own clock when it learned that time. */
 export interface LogClock {
   readonly stamp: number;
   readonly atMs: number;
@@ -10,7 +10,7 @@ export interface LogClock {
   readonly lastBatch?: SeenBatch;
 }
 
-/** A clock that counts a little less, so that the leader's is the one that all follow. */
+/** Runs slightly slow, so that all replicas follow the leader's clock. */
 const slowly = (elapsedMs: number): number => elapsedMs - Math.floor(elapsedMs / 2048);
 
 /** The log's time when the replica's own clock reads `nowMs`. */

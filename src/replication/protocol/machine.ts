@@ -1,6 +1,6 @@
 /**
- * The replicated state machine: the application behind its sessions (README.md, "Executing a batch"). A function of the
- * operations executed, and so equal on all replicas that executed as many.
+ * The replicated state machine: the application and its sessions (README.md, "Executing a batch"). Its state depends
+ * only on the executed batches.
  */
 import type { MapDraft, PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -46,7 +46,7 @@ import {
 
 /** The replicated state. It is equal on all replicas that have executed the same batches. */
 export interface Machine {
-  /** The log's. */
+  /** The log's time. */
   readonly time: number;
   readonly app: unknown;
   readonly sessions: Sessions;
@@ -67,7 +67,7 @@ export const initMachine = (c: Configuration): Machine => ({
   membership: firstMembership(c),
 });
 
-/** Executed by a session that is live no longer. */
+/** The answer to a request whose session has ended. */
 export const endedAnswer = ({ highs }: Pick<Sessions, 'highs'>, session: number, time: number): ServiceMessage => ({
   tag: 'ended',
   session,
@@ -75,7 +75,7 @@ export const endedAnswer = ({ highs }: Pick<Sessions, 'highs'>, session: number,
   high: highs.get(session) ?? null,
 });
 
-/** Field by field, as all that is made for each request: a spread of what a spread made costs twenty times as much. */
+/** Copies field by field, because it runs for each request and repeated spreads cost twenty times as much. */
 const sessionWith = (
   { token, ordered, opener }: Pick<Session, 'token' | 'ordered' | 'opener'>,
   floor: number,
@@ -84,7 +84,7 @@ const sessionWith = (
   usedAt: number,
 ): Session => ({ token, floor, high, ordered, opener, use, usedAt });
 
-/** A batch under execution: drafts of the tables that requests change, thrown away with it. */
+/** The execution of one batch, on temporary drafts of the session tables. */
 class BatchRun {
   app: unknown;
   uses: number;
@@ -126,7 +126,7 @@ class BatchRun {
     this.idlest = idlest;
     this.oldestReplies = oldestReplies;
     this.#application = app;
-    // Those of the configuration that chose the batch, to its end.
+    // The limits from before the batch apply to all of it, even if it changes them.
     this.#parameters = membership.limits;
     this.#window = parameters.sessionWindow;
     this.#live = live;
@@ -201,7 +201,7 @@ class BatchRun {
     this.#makeRoom(key, reply.length);
   }
 
-  /** Applies the operations of a value; their replies. None of them where no message has room for the replies. */
+  /** Applies a value's operations and returns their replies. Applies none if the replies would not fit a message. */
   #apply(value: Uint8Array): Uint8Array {
     const operations = parted(value);
     const replies = new Array<Uint8Array>(operations.length);
@@ -227,7 +227,9 @@ class BatchRun {
     this.#live.set(session, sessionWith(s, s.floor, high, this.uses, this.#time));
   }
 
-  /** Whether the least recently used session was idle: it ended then. */
+  /**
+   * Evicts the least recently used session if it has been idle for more than `sessionIdleMs`. Returns whether it did.
+   */
   #giveRoom(): boolean {
     const { id, order } = leastUsed(this.idlest, this.#live);
     this.idlest = order;
@@ -238,7 +240,7 @@ class BatchRun {
     return true;
   }
 
-  /** The opener has its share of sessions: the least recently used of them ends. */
+  /** Evicts the least recently used session of an opener that has reached `sessionShare`. */
   #endOneOf(opener: string): void {
     const own = this.#live.entries().filter(([, s]) => s.opener === opener);
     const [id, s] = own.reduce((first, one) => (one[1].use < first[1].use ? one : first));
@@ -251,7 +253,7 @@ class BatchRun {
     items = items.set(next, { session: id, high: s.high });
     this.highs = this.highs.set(id, s.high);
     next = successor(next);
-    // More than one where the limit was lowered.
+    // Drops several entries if the limit was lowered.
     while (next - first > this.#parameters.sessionsMax) {
       this.highs = this.highs.delete(items.get(first)?.session as number);
       items = items.delete(first);
@@ -275,7 +277,7 @@ class BatchRun {
     this.#done.delete(key);
   }
 
-  /** `given`: the key of the reply that stays. */
+  /** Discards the replies of the least recently used sessions until the rest fit. The reply at key `given` stays. */
   #makeRoom(given: number, givenBytes: number): void {
     const { replyBytesMax } = this.#parameters;
     while (this.replyBytes > Math.max(replyBytesMax, givenBytes)) {
@@ -293,14 +295,14 @@ class BatchRun {
   }
 }
 
-/** Tells that a request is not executed. */
+/** Builds the `refused` message for a request. */
 export const refusal = (
   { session, seqno }: Pick<ExecuteRequest, 'session' | 'seqno'>,
   reason: Refusal,
   time: number,
 ): ServiceMessage => ({ tag: 'refused', session, seqno, time, reason });
 
-/** What a client hears that asks again for what was executed; `digest`: of what it asks. */
+/** The answer to a retry of an executed request. `digest` is that of the retry's value. */
 export const answerAgain = (entry: DoneRecord, digest: number, time: number): ServiceMessage => {
   const { session, seqno, reply: value } = entry;
   if (entry.digest !== digest) return refusal(entry, 'SEQNO_REUSED', time);
@@ -309,7 +311,7 @@ export const answerAgain = (entry: DoneRecord, digest: number, time: number): Se
 
 const noBatch: Batch = { stamp: 0, requests: [] };
 
-/** The batch in these bytes; an empty one in bytes that are none. */
+/** Decodes a batch. Malformed bytes yield an empty batch. */
 export const batchIn = (bytes: Uint8Array): Batch => E.getOrElse(() => noBatch)(batchCodec.decode(bytes));
 
 /** The part of the gap between the machine's time and `stamp` that does not count for the application. */

@@ -4,11 +4,11 @@ import type { Packet } from '../../spec/packet.js';
 import type { ServiceMessage } from '../shared/messages.js';
 import { indexIn, membershipOf, packetTo, type ServiceReplica } from './state.js';
 
-/** Whether this replica, in the life that it has, belongs to the configuration that it has come to. */
+/** Whether this incarnation of the replica is a voting member of its current configuration. */
 export const isMember = (s: ServiceReplica): boolean =>
   membershipOf(s).members.some(({ address, life }) => address === s.constants.me && life === s.life);
 
-/** Those that are no members, and may be ahead or behind: awaited, removed, or named by the cluster's file. */
+/** The known non-members: awaited, removed, or listed in the cluster configuration. They may be ahead or behind. */
 export const outsiders = (s: ServiceReplica): readonly EndPoint[] => {
   const { awaited, former } = membershipOf(s);
   const known = [...(awaited === null ? [] : [awaited]), ...former].map(({ address }) => address);
@@ -16,17 +16,17 @@ export const outsiders = (s: ServiceReplica): readonly EndPoint[] => {
   return [...new Set(all)].filter((address) => indexIn(s, address) < 0);
 };
 
-/** Whether somebody is still to become a member: it is awaited, or in the cluster's file and was never removed. */
+/** Whether a replica has yet to join: it is awaited, or is configured but is neither a member nor in `former`. */
 export const expectsNewcomer = (s: ServiceReplica): boolean => {
   const { awaited, former } = membershipOf(s);
   const isNew = (address: EndPoint): boolean => indexIn(s, address) < 0 && former.every((f) => f.address !== address);
   return awaited !== null || s.constants.configuration.joined?.some(isNew) === true;
 };
 
-/** Whether what was decided is told to `address`, and believed when it tells it. */
+/** Whether `address` is a non-member with which this replica exchanges decided batches. */
 export const isOutsider = (s: ServiceReplica, address: EndPoint): boolean => outsiders(s).includes(address);
 
-/** What a replica that does not belong to the cluster says instead of heartbeats. */
+/** The `join` packets that a non-member sends instead of heartbeats. */
 export const askingToJoin = (s: ServiceReplica): readonly Packet<ServiceMessage>[] => {
   const { configuration, members } = membershipOf(s);
   const all = [...members.map(({ address }) => address), ...outsiders(s)];
@@ -40,7 +40,7 @@ export const wasRemoved = (s: ServiceReplica): boolean =>
   membershipOf(s).former.some(({ address, life }) => address === s.constants.me && life === s.life);
 
 /**
- * The first state of a replica whose process ended without leaving what it promised, or that is new: in this life it
- * belongs to the cluster once the log says so.
+ * The initial state of a replica that is new or lost its state. The incarnation `life` votes only after the log has
+ * made it a member.
  */
 export const comingBack = <S extends ServiceReplica>(initial: S, life: number): S => ({ ...initial, life });

@@ -1,4 +1,4 @@
-/** Who belongs to the cluster: a part of what the log leads to (README.md, "Configurations"). */
+/** Cluster membership, which is part of the replicated state (README.md, "Configurations"). */
 import { type Configuration, firstLimits, type Limits, limitNames } from '../shared/configuration.js';
 import {
   type ChangeRequest,
@@ -10,7 +10,7 @@ import {
   replicasMax,
 } from '../shared/messages.js';
 
-/** Of a cluster that begins. */
+/** The membership at bootstrap. */
 export const firstMembership = ({ replicas, parameters }: Configuration): Membership => ({
   configuration: 1,
   since: 0,
@@ -20,7 +20,7 @@ export const firstMembership = ({ replicas, parameters }: Configuration): Member
   limits: firstLimits(parameters),
 });
 
-/** What a change leads to, but for the numbers. */
+/** The result of a change, without its configuration number and log position. */
 type Members = Omit<Membership, 'configuration' | 'since'>;
 
 const replaced = (m: Membership, { member, life }: ReplaceRequest): Members | undefined => {
@@ -33,7 +33,7 @@ const replaced = (m: Membership, { member, life }: ReplaceRequest): Members | un
 
 const isSame = (a: Limits, b: Limits): boolean => limitNames.every((name) => a[name] === b[name]);
 
-/** `undefined` where the order cannot be followed, or changes nothing. */
+/** Applies an admin command. Returns `undefined` if it is invalid or changes nothing. */
 const reordered = (m: Membership, { add, remove, limits }: ChangeRequest): Members | undefined => {
   if (add === null && remove === null)
     return limits === null || isSame(limits, m.limits) ? undefined : { ...m, limits };
@@ -41,7 +41,7 @@ const reordered = (m: Membership, { add, remove, limits }: ChangeRequest): Membe
   const awaited = m.awaited?.address === remove ? null : m.awaited;
   const isKnown = members.length < m.members.length || awaited !== m.awaited;
   if ((remove !== null && !isKnown) || members.length === 0) return undefined;
-  // One at a time: so any two majorities of neighboring configurations meet.
+  // Members are added one at a time, so that the majorities of consecutive configurations intersect.
   const isFree = awaited === null && members.every(({ address }) => address !== add?.address);
   if (add !== null && (!isFree || members.length === replicasMax)) return undefined;
   const life = m.members.find(({ address }) => address === remove)?.life ?? null;
@@ -54,7 +54,7 @@ const reordered = (m: Membership, { add, remove, limits }: ChangeRequest): Membe
   };
 };
 
-/** After `r` was executed as a part of operation `opn`; `m` itself where that changes nothing. */
+/** The membership after `r` executes in operation `opn`. Returns `m` itself if `r` has no effect. */
 export const changed = (m: Membership, r: MembersRequest, opn: number): Membership => {
   const { configuration } = m;
   if (r.configuration !== configuration || configuration >= configurationsMax) return m;

@@ -18,7 +18,7 @@ export const queueOf = <T>(first: number, items: readonly T[] = []): Queue<T> =>
   items: SequenceMap.of(first, items),
 });
 
-/** Its items, the oldest first; the caller's own. */
+/** The queue's items in a new array, oldest first. */
 export const itemsOf = <T>({ first, next, items }: Queue<T>): T[] =>
   Array.from({ length: next - first }, (_, i) => items.get(first + i) as T);
 

@@ -1,7 +1,4 @@
-/**
- * The sessions of a replica (README.md, "Executing a batch"): a function of the operations executed, and so equal on
- * all replicas that executed as many.
- */
+/** The session tables of the replicated state (README.md, "Executing a batch"). */
 import { type MapDraft, PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { E } from '../../spec/prelude.js';
 import type { Configuration, Limits } from '../shared/configuration.js';
@@ -16,28 +13,28 @@ import {
 /** A live session. `high`: the highest seqno executed; `use` and `usedAt`: the number and the time of its last use. */
 export type Session = Omit<SessionRecord, 'id'>;
 
-/** Live sessions and their uses as they were once, ascending by use; what lies before `at` was gone through. */
+/** A snapshot of the live sessions, sorted by last use. The entries before `at` have been visited. */
 export interface UseOrder {
   readonly entries: readonly (readonly [id: number, use: number])[];
   readonly at: number;
 }
 
-/** Who may have to give room next, and whose replies. */
+/** The eviction orders for sessions and for their replies. */
 export interface UseOrders {
   readonly idlest: UseOrder;
   readonly oldestReplies: UseOrder;
 }
 
-/** The sessions, and what their clients may ask for again. */
+/** The sessions, and the replies kept for retries. */
 export interface Sessions {
   readonly uses: number;
   readonly nextSession: number;
   readonly live: PersistentMap<number, Session>;
   /** Live sessions by token. */
   readonly tokens: PersistentMap<number, number>;
-  /** How many live sessions each opener has that is not empty. */
+  /** The number of live sessions per opener. The empty opener is not counted. */
   readonly openers: PersistentMap<string, number>;
-  /** The last that gave room to others; `highs` by session. */
+  /** The most recently evicted sessions. `highs` indexes them by session. */
   readonly ended: { readonly first: number; readonly next: number; readonly items: PersistentMap<number, EndedRecord> };
   readonly highs: PersistentMap<number, number>;
   readonly done: PersistentMap<number, DoneRecord>;
@@ -62,23 +59,23 @@ const noOrder: UseOrder = { entries: [], at: 0 };
 const noOrders: UseOrders = { idlest: noOrder, oldestReplies: noOrder };
 
 /**
- * How far searches for the least recently used session came. No part of the state, for they follow from `live`: without
- * them a search finds the same, and begins anew.
+ * Caches the progress of searches for the least recently used session. It is not part of the state: without it, a
+ * search sorts `live` again and has the same outcome.
  */
 const known = new WeakMap<Sessions, UseOrders>();
 
-/** The orders to go on from in `s`. */
+/** The cached eviction orders of `s`. */
 export const ordersOf = (s: Sessions): UseOrders => known.get(s) ?? noOrders;
 
-/** `s`, from which searches go on with these orders. */
+/** Caches the eviction orders for `s`, and returns `s`. */
 export const withOrders = (s: Sessions, { idlest, oldestReplies }: UseOrders): Sessions => {
   if (idlest !== noOrder || oldestReplies !== noOrder) known.set(s, { idlest, oldestReplies });
   return s;
 };
 
 /**
- * The least recently used session among those that `order` has not gone through, which it begins anew where none is
- * left. Uses are numbered, so whoever was used since it was made has a higher one than all that stand in it.
+ * The least recently used session that `order` has not visited. Rebuilds the order when it is exhausted. Skipping stale
+ * entries is exact, because a session used after the snapshot is newer than every entry in it.
  */
 export const leastUsed = (
   order: UseOrder,
@@ -96,7 +93,7 @@ export const leastUsed = (
   }
 };
 
-/** `openers` with so many more sessions of `opener`. */
+/** Adds `by` to the session count of `opener`. */
 export const counted = (openers: Sessions['openers'], opener: string, by: number): Sessions['openers'] => {
   if (opener === '') return openers;
   const count = (openers.get(opener) ?? 0) + by;
@@ -112,7 +109,7 @@ export const doneOf = (s: Sessions, session: number, seqno: number, window: numb
   return entry?.seqno === seqno ? entry : undefined;
 };
 
-/** A state but for the application's part, as a transfer carries it. */
+/** Encodes the replicated state for a transfer, without the application's part. */
 export const encodeSessions = ({ time, sessions: s, membership }: Encoded, window: number): Uint8Array => {
   const sessions = [...s.live].map(([id, session]) => ({ id, ...session })).sort((a, b) => a.id - b.id);
   const key = (d: DoneRecord): number => slotOf(d.session, d.seqno, window);
@@ -124,7 +121,7 @@ export const encodeSessions = ({ time, sessions: s, membership }: Encoded, windo
   return sessionsCodec.encode({ time, uses, nextSession, sessions, done, first, ended, membership });
 };
 
-/** Whether an `open` would get a session at `time`. Costs as much as there are sessions where all are live. */
+/** Whether an `open` would find room at `time`. Takes linear time if the table is full. */
 export const hasRoom = ({ live }: Sessions, time: number, { sessionsMax, sessionIdleMs }: Limits): boolean => {
   if (live.size < sessionsMax) return true;
   let first: Session | undefined;
@@ -132,7 +129,7 @@ export const hasRoom = ({ live }: Sessions, time: number, { sessionsMax, session
   return first !== undefined && time - first.usedAt > sessionIdleMs;
 };
 
-/** What of a state the bytes of a transfer's first pieces hold. */
+/** The part of a state that the first pieces of a transfer hold. */
 interface Encoded {
   readonly time: number;
   readonly sessions: Sessions;
@@ -142,7 +139,7 @@ interface Encoded {
 const ascends = (numbers: readonly number[]): boolean =>
   numbers.every((n, i) => i === 0 || (numbers[i - 1] as number) < n);
 
-/** The inverse of `encodeSessions`; `Left` says why the bytes are no sessions. */
+/** The inverse of `encodeSessions`. Returns `Left` with the reason if the bytes are invalid. */
 export const decodeSessions = (
   bytes: Uint8Array,
   { parameters: { sessionWindow: window } }: Pick<Configuration, 'parameters'>,
@@ -163,7 +160,7 @@ export const decodeSessions = (
     return E.left('two sessions have one use, or one that never was');
   if (sessions.some(({ high, floor }) => high - floor >= window)) return E.left('a session is beyond its window');
   if (!Number.isSafeInteger(first + ended.length)) return E.left('the ended sessions leave the safe integers');
-  // Nothing would ever drop such a reply, and making room would not end.
+  // Such a reply could never be discarded, so the eviction loop might not terminate.
   const isStray = ({ session, seqno }: DoneRecord): boolean => {
     const s = live.get(session);
     return s === undefined || !(s.floor <= seqno && seqno <= s.high);

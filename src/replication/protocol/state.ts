@@ -14,7 +14,7 @@ export interface Constants<P extends ServiceParameters = ServiceParameters> {
   readonly me: EndPoint;
 }
 
-/** The next batch. The proposer of `ballot` replies to its clients; it is null if the batch came by catch-up. */
+/** The next batch. The proposer of `ballot` replies to its clients. `ballot` is null for a batch from catch-up. */
 export interface Decided {
   readonly ballot: Ballot | null;
   readonly batch: Uint8Array;
@@ -30,7 +30,7 @@ export interface Executor {
   readonly logBytes: number;
 }
 
-/** A state on its way to this replica. `sessions`: the pieces of the sessions bytes by offset. */
+/** A state that this replica is receiving. `sessions` holds the pieces of the encoded sessions, by offset. */
 export interface Inbound {
   readonly supplier: EndPoint;
   readonly opn: number;
@@ -41,10 +41,7 @@ export interface Inbound {
   readonly tries: number;
 }
 
-/**
- * A state on its way to another replica, as it was after `opn` operations; the application's lies beside it
- * (`Transfer`).
- */
+/** A snapshot after `opn` operations that is being sent. The application's part is in `Transfer.outboundApps`. */
 export interface Outbound {
   readonly opn: number;
   readonly sessions: Uint8Array;
@@ -57,13 +54,13 @@ export interface Transfer {
   readonly source: EndPoint | null;
   readonly askedOpn: number;
   readonly inbound: Inbound | null;
-  /** By who gets it. */
+  /** The snapshots that are being sent, by recipient. */
   readonly outbound: PersistentMap<EndPoint, Outbound>;
   /** The application's part of each outbound state. */
   readonly outboundApps: PersistentMap<EndPoint, unknown>;
 }
 
-/** A question that waits at the leader (README.md, "Reads"). */
+/** A read that is queued at the leader (README.md, "Reads"). */
 export interface Read {
   readonly client: EndPoint;
   readonly reader: number;
@@ -92,20 +89,20 @@ export type Effect<S> = Successor<S, ServiceMessage>;
 /** No change, nothing sent. */
 export const nothing = <S>(state: S): Successor<S, never> => ({ state, sends: [] });
 
-/** The smallest number of replicas of which any two sets of that size meet. */
+/** The size of a majority, so that any two quorums intersect. */
 export const quorumSize = (replicas: number): number => Math.floor(replicas / 2) + 1;
 
-/** Who belongs to the cluster, as far as a replica has come. */
+/** The membership after the last batch that the replica has executed. */
 export const membershipOf = (s: ServiceReplica): Membership => s.executor.machine.membership;
 
 /** The quorum size of a replica's configuration. */
 export const quorumOf = (s: ServiceReplica): number => quorumSize(membershipOf(s).members.length);
 
-/** The index of `address` in a replica's configuration; -1 for who is no member. */
+/** The index of `address` in a replica's configuration, or -1 for a non-member. */
 export const indexIn = (s: ServiceReplica, address: EndPoint): number =>
   membershipOf(s).members.findIndex((member) => member.address === address);
 
-/** A replica's own index; -1 where it is no member. */
+/** A replica's own index, or -1 if it is not a member. */
 export const indexOf = (s: ServiceReplica): number => indexIn(s, s.constants.me);
 
 /** The address of a member. */

@@ -27,10 +27,7 @@ const sameCursor = (a: Cursor, b: Cursor): boolean => {
   return a.after === null || b.after === null ? a.after === b.after : equalBytes(a.after, b.after);
 };
 
-/**
- * Whether a piece may be the next one after a piece of `bytes` at `at`: so that a transfer ends, and what it holds is
- * bounded.
- */
+/** Whether `next` is a valid cursor after a piece of `bytes` at `at`. This bounds the size of the received sessions. */
 const follows = (at: Cursor, bytes: Uint8Array, next: Cursor | null): boolean => {
   if (at.tag === 'app') return next === null || (next.tag === 'app' && next.after !== null);
   if (next === null) return false;
@@ -44,7 +41,7 @@ const withTransfer = <S extends ServiceReplica>(s: S, change: Partial<Transfer>)
   transfer: { ...s.transfer, ...change },
 });
 
-/** The piece of an outbound state at a cursor; `undefined` where there is none. */
+/** The piece of an outbound state at a cursor, or `undefined` if the cursor is invalid. */
 const pieceAt = (s: ServiceReplica, o: Outbound, state: unknown, at: Cursor): Message<'statePiece'> | undefined => {
   const { app, parameters } = s.constants.configuration;
   const max = parameters.pieceBytesMax;
@@ -162,13 +159,13 @@ const installed = <S extends ServiceReplica>(s: S, { opn, supplier }: Inbound, m
   transfer: { ...s.transfer, supplied: below(s.transfer.supplied, opn), inbound: null, source: supplier },
 });
 
-/** The sessions bytes from their pieces, which came in order. */
+/** Concatenates the pieces of the encoded sessions. */
 const joinedSessions = (parts: PersistentMap<number, Uint8Array>): Uint8Array => {
   const inOrder = [...parts].sort(([a], [b]) => a - b);
   return new Uint8Array(Buffer.concat(inOrder.map(([, bytes]) => bytes)));
 };
 
-/** The inbound state with a piece taken in; `undefined` where the application cannot join it. */
+/** Adds a piece to the inbound state. Returns `undefined` if the application rejects it. */
 const takenIn = (s: ServiceReplica, i: Inbound, bytes: Uint8Array): Inbound | undefined => {
   if (i.at.tag === 'sessions') return { ...i, sessions: i.sessions.set(i.at.offset, bytes) };
   const app = s.constants.configuration.app.join(i.app, bytes);
@@ -204,7 +201,7 @@ const processStatePiece = <S extends ServiceReplica>(s: S, source: EndPoint, m: 
   return nothing(installed(s, taken, { app: taken.app, ...sessions.right }));
 };
 
-/** `undefined` unless a replica is known that has more than this one, and was not yet asked for it. */
+/** Requests more batches. Returns `undefined` unless this replica is idle and has yet to ask one that is ahead. */
 export const catchUpContinued = <S extends ServiceReplica>(s: S): Effect<S> | undefined => {
   const { source, supplied, inbound, askedOpn } = s.transfer;
   const { opsComplete, decided } = s.executor;
@@ -213,7 +210,7 @@ export const catchUpContinued = <S extends ServiceReplica>(s: S): Effect<S> | un
   return askedToCatchUp(s, source);
 };
 
-/** Asks `target` for what it has executed beyond this replica. */
+/** Asks `target` for the batches that this replica has not executed yet. */
 export const askedToCatchUp = <S extends ServiceReplica>(s: S, target: EndPoint): Effect<S> => {
   const { opsComplete } = s.executor;
   return {
@@ -223,8 +220,8 @@ export const askedToCatchUp = <S extends ServiceReplica>(s: S, target: EndPoint)
 };
 
 /**
- * Somebody is in a later configuration, and so has executed more. Nobody else may ever tell this replica: the others
- * that it knows as members may have been removed, or have learned no more than it has.
+ * Makes an idle replica catch up from `source`, which is in a later configuration and so has executed more. This may be
+ * the only chance: the members that this replica knows may have been removed, or be equally far behind.
  */
 export const newsHeard = <S extends ServiceReplica>(s: S, source: EndPoint): S => {
   const { executor: e, transfer: t } = s;
@@ -232,7 +229,7 @@ export const newsHeard = <S extends ServiceReplica>(s: S, source: EndPoint): S =
   return isIdle ? withTransfer(s, { source, askedOpn: -1 }) : s;
 };
 
-/** The inbound state of a stalled replica: left alone once after each piece, then asked for again, then given up. */
+/** Checks an inbound transfer for progress. Waits one check after each piece, then retries, and finally gives up. */
 export const inboundChecked = <S extends ServiceReplica>(s: S, i: Inbound): Effect<S> => {
   if (i.fresh) return nothing(withTransfer(s, { inbound: { ...i, fresh: false } }));
   if (i.tries >= s.constants.configuration.parameters.transferTriesMax)
@@ -277,7 +274,7 @@ export const positionReported = (t: Transfer, target: EndPoint, opsComplete: num
   return outbound !== undefined && outbound.opn <= opsComplete ? withoutOutbound(t, target) : t;
 };
 
-/** Drops the outbound states that nobody has asked for since the last call. */
+/** Drops the outbound states that have not been requested since the last call. */
 export const outboundAged = (before: Transfer): Transfer => {
   let transfer = before;
   for (const [target, o] of before.outbound) {

@@ -1,10 +1,10 @@
-/** What operators are told of a replica. */
+/** A replica's health report for operators. */
 import type { NodeHealth } from '../../refinement/health.js';
 import { quorumSize } from '../protocol/state.js';
 import type { AnyApplication } from '../shared/application.js';
 import { type Ballot, ballotSpan, configurationOf, type Membership } from '../shared/messages.js';
 
-/** What a replica's host and its protocol both know. */
+/** The inputs of a health report, from either the host or the protocol. */
 export interface HealthParts {
   readonly membership: Membership;
   readonly view: Ballot;
@@ -15,7 +15,7 @@ export interface HealthParts {
   /** The most operations that any replica is known to have executed. */
   readonly highestCheckpoint: number;
   readonly truncationPoint: number;
-  /** Whether it asks another replica for what it lacks. */
+  /** Whether it is catching up from another replica. */
   readonly isAsking: boolean;
   readonly uses: number;
   readonly sessions: number;
@@ -37,10 +37,10 @@ const sizeOf = ({ application, app }: HealthParts): Pick<NodeHealth, 'size'> => 
   }
 };
 
-/** A replica that lags by no more keeps up: so many batches are under way at any time. */
+/** A lag of up to this many batches is normal, because some are always in flight. */
 const lagMax = 16;
 
-/** How a replica is. */
+/** Builds a replica's health report and metrics. */
 export const healthFrom = (parts: HealthParts): NodeHealth => {
   const { membership, view, owed, opsComplete, logStart, highestCheckpoint, isAsking, sessionsMissed } = parts;
   const members = membership.members.map(({ address }) => address);

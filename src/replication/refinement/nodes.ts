@@ -23,7 +23,7 @@ import {
 import { batchService } from './service.js';
 import type { EngineTypes, ServiceTypes } from './types.js';
 
-/** What `serviceNodes` needs to know of an engine. */
+/** Describes an engine to `serviceNodes`. */
 export interface EngineNodes<T extends EngineTypes> {
   /** The parameters of `serviceParameterTable` that it leaves out keep their defaults. */
   readonly parameters: ParameterTable;
@@ -35,13 +35,13 @@ export interface EngineNodes<T extends EngineTypes> {
   readonly mayGainTime?: boolean;
 }
 
-/** A replica drops what a supply holds beyond the log's length, and asks for it again only once it has stalled. */
+/** A replica drops supplied batches beyond `logLengthMax`, and requests them again only after it has stalled. */
 const mistakesIn = ({ catchUpOpsMax, logLengthMax }: ServiceParameters): readonly string[] =>
   catchUpOpsMax > logLengthMax
     ? [`catchUpOpsMax (${catchUpOpsMax}) must not exceed logLengthMax (${logLengthMax})`]
     : [];
 
-/** Stands for an application whose module was not loaded: whoever only asks a cluster needs none. */
+/** A placeholder for an application whose module was not loaded. Clients do not need the module. */
 const notLoaded = (name: string): AnyApplication => {
   const refuse = (): never => {
     throw new Error(`the application ${name} was not loaded`);
@@ -74,7 +74,7 @@ const configurationOf = (
     ...(cluster.application === etcdApplication && etcdDefaults),
     ...cluster.parameters,
   };
-  // Of parameters out of their ranges nothing else can be said.
+  // Check the relations between parameters only if each is within its range.
   if (mistakes.length === 0) mistakes.push(...(engine.mistakes?.(parameters) ?? []), ...mistakesIn(parameters));
   if (mistakes.length > 0) return E.left(mistakes);
   return E.right({
@@ -88,7 +88,7 @@ const configurationOf = (
 
 const known = new WeakMap<Membership, readonly Awaited[]>();
 
-/** Those whose public keys the log names, for each configuration once. */
+/** The members and the awaited replica whose public keys are in the log. Cached per membership. */
 export const newcomersIn = (membership: Membership): readonly Awaited[] => {
   let newcomers = known.get(membership);
   if (newcomers === undefined) {

@@ -1,6 +1,6 @@
 /**
- * What the spec says of a batch that one replica executed. Where host and protocol differ, it tells whether the
- * protocol is wrong, or the application that both run; it has one of its own.
+ * Checks one replica's execution of a batch against the spec, which has its own instance of the application. If host
+ * and protocol disagree, this shows whether the protocol or the application is at fault.
  */
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { SentPackets } from '../../protocol/sent-packets.js';
@@ -47,7 +47,7 @@ interface Execution {
   readonly time: number;
 }
 
-/** Of a session as much as the batch is about: what was executed under the seqnos that it names. */
+/** The spec's view of a session, restricted to the seqnos in the batch. */
 const sessionIn = ({ sessions }: Machine, id: number, window: number, batch: Batch): SpecSession | undefined => {
   const live = sessions.live.get(id);
   if (live === undefined) return undefined;
@@ -61,7 +61,7 @@ const sessionIn = ({ sessions }: Machine, id: number, window: number, batch: Bat
   return { ...live, done: PersistentMap.of(done) };
 };
 
-/** The service before the batch, with the sessions that it names alone. */
+/** The spec's state before the batch, restricted to the sessions in the batch. */
 const serviceBefore = (machine: Machine, init: RsmSpec, window: number, batch: Batch): RsmSpec => {
   const ids = new Set(batch.requests.flatMap((r) => (r.tag === 'open' || !isOfClient(r) ? [] : [r.session])));
   const sessions = [...ids].flatMap((id): [number, SpecSession][] => {
@@ -73,7 +73,7 @@ const serviceBefore = (machine: Machine, init: RsmSpec, window: number, batch: B
   return { ...init, time, pausedMs, limits, app, sessions: PersistentMap.of(sessions) };
 };
 
-/** The service after the batch, of which each request does what the spec allows; and the replies, by request. */
+/** Runs the batch on the spec, skipping disabled steps. Returns the state, the executions and the replies. */
 const served = (service: ReturnType<typeof rsmService>, before: RsmSpec, batch: Batch, version: number) => {
   const executions: Execution[] = [];
   const replies = new Map<string, Uint8Array>();
@@ -95,7 +95,7 @@ const served = (service: ReturnType<typeof rsmService>, before: RsmSpec, batch: 
       const { app } = s;
       const time = timeOfApplication(s);
       if (next({ ...r, token })) executions.push({ request: r, app, time });
-      // At once: a later request of the session may say that its client has this one's outcome.
+      // Save the reply now: a later request in the batch may raise the floor and drop it.
       const entry = s.sessions.get(r.session)?.done.get(r.seqno);
       if (entry !== undefined) replies.set(requestName(r.session, r.seqno), entry.reply);
     }
@@ -103,7 +103,7 @@ const served = (service: ReturnType<typeof rsmService>, before: RsmSpec, batch: 
   return { after: s, executions, replies };
 };
 
-/** Whether the application alone explains that it gave two results; the first request of which it does. */
+/** Reports the first request for which two instances of the application disagree. */
 const applicationAtFault = (theirs: AnyApplication, ours: AnyApplication, executions: readonly Execution[]): Check => {
   for (const { request, app, time } of executions) {
     for (const operation of operationsIn(request.value)) {
@@ -125,7 +125,7 @@ const readService = (c: Configuration, { before, after, sends }: Transition<Serv
   const service = rsmService(c);
   const { app } = before.executor.machine;
   const time = applicationTime(before.executor.machine);
-  // Those that left the queue: thousands more may wait in it.
+  // Only the reads that left the queue, which may hold thousands more.
   const { first, items } = before.reads.queue;
   const waiting = Array.from({ length: after.reads.queue.first - first }, (_, i) => items.get(first + i) ?? []).flat();
   const asked = new SentPackets<ServiceMessage>((m) => serviceCodec.encode(m));
@@ -141,10 +141,7 @@ const readService = (c: Configuration, { before, after, sends }: Transition<Serv
   return violated('NOT_AS_SPECIFIED', 'the protocol answers reads as the spec says', { client: wrong.target });
 };
 
-/**
- * Judges the batches that a replica executes, and what it reads. `c`: constants that neither its host nor its judge
- * has.
- */
+/** Checks a replica's executed batches and reads. `c` must be a copy that neither its host nor its judge uses. */
 export const batchService = (c: Configuration): ServiceCheck<ServiceTypes> => {
   const service = rsmService(c);
   const { sessionWindow } = c.parameters;
@@ -155,7 +152,7 @@ export const batchService = (c: Configuration): ServiceCheck<ServiceTypes> => {
     const decoded = step.tag === 'execute' && decided !== null ? batchCodec.decode(decided.batch) : undefined;
     if (decoded === undefined || E.isLeft(decoded) || decoded.right.requests.length === 0) return undefined;
     const batch = decoded.right;
-    // Which session gives room to a new one is known only who sees all: the cluster's checks do.
+    // Checking an eviction needs all sessions, so it is left to the cluster-wide checks.
     const isFull = machine.sessions.live.size + batch.requests.length > machine.membership.limits.sessionsMax;
     if (isFull && batch.requests.some(({ tag }) => tag === 'open')) return undefined;
     const {

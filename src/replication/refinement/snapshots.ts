@@ -10,20 +10,20 @@ import { type Configuration, defaultServiceParameters } from '../shared/configur
 import { measuredSince, measuredVersion } from '../shared/measured-time.js';
 import { applicationTime, batchGapMsMax, versionOf } from '../shared/messages.js';
 
-/** What `serviceSnapshots` needs to know of an engine. */
+/** Describes an engine to `serviceSnapshots`. */
 export interface EngineSnapshots<S> {
   /**
    * The machine after every batch that may have been committed, from the states of enough members. `ahead` has
    * executed the most, and `c` is the old cluster's configuration. `Left`: one sentence.
    */
   readonly recovered: (members: readonly NodeThen<S>[], c: Configuration, ahead: S) => E.Either<string, Machine>;
-  /** How many of so many members `recovered` needs; by default a majority. */
+  /** How many members' snapshots `recovered` needs, given the cluster's size; by default a majority. */
   readonly needed?: (members: number) => number;
   readonly clockOf: (state: S) => LogClock;
   readonly withClock: (state: S, clock: LogClock) => S;
 }
 
-/** What a new cluster takes over. Sessions, members and the log belonged to the old one. */
+/** The state that a restored cluster inherits. It excludes the old sessions, members and log. */
 export interface Carried {
   readonly app: unknown;
   readonly time: number;
@@ -78,7 +78,7 @@ const carriedFrom = <S extends ServiceReplica>(
     return E.left(`--lose does not apply, because the snapshots of ${enough} are enough. Remove ${lost.join(', ')}`);
   const ahead = then.reduce((a, b) => (b.state.executor.opsComplete > a.state.executor.opsComplete ? b : a));
   const was = { ...initial.constants.configuration, parameters: { ...defaultServiceParameters, ...parameters } };
-  // Those that were removed, or had not caught up yet, have no votes that count.
+  // Replicas that were removed, or had not caught up yet, do not count towards the quorum.
   const votersOf = ({ membership: { members } }: Machine, saved: readonly NodeThen<S>[]) =>
     saved.filter(({ index, state: { life } }) =>
       members.some((member) => member.address === nodes[index]?.address && member.life === life),
@@ -88,7 +88,7 @@ const carriedFrom = <S extends ServiceReplica>(
   const haveQuorum = (of: Machine): boolean => votersOf(of, voters).length >= needed(of.membership.members.length);
   const machine = haveQuorum(executed) ? recovered(voters, was, ahead.state) : E.right(executed);
   if (E.isLeft(machine)) return machine;
-  // The recovered batches may change the members, who may then have gone on without the saved replicas.
+  // The recovered batches may change the members, and the new ones may have continued without the saved replicas.
   const isQuorum = haveQuorum(machine.right);
   const { length } = machine.right.membership.members;
   const lacks = `whatever replica ${nodes[ahead.index]?.id} had not yet executed when it was saved. To recover every acknowledged write, pass snapshots of ${needed(length)} of the ${length} replicas${voters.length < then.length ? '. Snapshots of nodes that were not members at the time do not count' : ''}`;
@@ -101,7 +101,7 @@ const carriedFrom = <S extends ServiceReplica>(
 /** The `snapshots` part of an engine. Its snapshots restore into every other engine too. */
 export const serviceSnapshots = <S extends ServiceReplica>(engine: EngineSnapshots<S>): SnapshotParts<S> => {
   const begunFrom = (initial: S, { app, time }: Carried): S => ({
-    // The application may hold times of the log, which never goes back.
+    // The application may store timestamps, so its time must not go back.
     ...engine.withClock(initial, { stamp: time, atMs: 0 }),
     executor: { ...initial.executor, machine: { ...initial.executor.machine, app, time } },
   });

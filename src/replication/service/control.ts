@@ -1,4 +1,4 @@
-/** What a node's runtime sees of the service on its replica. */
+/** The interface through which a node inspects and controls the service on its replica. */
 import type { ServiceControl } from '../../refinement/service-control.js';
 import { type Definition, versionsOf } from '../../system/service/definition.js';
 import type { AnyApplication, ServiceCommand } from '../shared/application.js';

@@ -1,4 +1,4 @@
-/** What an engine replicates for a service: the service's own state, and the bookkeeping around it. */
+/** The replicated state of a service: its own state, and the bookkeeping around it. */
 import { bytesOfValue } from '../../protocol/values/footprint.js';
 import { noTimers, type Timers } from './timers.js';
 

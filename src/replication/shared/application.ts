@@ -1,63 +1,64 @@
-/** What IronRSM replicates: a deterministic state machine (IronFleet, SOSP 2015, section 5.1, "app state machine"). */
+/** The deterministic state machine that an engine replicates (IronFleet, SOSP 2015, section 5.1). */
 
 import type { Quota } from '../../key-value/quota.js';
 import type { E } from '../../spec/prelude.js';
 
 /**
- * A deterministic state machine over a state `A`, which is a persistent value: plain readonly objects, arrays,
- * primitives, bytes and `PersistentMap`. Two replicas that apply the same requests at the same times hold equal states
- * and gave equal replies; whoever reads a clock, a random source or anything outside the arguments breaks that, and the
- * judge stops the node.
+ * A deterministic state machine. Its state `A` is immutable, and consists of plain objects, arrays, primitives, bytes
+ * and `PersistentMap`. Replicas that apply the same requests at the same times must reach equal states and replies.
+ * Reading a clock, a random source or anything else outside the arguments breaks this rule and stops the node.
  */
 export interface Application<A> {
   readonly name: string;
   /**
-   * Goes up with each change after which some request has another reply or leads to another state: replicas of
-   * different versions do not form a cluster. 1 where nothing is said.
+   * Raise it whenever a request's reply or effect changes. Replicas of different versions do not form a cluster.
+   * Default: 1.
    */
   readonly version?: number;
   readonly initial: A;
   /**
-   * Applies one request. Must not change `state` or `request`. A request that makes no sense gets a reply that says so;
-   * throwing stops the node. What only reads should give the very `state` that it was given: then the leader may answer
-   * it without the log, unless `apply` takes the time, and does not say that this reply is `timeless`. `timeMs` is the
-   * application's time (docs/clocks.md), the same on every replica: it never goes back, and counts from nowhere in
-   * particular.
+   * Applies one request, without modifying `state` or `request`. Answer an invalid request with an error reply, because
+   * throwing stops the node.
+   *
+   * For a read, return the same `state` object, so that the leader can answer without the log. If `apply` takes
+   * `timeMs`, also mark that reply `timeless`.
+   *
+   * `timeMs` is the application's time (docs/clocks.md). It is the same on every replica, never decreases, and has an
+   * arbitrary origin.
    */
   apply(state: A, request: Uint8Array, timeMs: number): Applied<A>;
   /**
-   * A faster way through operations that came together, such as on a draft of a map (`withMutations`): applies the
-   * first ones, as many as it likes, and gives what `apply` would, one after the other. The rest go to `apply`. Only
-   * host code calls it, and is judged by `apply`: where it differs or throws, the protocol goes on in the host's place.
+   * Optional fast path, for example on a draft of a map (`withMutations`). Applies any prefix of `requests`, with the
+   * same result as repeated calls of `apply`. The rest go to `apply`. Only host code calls it, and the judge checks it
+   * against `apply`. If it differs or throws, the protocol takes over from the host.
    */
   applyMany?(state: A, requests: readonly Uint8Array[], timeMs: number): AppliedMany<A>;
   /**
-   * A piece of the state as bytes, for a replica that lags: the first one where `after` is null, else the one that
-   * follows the piece whose `next` was `after`. A function of its arguments, of about `bytesMax` bytes, however large
-   * the state is; costs what the piece costs. `undefined` where no piece has such a `next`. An application whose state
-   * is small uses `wholeState`.
+   * Serializes about `bytesMax` bytes of the state for a lagging replica. `after` is null for the first piece, and
+   * otherwise the previous piece's `next`. Returns `undefined` for an invalid cursor. It must be deterministic, and its
+   * cost must depend only on the size of the piece. For a small state, use `wholeState`.
    */
   piece(state: A, after: Uint8Array | null, bytesMax: number): Piece | undefined;
   /**
-   * The state with a piece taken in. The pieces of a state, taken in order into `initial`, give that state. `Left` says
-   * why the bytes are no piece.
+   * Adds a piece to `state`. Joining all pieces in order, starting from `initial`, rebuilds the original state. Returns
+   * `Left` with the reason if the piece is invalid.
    */
   join(state: A, bytes: Uint8Array): E.Either<string, A>;
   /** How much the state holds, for `status` and the dashboard. It is called several times a second. */
   sizeOf?(state: A): { readonly value: number; readonly unit: string };
-  /** What clients ask in a simulation, one as often as the other. Where there are none, it cannot be simulated. */
+  /** Requests that simulated clients choose from, with equal probability. Required for simulation. */
   readonly requests?: readonly (string | Uint8Array)[];
 }
 
-/** A piece of a state, and where the next one begins: null after the last. The caller's own. */
+/** A piece of a state, and the cursor of the next piece (null after the last). The caller owns both buffers. */
 export interface Piece {
   readonly bytes: Uint8Array;
   readonly next: Uint8Array | null;
 }
 
 /**
- * `piece` and `join` of an application whose state fits into one message: it goes in one piece. `snapshot` gives equal
- * bytes for equal states; `restore` is its inverse.
+ * Builds `piece` and `join` for a state that fits into one message. `snapshot` must return equal bytes for equal
+ * states, and `restore` is its inverse.
  */
 export const wholeState = <A>(
   snapshot: (state: A) => Uint8Array,
@@ -67,7 +68,7 @@ export const wholeState = <A>(
   join: (_, bytes) => restore(bytes),
 });
 
-/** What `apply` gives: the next state and the reply to the client. */
+/** The result of `apply`: the next state and the reply to the client. */
 export interface Applied<A> {
   readonly state: A;
   readonly reply: Uint8Array;
@@ -75,7 +76,7 @@ export interface Applied<A> {
   readonly timeless?: boolean;
 }
 
-/** What `applyMany` gives: the state after so many operations as there are replies. */
+/** The result of `applyMany`: the state after the first `replies.length` operations, and their replies. */
 export interface AppliedMany<A> {
   readonly state: A;
   readonly replies: readonly Uint8Array[];
@@ -102,7 +103,7 @@ export interface QuotaAccess<A> {
   set(state: A, limitBytes: number): A;
 }
 
-/** What the leader's node logs for a user's service (README.md, "Services"). */
+/** A command that the leader's node appends to the log for a user's service (README.md, "Services"). */
 export interface ServiceCommand {
   readonly command: 'switch' | 'fail' | 'allow';
   readonly values: readonly number[];

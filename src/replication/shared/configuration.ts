@@ -4,10 +4,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { AnyApplication } from './application.js';
 import type { Sizes } from './sizes.js';
 
-/**
- * Bytes of the largest message that a replica makes on purpose; the transport puts larger ones together, but they get
- * lost more easily.
- */
+/** Caps the message size parameters. The transport can reassemble larger messages, but loses them more often. */
 const messageBytes = 16 * 1024 * 1024;
 
 /** The parameters that the library reads. An engine's table includes them. */
@@ -62,13 +59,13 @@ export type ServiceParameters = ParametersIn<typeof serviceParameterTable>;
 /** The defaults, which docs/configuration.md explains. */
 export const defaultServiceParameters: ServiceParameters = defaultsIn(serviceParameterTable);
 
-/** What bounds sessions: parameters that the log can change. */
+/** The session limits: the parameters that can be changed through the log. */
 export const limitNames = ['sessionsMax', 'sessionIdleMs', 'sessionShare', 'replyBytesMax'] as const;
 
 /** A value for each of `limitNames`. */
 export type Limits = Pick<ServiceParameters, (typeof limitNames)[number]>;
 
-/** Those with which a cluster begins. */
+/** The session limits at bootstrap. */
 export const firstLimits = ({ sessionsMax, sessionIdleMs, sessionShare, replyBytesMax }: Limits): Limits => ({
   sessionsMax,
   sessionIdleMs,
@@ -76,16 +73,16 @@ export const firstLimits = ({ sessionsMax, sessionIdleMs, sessionShare, replyByt
   replyBytesMax,
 });
 
-/** The cluster as its file describes it. Who its members are later, the log says. */
+/** The static cluster configuration. Later membership changes are recorded in the log. */
 export interface Configuration<P extends ServiceParameters = ServiceParameters> {
-  /** Those with which it begins. */
+  /** The founding members. */
   readonly replicas: readonly EndPoint[];
-  /** Others that may have become members since, as far as the file knows. */
+  /** Further configured nodes, which may have become members since bootstrap. */
   readonly joined?: readonly EndPoint[];
-  /** From where members are added and removed. */
+  /** The addresses that may send admin commands, such as membership changes. */
   readonly administrators?: readonly EndPoint[];
   readonly app: AnyApplication;
   readonly parameters: P;
-  /** Of the host code; its own unless given. */
+  /** Overrides of the host code's `defaultSizes`. */
   readonly sizes?: Partial<Sizes>;
 }

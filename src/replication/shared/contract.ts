@@ -1,6 +1,6 @@
 /**
- * What an application promises (`Application`), seen to at the cost of each request: replicas cannot agree on what
- * changes behind their backs. Host, protocol and spec have an application of their own each, held to it the same way.
+ * Enforces the `Application` contract on every request, because an impure application makes replicas diverge. Host,
+ * protocol and spec each have their own instance of the application, with the same checks.
  */
 import { StopNode } from '../../host/host.js';
 import { BytePool } from '../../network/codec/byte-pool.js';
@@ -12,7 +12,7 @@ import { E } from '../../spec/prelude.js';
 import type { AnyApplication, Application, AppliedMany } from './application.js';
 import { managedVersion } from './requests.js';
 
-/** The application broke its contract; the message says how. An understudy would run it too. */
+/** The application broke its contract. The node stops, because the understudy would run the same code. */
 export class BrokenContract extends StopNode {
   override readonly name = 'BrokenContract';
 }
@@ -23,7 +23,7 @@ const settle = (before: unknown, after: unknown): void => {
   if (mistake !== undefined) throw new TypeError(mistake);
 };
 
-/** What `applyMany` gave, in bytes of its own; whether it is right is for the judge to say. */
+/** Validates the shape of `applyMany`'s result and copies the replies. The judge checks their content. */
 const manyIn = (applied: AppliedMany<unknown> | undefined, pool: BytePool): AppliedMany<unknown> => {
   if (!Array.isArray(applied?.replies) || !applied.replies.every((reply) => reply instanceof Uint8Array))
     throw new TypeError('applyMany did not return a state and an array of Uint8Array replies');
@@ -66,7 +66,7 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
           timeless: applied.timeless ?? application.apply.length <= 2,
         };
       } catch (error) {
-        // It may be the doing of `applyMany`, which only hosts run. If not, the understudy meets it too, and stops.
+        // The cause may be `applyMany`, which only hosts run. If not, the understudy hits the same error and stops.
         throw hasAppliedMany && error instanceof ImpureStep ? new Error(error.message) : error;
       }
     },

@@ -24,7 +24,7 @@ export const measuredVersion = 3;
 /** The bytes that a `Measurement` adds to an encoded batch. */
 export const measurementBytes = 12;
 
-/** What a replica can state when its clock reads `nowMs`. It has measured nothing across a reboot. */
+/** The time since `seen`, when the replica's clock reads `nowMs`. Across a reboot, the measurement is 0. */
 export const measuredSince = (seen: SeenBatch | undefined, nowMs: number, concurrent = false): Measurement => {
   if (seen === undefined || seen.stamp === 0) return { after: 0, elapsedMs: 0, concurrent };
   const elapsedMs = nowMs - seen.atMs;

@@ -29,7 +29,7 @@ export const serviceWireName = 'ironrsm';
 /** Why a replica will not execute a request (README.md, "Messages"). */
 export type Refusal = 'REQUEST_TOO_LARGE' | 'SEQNO_REUSED' | 'TOO_LATE' | 'REPLY_GONE';
 
-/** Where a piece of a replica's state begins (README.md, "The state on the wire"). */
+/** The start position of a piece in a state transfer (README.md, "The state on the wire"). */
 export type Cursor =
   | { readonly tag: 'sessions'; readonly offset: number }
   | { readonly tag: 'app'; readonly after: Uint8Array | null };
@@ -100,7 +100,7 @@ export type ServiceMessage =
       readonly truncationPoint: number;
       readonly sessions: number;
       readonly belongs: boolean;
-      /** Those of the view's configuration, by index. */
+      /** The members of the view's configuration, by index. */
       readonly members: readonly Awaited[];
       readonly awaited: Awaited | null;
       readonly limits: Limits;
@@ -124,7 +124,7 @@ export type TransferMessage = Message<'catchUpRequest' | 'catchUpSupply' | 'stat
 /** The messages that can become a request in the log. */
 export type AdmittedMessage = Message<'open' | 'request' | 'close' | 'change' | 'join' | 'upgrade'>;
 
-/** Fills a wire position that an engine does not need. Nobody sends it, and replicas ignore it. */
+/** Fills a wire position that an engine does not need. It is never sent, and replicas ignore it. */
 export interface Unused {
   readonly tag: `unused${number}`;
 }

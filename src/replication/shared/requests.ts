@@ -1,7 +1,4 @@
-/**
- * Requests as batches hold them, the sessions that execute them as a state transfer carries them, and their digests
- * (README.md, "Terms").
- */
+/** The encodings and digests of requests, batches and transferred sessions (README.md, "Terms"). */
 import { hash } from 'node:crypto';
 import { BytePool } from '../../network/codec/byte-pool.js';
 import type { Codec } from '../../network/codec/codec.js';
@@ -14,24 +11,24 @@ import type { ServiceCommand } from './application.js';
 import { type Limits, serviceParameterTable } from './configuration.js';
 import { type Measurement, measurementBytes } from './measured-time.js';
 
-/** A client asks for a session, which will answer to `token` alone. */
+/** Opens a session. Its requests must carry `token`. */
 export interface OpenRequest {
   readonly tag: 'open';
   readonly client: EndPoint;
   readonly token: number;
   readonly ordered: boolean;
-  /** The key of who asks; empty where there are no keys. */
+  /** The client's public key, or empty if the cluster has no keys. */
   readonly opener: string;
 }
 
-/** A request of a session, which came with its token. `client` is where the answer goes. */
+/** A session's request, whose token was verified on admission. The reply goes to `client`. */
 export interface ExecuteRequest {
   readonly tag: 'execute';
   readonly client: EndPoint;
   readonly session: number;
   readonly seqno: number;
   readonly floor: number;
-  /** It is executed only before this time of the log. */
+  /** The request executes only while the log's time is below this deadline. */
   readonly until: number;
   readonly value: Uint8Array;
 }
@@ -44,35 +41,32 @@ export interface CloseRequest {
 }
 
 /**
- * A replica that came back without its memory, or is new, asks to be let in: from the next operation on, `life` stands
- * in the place of `member`. It says in which configuration it asks, and has no effect in any other.
+ * Makes a replica that is new or lost its state a voting member: from the next operation on, the incarnation `life`
+ * holds the index `member`. It has no effect unless `configuration` is the current one.
  */
 export interface ReplaceRequest {
   readonly tag: 'replace';
   readonly configuration: number;
-  /** The replica's index; as many as there are members: that of the one that is awaited. */
+  /** The replica's index. The awaited replica uses the current number of members. */
   readonly member: number;
   readonly life: number;
 }
 
-/** Somebody who is to become a member. */
+/** A replica that is being added and does not vote yet. */
 export interface Awaited {
   readonly address: EndPoint;
-  /** Its public key; empty where the cluster has no keys, or its file names it. */
+  /** Its public key. Empty if the cluster has no keys, or if the cluster configuration lists the key. */
   readonly key: string;
 }
 
-/**
- * An administrator's order: who is to become a member, who is none, and what bounds sessions from the next operation
- * on.
- */
+/** An admin command that adds a replica, removes one, or sets the session limits, from the next operation on. */
 export interface ChangeRequest {
   readonly tag: 'change';
   /** As in `ReplaceRequest`. */
   readonly configuration: number;
   readonly add: Awaited | null;
   readonly remove: EndPoint | null;
-  /** Null: as before. */
+  /** Null keeps the current limits. */
   readonly limits: Limits | null;
 }
 
@@ -96,47 +90,47 @@ export interface TickRequest {
   readonly opn: number;
 }
 
-/** What clients ask for. */
+/** A request that a client sends. */
 export type ClientRequest = OpenRequest | ExecuteRequest | CloseRequest;
 
-/** What ends a configuration. */
+/** A request that starts a new configuration. */
 export type MembersRequest = ReplaceRequest | ChangeRequest;
 
-/** What a batch is made of. */
+/** An entry of a batch. */
 export type Request = ClientRequest | MembersRequest | UpgradeRequest | TickRequest;
 
-/** Whether a request is about who belongs to the cluster. No client asks for it. */
+/** Whether a request changes the configuration. Clients do not send these. */
 export const isOfMembers = (r: Request): r is MembersRequest => r.tag === 'replace' || r.tag === 'change';
 
 /** Whether a client sent the request, and so waits for an answer. */
 export const isOfClient = (r: Request): r is ClientRequest =>
   r.tag === 'execute' || r.tag === 'open' || r.tag === 'close';
 
-/** A replica that counts. */
+/** A voting member. */
 export interface Member extends Awaited {
-  /** 0: that with which the cluster began. */
+  /** Its incarnation ID; 0 for an incarnation that bootstrapped the cluster. */
   readonly life: number;
 }
 
 /** A replica that was removed. */
 export interface Former {
   readonly address: EndPoint;
-  /** The one that counted there; null where none ever did. */
+  /** Its incarnation ID when it was removed, or null if it was only awaited. */
   readonly life: number | null;
 }
 
-/** Who belongs to the cluster, and with which limits, from the operation `since` on (README.md, "Configurations"). */
+/** The members and session limits from the operation `since` on (README.md, "Configurations"). */
 export interface Membership {
   /** Counted from 1. */
   readonly configuration: number;
   readonly since: number;
   /** By index. Never empty. */
   readonly members: readonly Member[];
-  /** Follows the log, and counts once it has caught up. */
+  /** The replica that is being added. It follows the log, and votes once it has caught up. */
   readonly awaited: Awaited | null;
-  /** The last that were removed, the oldest first: they may lack the news. */
+  /** Recently removed replicas, oldest first. They may not have learned of their removal yet. */
   readonly former: readonly Former[];
-  /** What bounds sessions. */
+  /** The session limits. */
   readonly limits: Limits;
   /** The active protocol version. Absent at version 1, so that those states keep the form that older builds have. */
   readonly version?: number;
@@ -159,10 +153,10 @@ export const versionOf = ({ version }: Pick<Membership, 'version'>): number => v
 /** From version 2 on, the application's time skips a longer gap before a batch that has no measurement. */
 export const batchGapMsMax = 60_000;
 
-/** Between two ticks of a leader whose application waits for some time to come. */
+/** The interval between a leader's ticks while its application depends on time passing. */
 export const tickPeriodMs = 1000;
 
-/** After so long without a batch a follower asks for a tick itself, and so comes to suspect a dead leader. */
+/** After this long without a batch, a follower requests a tick itself, which lets it detect a dead leader. */
 export const tickSilenceMsMax = 3 * tickPeriodMs;
 
 /** The time that the application sees. */
@@ -182,10 +176,10 @@ export const upgradeSchema: Schema<UpgradeRequest> = <S>(S: IronSchemable<S>) =>
   return S.extended?.<UpgradeRequest>(earlier, S.struct({ ...upgradeFields(S), ...command }), 'command') ?? earlier;
 };
 
-/** Replicas of one cluster: their indices are below. */
+/** The maximum number of members in a cluster. */
 export const replicasMax = 256;
 
-/** Removed replicas that are remembered. */
+/** The maximum length of `Membership.former`. */
 export const formerMax = 16;
 
 /** Upper bounds of the wire form; a cluster's parameters set lower ones. */
@@ -201,22 +195,22 @@ export const wireMax = {
   done: 1 << 26,
 } as const;
 
-/** UTF-16 units of an opener, or of a member's key: a public key is written in 44. */
+/** The maximum length of an opener or a member's key, in UTF-16 units. A base64 public key has 44. */
 export const openerMax = 64;
 
-/** Ballots of one configuration: so many seqnos. */
+/** The number of ballot seqnos reserved for each configuration. */
 export const ballotSpan = 2 ** 32;
 
-/** The last configuration: its ballots end with the safe integers. */
+/** The highest configuration number whose ballots are all safe integers. */
 export const configurationsMax = 2 ** 21;
 
-/** Ids of sessions lie below: a session's keys stay within the safe integers. */
+/** Exclusive upper bound of session IDs, which keeps request keys within the safe integers. */
 export const sessionIdsMax = 2 ** 40;
 
-/** What `value`s are, in requests and replies. */
+/** The schema of the `value` field in requests and replies. */
 export const replyFields = <S>(S: IronSchemable<S>) => ({ value: S.bytes(wireMax.valueBytes) });
 
-/** What is decided at one operation number. */
+/** The value decided for one log position. */
 export interface Batch {
   /** The log's time when it was proposed. */
   readonly stamp: number;
@@ -225,10 +219,10 @@ export interface Batch {
   readonly requests: readonly Request[];
 }
 
-/** Who is awaited, in messages and in the log. */
+/** The schema fields of `Awaited`, in messages and in the log. */
 export const awaitedFields = <S>(S: IronSchemable<S>) => ({ address: S.endPoint, key: S.text(openerMax) });
 
-/** Limits, in messages and in the log: what no cluster could work with does not decode. */
+/** The schema of `Limits`, in messages and in the log. Unusable values fail to decode. */
 export const limitsOf = <S>(S: IronSchemable<S>) => {
   const upTo = (name: keyof Limits, least: number) => S.int(least, serviceParameterTable[name][2]);
   return S.struct<Limits>({
@@ -291,7 +285,7 @@ const measurementEnd = stampEnd + measurementBytes;
 
 const batchPool = new BytePool();
 
-/** Big-endian. A number that is rounded on the way lies beyond `natMax`, and stays there. */
+/** Reads a big-endian number. Rounding affects only values above `natMax`, and leaves them above it. */
 const numberIn = (bytes: Uint8Array, from: number, end: number): number => {
   let value = 0;
   for (let i = from; i < end; i++) value = value * 256 + (bytes[i] as number);
@@ -306,7 +300,7 @@ const putNumber = (bytes: Uint8Array, from: number, end: number, value: number):
 const stampIn = (bytes: Uint8Array): number =>
   bytes.length < stampEnd || (bytes[0] as number) > batchKinds.concurrent ? Infinity : numberIn(bytes, 1, stampEnd);
 
-/** The stamp of a batch; 0 in bytes that are none. */
+/** The stamp of an encoded batch, or 0 if the bytes have no valid stamp. */
 export const stampOf = (batch: Uint8Array): number => {
   const stamp = stampIn(batch);
   return stamp <= natMax ? stamp : 0;
@@ -363,7 +357,7 @@ export interface DoneRecord {
   readonly reply: Uint8Array | null;
 }
 
-/** A session that gave room to another, and the highest seqno that it executed. */
+/** An evicted session, and the highest seqno that it executed. */
 export interface EndedRecord {
   readonly session: number;
   readonly high: number;
@@ -371,7 +365,7 @@ export interface EndedRecord {
 
 /** The sessions of a state as a transfer carries them. */
 export interface SessionsRecord {
-  /** The log's. */
+  /** The log's time. */
   readonly time: number;
   readonly uses: number;
   readonly nextSession: number;
@@ -385,7 +379,7 @@ export interface SessionsRecord {
   readonly membership: Membership;
 }
 
-/** The sessions of a state on its way. */
+/** The schema of the sessions in a state transfer. */
 export const sessionsSchema: Schema<SessionsRecord> = schema((S) =>
   S.struct<SessionsRecord>({
     time: S.nat,
@@ -467,11 +461,11 @@ export const digestBytes = 16;
 const digestPool = new BytePool();
 
 /**
- * The digest by which votes name a batch and pieces of a state are checked: 16 bytes of SHA-256, the caller's own.
- * Nobody is known to find two inputs with one digest.
+ * The first 16 bytes of SHA-256, which the caller owns. It identifies a batch in votes, and is the checksum of a piece
+ * in a state transfer. The protocols assume that it has no collisions.
  */
 export const digestOf = (bytes: Uint8Array): Uint8Array => {
-  // As text: a Buffer of its own costs twice as much as the hash of a small batch.
+  // Hash to a string: allocating a Buffer costs twice as much as hashing a small batch.
   const text = hash('sha256', bytes, 'binary');
   const digest = digestPool.take(digestBytes);
   for (let i = 0; i < digestBytes; i++) digest[i] = text.charCodeAt(i);
@@ -487,7 +481,9 @@ const halves = new Int32Array(2);
  */
 const mixedBytesMax = 256;
 
-/** Two bytes in a round, for half as many of the loop's own checks. States hold the results: they must not change. */
+/**
+ * Mixes two bytes per iteration, to halve the loop overhead. Stored states hold the results, so they must not change.
+ */
 const mixPairs = (value: Uint8Array, start: number, end: number): void => {
   let a = halves[0] as number;
   let b = halves[1] as number;
@@ -502,8 +498,8 @@ const mixPairs = (value: Uint8Array, start: number, end: number): void => {
 };
 
 /**
- * The digest of a request's value, a safe integer: it tells a retry from a seqno that was used twice, which only a
- * client with a bug does. 53 bits mixed as in MurmurHash3; not made to withstand an adversary.
+ * A 53-bit digest of a request's value, mixed as in MurmurHash3. It distinguishes a retry from a faulty client's reuse
+ * of a seqno. It is not cryptographic.
  */
 export const requestDigest = (value: Uint8Array): number => {
   const { length } = value;
@@ -523,16 +519,15 @@ export const requestDigest = (value: Uint8Array): number => {
   return (b & 0x1f_ffff) * 0x1_0000_0000 + (a >>> 0);
 };
 
-/** What a part costs in `joined` besides its own bytes. */
+/** The size of each part's length prefix in `joined`. */
 export const partHeaderBytes = 4;
 
-// Replies live until their session's floor passes them, and digests as long as votes: neither should keep blocks of the
-// other alive.
+// Separate from `digestPool`: replies and digests have different lifetimes, and would keep each other's blocks alive.
 const joinedPool = new BytePool();
 
 /**
- * Several byte strings as one, the caller's own: the operations that a request's value holds, and their replies. Each
- * is its length in four bytes, big-endian, and its bytes.
+ * Concatenates the operations of a request, or their replies, into bytes that the caller owns. Each part is prefixed
+ * with its length in four big-endian bytes.
  */
 export const joined = (parts: readonly Uint8Array[]): Uint8Array => {
   let length = 0;
@@ -554,10 +549,10 @@ export const joined = (parts: readonly Uint8Array[]): Uint8Array => {
   return bytes;
 };
 
-/** What `joined` joined, as views of `bytes`; none where `bytes` are nothing that it made. */
+/** The inverse of `joined`. Returns views of `bytes`, or an empty list if they are malformed. */
 export const parted = (bytes: Uint8Array): readonly Uint8Array[] => {
   const parts: Uint8Array[] = [];
-  // Asked for once: `subarray` for each part costs twice as much.
+  // Read these once: calling `subarray` for each part costs twice as much.
   const { buffer, byteOffset } = bytes;
   let at = 0;
   while (at + partHeaderBytes <= bytes.length) {
@@ -565,7 +560,7 @@ export const parted = (bytes: Uint8Array): readonly Uint8Array[] => {
     const end = at + partHeaderBytes + high + ((bytes[at + 2] as number) << 8) + (bytes[at + 3] as number);
     if (end > bytes.length) return [];
     const part = new Uint8Array(buffer, byteOffset + at + partHeaderBytes, end - at - partHeaderBytes);
-    // Nearly always so. An array that grows from nothing takes room for seventeen.
+    // The common case. Pushing to an empty array would allocate 17 slots.
     if (at === 0 && end === bytes.length) return [part];
     parts.push(part);
     at = end;

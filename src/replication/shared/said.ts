@@ -1,12 +1,12 @@
 /**
- * What clients say in stories: `open`, `SESSION.SEQNO set KEY VALUE` and `SESSION.SEQNO get KEY` of the key-value
- * store, and `read NUMBER KEY`, which does not go through the log.
+ * Parses client messages in scenarios: `open`, `SESSION.SEQNO set KEY VALUE`, `SESSION.SEQNO get KEY`, and
+ * `read NUMBER KEY`, which bypasses the log.
  */
 import { encodeCommand } from './applications/kv-commands.js';
 import type { ServiceMessage } from './messages.js';
 import { joined } from './requests.js';
 
-/** All clients of a story have it: it only keeps strangers away. */
+/** All clients of a scenario share it, since a token only keeps out unauthorized senders. */
 const token = 7;
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -16,7 +16,7 @@ const get = (key: string): Uint8Array => joined([encodeCommand({ tag: 'get', key
 const set = (key: string, value: string): Uint8Array =>
   joined([encodeCommand({ tag: 'set', key: bytes(key), value: bytes(value), when: 'always' })]).slice();
 
-/** The message of these words; `undefined` where they are none. */
+/** Parses the text of a scenario's message. Returns `undefined` if it is not recognized. */
 export const said = (words: string): ServiceMessage | undefined => {
   if (words === 'open') return { tag: 'open', token, ordered: false, opener: '' };
   const [, number, name = ''] = /^read (\d+) (\w+)$/.exec(words) ?? [];

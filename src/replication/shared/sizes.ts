@@ -1,21 +1,21 @@
 /**
- * From which sizes on a replica's host code does the same in another way. Nobody else can tell, so that no operator has
- * a say in them; a simulation draws them small, so that a short run takes every way.
+ * Internal thresholds at which host code switches between equivalent code paths. Operators cannot set them. Simulations
+ * choose small values, so that a short run covers every path.
  */
 
-/** What a replica has unless told otherwise. */
+/** The default thresholds of the host code. */
 export const defaultSizes = {
-  /** Bytes of somebody else's buffer that a byte string of a message may keep alive. */
+  /** The unrelated bytes of a shared buffer that a retained byte string may keep alive. */
   wasteBytesMax: 16_384,
-  /** Places of a queue that may lie unused before its array is made short again. */
+  /** The unused slots that a queue may have before it is compacted. */
   queueUnusedMax: 1024,
-  /** Comparisons with other replicas that are remembered: they are not at the same operation at the same time. */
+  /** The number of log positions whose state digests are kept, since replicas reach them at different times. */
   comparisonsMax: 64,
-  /** Entries of the state that a digest takes in with one batch. */
+  /** The number of state entries that are hashed per executed batch. */
   digestEntriesMax: 64,
-  /** Bytes of a batch from which on a follower lets its vote leave before it executes. */
+  /** From this batch size on, a follower sends its vote before it executes. */
   longBatchBytes: 1024,
-  /** Rounds of actions in one step, before packets are looked at again. */
+  /** The maximum rounds of actions in one step, before the host reads packets again. */
   roundsMax: 64,
 } as const;
 

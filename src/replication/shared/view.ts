@@ -1,4 +1,4 @@
-/** Views: how a replica tells clients who leads. IronRSM's ballots are its views. */
+/** Views identify the leader to clients. IronRSM's ballots are its views. */
 import type { IronSchemable } from '../../network/codec/schema.js';
 import { Ord } from '../../spec/prelude.js';
 import { ballotSpan, replicasMax } from './requests.js';
@@ -22,7 +22,7 @@ export const ballotOrd: Ord.Ord<Ballot> = Ord.fromCompare((a, b) => {
 /** The configuration to which a ballot belongs. */
 export const configurationOf = ({ seqno }: Ballot): number => 1 + Math.floor(seqno / ballotSpan);
 
-/** Where the ballots of a configuration begin. No replica proposes in this one. */
+/** The lowest ballot of a configuration. No replica proposes in it. */
 export const firstBallotOf = (configuration: number): Ballot => ({
   seqno: (configuration - 1) * ballotSpan,
   proposer: 0,

@@ -24,7 +24,7 @@ export interface LoadRequests {
 
 const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(6, '0')}`);
 
-/** Stores what will be read. Throws where that fails. */
+/** Writes the keys that the benchmark will read. Throws on failure. */
 export const preload = async (options: rsm.ClientOptions, valueBytes: number, keys: number): Promise<void> => {
   const client = await rsm.RsmClient.open(options);
   if (E.isLeft(client)) throw new Error(client.left);
@@ -34,7 +34,7 @@ export const preload = async (options: rsm.ClientOptions, valueBytes: number, ke
   await client.right.close();
 };
 
-/** Whether a reply is accepted by `judge`; of replies with equal bytes, which come in long runs, it is asked once. */
+/** Caches the last reply that `judge` accepted, because identical replies come in long runs. */
 const remembering = (judge: (reply: Uint8Array) => boolean): LoadRequests['accept'] => {
   let accepted: Uint8Array | undefined;
   return (reply) => {
@@ -59,7 +59,7 @@ const ending =
   (outcome: rsm.Outcome): boolean =>
     outcome.tag === 'reply' && accept(outcome.value);
 
-/** The store keeps its keys in no order that a client knows: a scan names them, and reads all at one moment. */
+/** The store has no key order, so a scan lists its keys and reads them in one transaction. */
 const scanOf = (first: number, count: number, valueBytes: number): Operation<rsm.Asked, rsm.Outcome> => {
   const commands = Array.from({ length: count }, (_, i) => ({ tag: 'get', key: keyOf(first + i) }) as const);
   const accept = ending((reply) => {

@@ -25,7 +25,7 @@ const failureExitCodes: FailureExitCodes = {
 
 const integerOf = (word = ''): number => {
   const number = Number(word);
-  // There is one zero on the wire.
+  // The wire format has no negative zero.
   if (/^[+-]?[0-9]+$/.test(word) && Number.isSafeInteger(number)) return number === 0 ? 0 : number;
   throw new UsageError(`"${word}" is not an integer from ${Number.MIN_SAFE_INTEGER} to ${Number.MAX_SAFE_INTEGER}.`);
 };

@@ -1,7 +1,4 @@
-/**
- * Clients of IronRSM that come and go, and ask for what the ways through a replica differ in: writes, reads without the
- * log, and several commands at one moment.
- */
+/** Short-lived clients that cover a replica's main paths: writes, reads that bypass the log, and transactions. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CallId } from '../../checks/linearizability/index.js';
@@ -15,12 +12,12 @@ import type { KvKeyCommand, KvKeyReply } from '../shared/applications/kv.js';
 import { ReplicatedKvLoad } from './kv-load.js';
 
 const clients = 4;
-/** Lanes of a client: requests under way at once, which leave together. */
+/** The concurrent requests of each client. */
 const lanes = 3;
-/** So many times each lane of a client asks before the client goes, and another one comes. */
+/** The requests per lane before a client is replaced by a new one. */
 const rounds = 20;
 const counters = 16;
-/** Users think: a load that leaves no time for anything else makes views end, and nothing else. */
+/** Without think time, the load would saturate the replicas and cause only view changes. */
 const thinkMs = 2;
 
 const counterOf = (n: number): string => `count-${n % counters}`;
@@ -28,7 +25,7 @@ const counterOf = (n: number): string => `count-${n % counters}`;
 const incrementOf = (key: string): KvKeyCommand => ({ tag: 'increment', key: bytesOf(key), by: 1 });
 const getOf = (key: string): KvKeyCommand => ({ tag: 'get', key: bytesOf(key) });
 
-/** What is asked as the `n`th request. Most read, since confirmations of leaders are for them alone. */
+/** The commands of the `n`th request. Half of the requests only read, to exercise leadership confirmation. */
 const commandsOf = (n: number): readonly KvKeyCommand[] => {
   const key = counterOf(n * 5);
   if (n % 4 === 0) return [incrementOf(key)];
@@ -56,11 +53,11 @@ export class RsmLoad extends ReplicatedKvLoad {
     }
   }
 
-  /** To the model each command is a request of its own, which all are under way together. */
+  /** The model sees the commands of a transaction as separate, concurrent calls. */
   async #ask(store: rsm.KvClient, name: string, commands: readonly KvKeyCommand[]): Promise<void> {
     const ids = commands.map((command, i) => this.history.call(`${name}.${i}`, callOf(command)));
     const answer = await store.all(commands, { timeoutMs });
-    // What was certainly not executed counts as unknown too: that a contradiction cannot come from.
+    // A request that certainly did not execute also counts as unknown, which cannot cause a false alarm.
     if (E.isLeft(answer) && !('known' in answer.left)) throw new Error(answer.left.message);
     for (const [i, { tag, key }] of commands.entries()) {
       this.#ended(ids[i] as CallId, E.isRight(answer) ? answer.right[i] : undefined);

@@ -1,10 +1,10 @@
-/** What an engine adds to the command line. Loads are imported when they start, so that `client` stays quick. */
+/** An engine's additions to the command line. Loads are imported on demand, so that `client` starts quickly. */
 import type { BenchTool } from '../../system/tools/bench.js';
 import type { SystemTools } from '../../system/tools/tools.js';
 import { defaultServiceParameters } from '../shared/configuration.js';
 import { operations, store } from './client.js';
 
-/** What `serviceTools` needs to know of an engine. */
+/** Describes an engine to `serviceTools`. */
 export interface EngineTools extends Pick<BenchTool, 'judge'> {
   /** Its name in `ironkeel bench compare`. */
   readonly label: string;

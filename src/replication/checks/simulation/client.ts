@@ -1,6 +1,5 @@
 /**
- * A client machine of IronRSM under simulation: one end point, several sessions, each with the core that programs use
- * and several users.
+ * A simulated client machine: one endpoint with several sessions. Each runs the real `ClientCore` for several users.
  */
 import type { Random } from '../../../checks/simulator/random.js';
 import { SimulatedUsers, type UserHabits, type UsersParts } from '../../../checks/simulator/simulated-users.js';
@@ -23,23 +22,23 @@ export interface SessionHabits extends UserHabits {
   readonly readsBypassLog?: boolean;
 }
 
-/** What all machines of a run share. */
+/** The settings that all machines of a run share. */
 export interface MachineParts {
   readonly replicas: readonly EndPoint[];
-  /** The nodes that the cluster's file names behind these, asked for when a client begins. */
+  /** The configured nodes beyond the founding members. Called when a client starts. */
   readonly joined?: () => readonly EndPoint[];
   readonly app: AnyApplication;
   readonly nextValue: (random: Random) => Uint8Array;
-  /** The cluster's. */
+  /** The cluster's limit. */
   readonly requestBytesMax: number;
   readonly history: RsmClientHistory;
-  /** How often clients ask who the members are; without it, only where they must. */
+  /** How often clients refresh the member list. By default, they do so only when needed. */
   readonly membersMs?: number;
 }
 
 /**
- * How often an operation is asked as one that reads. Most that read are, and some that do not. What those of a module
- * do is not tried here: it may break its contract.
+ * The probability that an operation is sent as a read: high for reads, and low for writes. A user's application is not
+ * called to find out, because it might break its contract here.
  */
 const readShareOf = (app: AnyApplication, operation: Uint8Array, readsBypassLog = false): number => {
   if (app.requests !== undefined) return 0.5;
@@ -61,7 +60,7 @@ export const usersOf = (
       before?.close();
       const drawn = {
         random: () => random.next(),
-        // Even, which the tokens of a stranger's requests are not.
+        // Always even, because unauthorized senders use odd tokens.
         token: () => 2 * random.int(0, Math.floor(natMax / 2)),
       };
       const replicas = [...parts.replicas, ...(parts.joined?.() ?? [])];

@@ -1,4 +1,4 @@
-/** What a seed draws of a cluster: its parameters, and what its clients ask. */
+/** Generates a simulated cluster's parameters and its clients' requests from the seed. */
 import type { Random } from '../../../checks/simulator/random.js';
 import { encodeCommand, type KvCommand, type KvKeyCommand } from '../../shared/applications/kv-commands.js';
 import { defaultServiceParameters, type Limits, type ServiceParameters } from '../../shared/configuration.js';
@@ -25,10 +25,7 @@ const drawCase = (random: Random, workload: KvWorkload['workload']): number => {
   return onlyReads.get(random) === true ? 0 : 1;
 };
 
-/**
- * Commands of the key-value application, of at most `requestBytesMax` bytes. The digit says which of several like ones
- * it is.
- */
+/** Generates key-value commands, with values below `requestBytesMax`. A random digit selects the command's variant. */
 export const kvCommands =
   (requestBytesMax: number, { workload, oneKey = false, valueBytes = 1 }: KvWorkload = {}) =>
   (random: Random): Uint8Array => {
@@ -54,7 +51,7 @@ export const kvCommands =
     }
   };
 
-/** Some are over before anything else is asked, some outlast the run. */
+/** Some expire before the next request, and some outlast the run. */
 const ttlsMs = [0, 5, 50, 500, 60_000];
 
 const otherThan = (key: Uint8Array): Uint8Array => (key === keys[0] ? keys[1] : keys[0]) as Uint8Array;
@@ -79,7 +76,7 @@ const reading = (key: Uint8Array, kind: number): KvCommand => {
   }
 };
 
-/** What gives a key a TTL that ends, or changes it. */
+/** A command that sets, keeps or clears a key's TTL. */
 const ending = (key: Uint8Array, value: Uint8Array, kind: number, ttlMs: number): KvCommand => {
   switch (kind) {
     case 0:
@@ -124,7 +121,7 @@ const storing = (key: Uint8Array, value: Uint8Array, kind: number): KvCommand =>
   }
 };
 
-/** The requests that an application of the user's names, one as often as the other. */
+/** Picks uniformly from the requests that a user's application lists. */
 export const requestsOf =
   (requests: readonly (string | Uint8Array)[]) =>
   (random: Random): Uint8Array => {
@@ -132,7 +129,7 @@ export const requestsOf =
     return typeof request === 'string' ? new TextEncoder().encode(request) : new Uint8Array(request);
   };
 
-/** A request to the counter. Two of them are told apart by their bytes, so that a seqno can be used twice. */
+/** A request to the counter. Its random byte makes the reuse of a seqno detectable. */
 export const increment = (random: Random): Uint8Array => Uint8Array.of(random.int(0, 255));
 
 /** Small bounds, so that logs, sessions, windows, replies and pieces of states are full within a short run. */
@@ -160,19 +157,16 @@ export const drawServiceParameters = (random: Random): ServiceParameters => ({
 export const drawSizes = (random: Random): Sizes => ({
   wasteBytesMax: random.pick([0, 100, 16_384]),
   queueUnusedMax: random.pick([0, 2, 1024]),
-  // As few entries at a time as comparisons are remembered, by one draw: known seeds depend on how many there are.
+  // One draw sets both, because saved seeds depend on the number of draws.
   ...random.pick([1, 4, 64].map((size) => ({ comparisonsMax: size, digestEntriesMax: size }))),
-  // Seldom: a replica that is cut short takes many small steps, and large ones are to be judged too.
+  // Low limits are the minority: they make all steps small, and large steps must be checked too.
   ...random.pick([
     ...[1, 4, 64, 64].map((roundsMax) => ({ roundsMax, longBatchBytes: 1024 })),
     { roundsMax: 64, longBatchBytes: 0 },
   ]),
 });
 
-/**
- * Other limits for a cluster that began with `parameters`. There are no fewer sessions than then: its clients are as
- * many as those leave room for.
- */
+/** New session limits. They never allow fewer sessions than `parameters`, which determined the number of clients. */
 export const drawLimits = (random: Random, { sessionsMax, sessionShare }: ServiceParameters): Limits => ({
   sessionsMax: sessionsMax + random.pick([0, 1, 64]),
   sessionIdleMs: random.pick([0, 10, 40]),

@@ -1,4 +1,4 @@
-/** What a campaign of any engine must have reached, or it was vacuous. */
+/** The coverage goals without which a campaign of any engine is vacuous. */
 import type { Tagged } from '../../../refinement/cluster/cluster.js';
 import type { Packet } from '../../../spec/packet.js';
 import type { ServiceReplica } from '../../protocol/state.js';

@@ -1,4 +1,4 @@
-/** What the clients of a simulated cluster asked and were told. */
+/** The history of a simulated cluster's clients. */
 import {
   type Call,
   type CallId,
@@ -22,15 +22,15 @@ import { type AppendedIn, LogOrder, type ProposedIn } from './log-order.js';
 import { dependsOnLog } from './module-application.js';
 import { type Recording, recordingOf } from './recording.js';
 
-/** A request under way. */
+/** A request in flight. */
 export interface Asked {
-  /** How it ended for its client. */
+  /** Records the outcome that the client saw. */
   readonly settled: (outcome: Outcome, nowMs: number) => Ending;
 }
 
 const countRule = 'the counter includes every acknowledged increment, and otherwise only those with unknown outcomes';
 
-/** Records the requests of clients, and those of which nobody sees the replies. */
+/** Records clients' requests and replies, including requests whose sender ignores the reply. */
 export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceReplica> {
   readonly #recording: Recording;
   readonly #guesses = new EffectGuesses();
@@ -60,7 +60,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
     this.#recorder = new HistoryRecorder(() => this.#nowMs * 1e6);
   }
 
-  /** A client is about to ask for `operation`, which it has executed at most once. */
+  /** Records that a client is about to send `operation`, which executes at most once. */
   asked(client: EndPoint, operation: Uint8Array, nowMs: number): Asked {
     const calls = this.#recording.calls(operation);
     if (calls === undefined) throw new Error('a simulated client sent an invalid command');
@@ -72,7 +72,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
         for (const [i, id] of ids.entries()) {
           if (outcome.tag === 'reply' && results !== undefined) this.#returned(id, results[i] as Result);
           else if (outcome.tag === 'reply' || outcome.error.known === 'not executed') this.#failed(id);
-          // Also what was executed, but with an answer that nobody saw.
+          // This includes a request that was executed but whose reply is gone.
           else this.#gaveUp(id);
         }
         if (outcome.tag !== 'reply') return outcome.error.known === 'not executed' ? 'not executed' : 'unknown';
@@ -83,17 +83,14 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
     };
   }
 
-  /**
-   * Somebody who ignores replies is about to send a request with these operations, once or often: each is executed once
-   * or never.
-   */
+  /** Records a request whose sender ignores replies. However often it is sent, each operation executes at most once. */
   mayAsk(client: EndPoint, value: Uint8Array, nowMs: number): void {
     for (const operation of operationsIn(value)) {
       for (const call of this.#recording.calls(operation) ?? []) this.#called(client, call, nowMs);
     }
   }
 
-  /** Whether `operation` is a command, which a client may ask. */
+  /** Whether `operation` is a valid command. */
   isCommand(operation: Uint8Array): boolean {
     return this.#recording.calls(operation) !== undefined;
   }
@@ -102,7 +99,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
     this.#order.handled(change);
   }
 
-  /** A stranger names no token of a session (`strangers`), so that nothing of it is executed. */
+  /** Unauthorized senders never have a session's token (`strangers`), so their requests never execute. */
   strangerSent(): void {}
 
   spoil(): void {
@@ -110,8 +107,8 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
   }
 
   /**
-   * Where all clocks run equally fast, what a client gave up happened before that, or never (README.md, "The log's
-   * clock"). Clocks that jump ahead make requests older, which does no harm.
+   * Checks linearizability. If all clocks run at the same rate, a request takes effect before its client gives up, or
+   * never (README.md, "The log's clock"). A clock that jumps ahead only expires requests sooner.
    */
   judge(evenClocks: boolean): HistoryVerdict {
     const defect = this.#versions?.defect;
@@ -125,7 +122,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
       : verdict;
   }
 
-  /** Whether a counter that stands at `count` is exact, once nothing of the clients is under way. */
+  /** Checks the counter's final value against the history. Call it when no request is in flight. */
   counted(count: number): Check {
     const recorded = this.#recorder.recorded();
     const acknowledgements = recorded.filter(({ outcome }) => outcome === 'ok').map(({ output }) => output);
@@ -137,7 +134,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
     return violated('COUNT_NOT_EXACT', countRule, { count, acknowledged, distinct, unknown });
   }
 
-  /** Each request is a client of its own: sessions have several outstanding, and the outcome of some is never known. */
+  /** Models each request as a separate client, because a session has several in flight, and some never complete. */
   #called(client: EndPoint, call: Call, nowMs: number): CallId {
     this.#nowMs = nowMs;
     const id = this.#recorder.call(`${client}#${++this.#requests}`, call);

@@ -1,6 +1,6 @@
 /**
- * The order in which a simulated cluster executes what its clients ask: that of the log, and for reads without the log
- * the place that their leader had come to. A guess for the check of linearizability, which believes nothing of it.
+ * Derives the order of operations from the log. A read that bypasses the log is placed at its leader's position. The
+ * linearizability checker uses this order only as a hint, and verifies it.
  */
 import type { EffectGuesses, ExecutedAt } from '../../../checks/linearizability/index.js';
 import type { Change } from '../../../refinement/cluster/cluster.js';
@@ -15,7 +15,7 @@ import { operationsIn, readName } from '../../spec.js';
 import type { KeyVersions } from './key-versions.js';
 import type { Recording } from './recording.js';
 
-/** Places of one operation number: the first half is that of the reads before it. */
+/** The slots per log position. The first half is for the reads that precede its batch. */
 const placesPerOpn = 2 ** 21;
 
 /** A batch that a message proposes for a position. */
@@ -38,13 +38,13 @@ export class LogOrder {
   readonly #configuration: Configuration;
   readonly #versions: KeyVersions | undefined;
   #fold: ReturnType<typeof foldOfNothing>;
-  /** The first operation number that nobody has executed. */
+  /** The first operation number that no replica has executed. */
   #opn = 0;
-  /** What was proposed for each operation number, and when first. */
+  /** The batches proposed for each operation number, with the time of their first proposal. */
   readonly #proposed = new Map<number, { readonly batch: Uint8Array; readonly since: number }[]>();
-  /** When the places of each operation number were taken: what is proposed later may fill a gap below. */
+  /** When each position's order was fixed. It never decreases, since a later proposal may fill an earlier gap. */
   readonly #since: number[] = [];
-  /** How many places were given away, by operation number. */
+  /** The number of slots assigned to reads, by operation number. */
   readonly #reads = new Map<number, number>();
   /** When each read first came to a replica, by its name. */
   readonly #cameAt = new Map<string, number>();
@@ -97,7 +97,7 @@ export class LogOrder {
   }
 
   #execute(batch: Uint8Array): void {
-    // What its client gave up was stamped before that, and may be executed later.
+    // Use the time of the proposal: a request stamped before its client gave up may execute afterwards.
     const proposed = this.#proposed.get(this.#opn)?.find((one) => equalBytes(one.batch, batch));
     const since = Math.max(proposed?.since ?? this.#guesses.now(), this.#since.at(-1) ?? 0);
     this.#since.push(since);
@@ -124,7 +124,7 @@ export class LogOrder {
     }
   }
 
-  /** Behind all that is executed below `opn`; it may be answered long after it came, when others are decided. */
+  /** Places a read after all operations below `opn`, which may have been decided long after the read arrived. */
   #placeOfRead(opn: number, name: string): ExecutedAt {
     const before = this.#reads.get(opn) ?? 0;
     this.#reads.set(opn, before + 1);

@@ -1,6 +1,6 @@
 /**
- * What IronRSM tolerates while its members change: a majority of every configuration survives, of the present one and
- * of those that may follow. Faults and the operator both keep to that, so that such a run owes progress.
+ * Limits host losses during membership changes: a majority of the current and of every possible next configuration must
+ * survive. Fault injection and the operator both obey this, so such a run must make progress.
  */
 import type { Losses } from '../../../checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
@@ -13,7 +13,7 @@ interface Prospect {
   readonly members: readonly EndPoint[];
 }
 
-/** With and without who is awaited: it may be let in, or be lost first. */
+/** The members with and without the awaited replica, which may either join or be lost first. */
 const prospectsOf = (configuration: number, members: readonly EndPoint[], awaited?: EndPoint): Prospect[] =>
   [members, ...(awaited === undefined ? [] : [[...members, awaited]])].map((members) => ({ configuration, members }));
 
@@ -27,7 +27,7 @@ export class MemberLosses implements Losses<ServiceReplica> {
     this.#hosts = hosts;
   }
 
-  /** `change` was ordered where the members were as `told`, and may be executed as long as they are. */
+  /** Records a change that was issued, and may execute for as long as the reported configuration lasts. */
   ordered({ configuration, members }: MembersTold, { add, remove }: MemberChange): void {
     const rest = members.filter((member) => member !== remove);
     this.#ordered.push(...prospectsOf(configuration, rest, add?.address));
@@ -36,7 +36,7 @@ export class MemberLosses implements Losses<ServiceReplica> {
   canSpare(host: EndPoint, stateOf: (host: EndPoint) => ServiceReplica): boolean {
     const survives = (other: EndPoint): boolean => other !== host && !this.isLost(other);
     const membershipOf = (other: EndPoint) => stateOf(other).executor.machine.membership;
-    // What was chosen after that may be known to the lost alone, and has to be chosen again.
+    // Only lost hosts may know the decisions after this configuration, so the survivors must be able to redo them.
     const known = Math.max(...this.#hosts.filter(survives).map((other) => membershipOf(other).configuration));
     const present = this.#hosts.map(membershipOf).flatMap(({ configuration, members, awaited }) =>
       prospectsOf(

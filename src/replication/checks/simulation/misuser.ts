@@ -1,7 +1,4 @@
-/**
- * Someone whose messages are well formed and whose habits are bad: what a client of IronRSM with a bug, or a hostile
- * one, may do in its own session.
- */
+/** A faulty or hostile client, which sends well-formed messages that misuse its own session. */
 import type { Random } from '../../../checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
@@ -11,21 +8,18 @@ import type { ServiceParameters } from '../../shared/configuration.js';
 import { joined, type Message, type ServiceMessage, sessionIdsMax } from '../../shared/messages.js';
 import type { MachineParts } from './client.js';
 
-/**
- * What it does in a run, at most: each request may be executed without anybody knowing, which costs the checks of what
- * clients saw.
- */
+/** Limits per run. Each request has an unknown outcome, which makes the linearizability check more expensive. */
 const requestsMax = 24;
 const executionsMax = 5;
 
-/** Opens a session, then sends what no client should. Nobody waits for what it is answered. */
+/** Opens a session, and then sends invalid requests without waiting for replies. */
 export class Misuser implements ClientProgram<ServiceMessage> {
   readonly #parts: MachineParts;
   readonly #requestBytesMax: number;
   readonly #window: number;
   readonly #opens: Message<'open'>;
   #session: number | undefined;
-  /** The log's time as it was told last: a request that ends then is only just too late. */
+  /** The last reported log time. A request with this deadline is only just too late. */
   #time = 0;
   #left = requestsMax;
   readonly #executions = new Map<string, Uint8Array>();
@@ -74,7 +68,7 @@ export class Misuser implements ClientProgram<ServiceMessage> {
     }
   }
 
-  /** A request that may be executed: one of few seqnos, at the edges of what there is. */
+  /** A request that may be executed, with a seqno from a small set of boundary values. */
   #request(session: number, random: Random, me: EndPoint, nowMs: number): Message<'request'> {
     const seqno = random.pick([1, 1, 1, 1, 1, 2, 2, this.#window + 1, natMax - 1, natMax]);
     const floor = random.pick([0, 1, 1, 1, 1, 1, 1, 1, seqno]);

@@ -1,6 +1,6 @@
 /**
- * Applications from modules of the user's under simulation. The histories of their clients are judged by the
- * application itself, and that it is a function of its arguments by a second copy.
+ * Simulates a user's application. The application itself is the model for linearizability, and a second instance checks
+ * that it is deterministic.
  */
 
 import {
@@ -37,7 +37,7 @@ interface RequestCall extends Call {
   readonly args: readonly [string];
 }
 
-/** States by number, each with what requests lead to from there: a search asks the same again and again. */
+/** Numbers the states and memoizes their transitions, because the search repeats them often. */
 class States {
   readonly #app: AnyApplication;
   readonly #numbers = new Map<string, number>();
@@ -101,7 +101,7 @@ export const moduleRecording = (app: AnyApplication) => {
     calls: (request: Uint8Array): readonly Call[] =>
       dependsOnLog(app) ? [] : [{ op: 'request', args: [textOf(request)] }],
     results: (_: Uint8Array, reply: Uint8Array): readonly Result[] => (dependsOnLog(app) ? [] : [textOf(reply)]),
-    // No reply is null.
+    // A real reply is never null, so the checker must reject this history.
     spoil: (recorder: HistoryRecorder<Call, Result>): void => {
       recorder.returned(recorder.call('canary', { op: 'request', args: ['canary'] }), null);
     },
@@ -109,8 +109,8 @@ export const moduleRecording = (app: AnyApplication) => {
 };
 
 /**
- * Two copies of one application, `ours` and `theirs`, as one that throws `BrokenContract` where they do not answer
- * alike: what they read, draw or keep besides their arguments is not the same.
+ * Runs two instances of an application, and throws `BrokenContract` if their results differ. A difference shows that
+ * they depend on something other than their arguments.
  */
 const asOne = (ours: AnyApplication, theirs: AnyApplication): AnyApplication => ({
   ...ours,
@@ -121,7 +121,7 @@ const asOne = (ours: AnyApplication, theirs: AnyApplication): AnyApplication => 
         applied,
         underOtherClock(() => theirs.apply(state, request, timeMs)),
       );
-    // Twice, or both might keep the same.
+    // Call the second instance twice. Otherwise hidden state, such as a counter, would advance equally in both.
     if (isSame() && isSame()) return applied;
     throw new BrokenContract(
       `its reply to "${Buffer.from(request).toString('latin1')}" depends on something other than its arguments, such as a clock, a random number or a variable`,
@@ -157,10 +157,7 @@ const withServiceChecks = (application: AnyApplication, service: Definition): An
   };
 };
 
-/**
- * The application in the module at the path `place`, for a simulation: two copies of it, which must answer alike.
- * `Left`: one sentence.
- */
+/** Loads two instances of the module at `place`, which must agree. Returns `Left` with the reason on failure. */
 export const simulatedApplication = async (place: string): Promise<E.Either<string, AnyApplication>> => {
   const [one, other] = [await applicationApart(place, 'host'), await applicationApart(place, 'judge')];
   if (E.isLeft(one) || E.isLeft(other)) return one;

@@ -10,37 +10,37 @@ import { configurationOf, type Message, type ServiceMessage } from '../../shared
 import type { MemberLosses } from './losses.js';
 import { OrderBook } from './order-book.js';
 
-/** Where it is, and whom it may make a member. */
+/** The operator's address, the hosts that it may add, and its settings. */
 export interface OperatorParts {
   readonly bind: EndPoint;
   readonly hosts: readonly EndPoint[];
-  /** It counts on nobody who is lost, and tells them on whom it counts. */
+  /** The operator avoids lost hosts, and registers its changes here so that faults spare their majorities. */
   readonly losses: MemberLosses;
-  /** The time between two orders, at most. */
+  /** The longest pause between two commands. */
   readonly pauseMsMax: number;
-  /** What sessions may be bounded by. */
+  /** Generates new session limits. */
   readonly drawLimits: (random: Random) => Limits;
   /** The share of commands that change limits instead of members. */
   readonly limitsShare?: number | undefined;
 }
 
-/** Orders that make no sense, and orders that are given together with another one, as parts of all. */
+/** The share of commands that are invalid, and of rounds that issue two commands at once. */
 const senselessShare = 0.1;
 const doubleShare = 0.2;
-/** Orders of other limits. */
+/** The share of commands that change the session limits. */
 const limitsShareDefault = 0.15;
 
-/** Who answered within this time is taken to run. */
+/** A host that answered within this time counts as running. */
 const lateMs = 400;
 
-/** After which an order that is still open is given again. */
+/** The retry interval of an open command. */
 const againMs = 100;
 
 const sizes = [1, 3, 5] as const;
 
 /**
- * It asks everybody who the members are, and then orders a change. It objects, and tells what became of an order, by
- * the code of `ironkeel member`, and rests only once each of its orders has ended.
+ * Polls all hosts for the membership, and then issues a change. It validates commands and derives their outcomes with
+ * the code of `ironkeel member`. It rests only when every command has an outcome.
  */
 export class Operator implements ClientProgram<ServiceMessage> {
   readonly book = new OrderBook();
@@ -50,7 +50,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
   readonly #answeredAtMs = new Map<EndPoint, number>();
   #size: number = sizes[1];
   #resting = false;
-  /** Who runs, once the faults have healed. */
+  /** The hosts that are running after the faults have healed. */
   running: readonly EndPoint[] = [];
 
   constructor(parts: OperatorParts) {
@@ -68,7 +68,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
     io.after(io.random.between(0, this.#parts.pauseMsMax), () => this.#look(io));
   }
 
-  /** Gives no new orders. */
+  /** Stops issuing new changes. */
   comeToRest(): void {
     this.#resting = true;
   }
@@ -112,7 +112,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
       for (let i = 0; i < count; i++) {
         const isSenseless = io.random.chance(senselessShare);
         const change = isSenseless ? this.#senseless(io.random, latest) : this.#sensible(io.random, latest);
-        // Whom a message reaches first decides which of two changes is proposed.
+        // Opposite send orders make the two changes race.
         if (change !== undefined)
           this.#give(io, latest, change, i === 0 ? this.#parts.hosts : this.#parts.hosts.toReversed());
       }
@@ -128,7 +128,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
   ): void {
     const told = this.#toldIn(latest);
     const objection = objectionTo(told, change);
-    // Replicas cannot know who runs, and would follow this one. The other refused ones drawn here they must ignore.
+    // Replicas cannot know which hosts are up, and would execute this command. They must ignore the other invalid ones.
     if (objection === 'standstill') {
       this.book.withheld(objection);
       return;
@@ -139,7 +139,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
     for (const host of hosts) io.send(host, order);
   }
 
-  /** Repeats an order that is open, or removes a replica that is waited for in vain. */
+  /** Resends an open command, or removes an awaited replica that is not running. */
   #finish(io: ClientIo<ServiceMessage>, latest: Message<'status'>): void {
     const { hosts } = this.#parts;
     const open = this.book.underWay.findLast(({ end }) => end === 'open');
@@ -160,7 +160,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
     const comes = others.length === 0 ? undefined : { address: random.pick(others), key: '' };
     if (members.length === this.#size) {
       if (random.chance(0.5)) this.#size = random.pick(sizes);
-      // Now and then in its own place: as if its address had another machine.
+      // Sometimes replace a member at its own address, as if the machine had been swapped.
       const instead = random.chance(0.1) && this.#runs(leaves) ? { address: leaves, key: '' } : comes;
       return instead && { add: instead, remove: leaves };
     }
@@ -168,7 +168,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
     return comes && { add: comes, remove: null };
   }
 
-  /** Adds who is a member, removes who is none, does nothing, or adds one while another is awaited. */
+  /** An invalid change: adds a member, removes a non-member, does nothing, or adds a second awaited replica. */
   #senseless(random: Random, { members, awaited }: Message<'status'>): MemberChange {
     const member = random.pick(members);
     const { bind } = this.#parts;

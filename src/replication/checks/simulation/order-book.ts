@@ -1,6 +1,6 @@
 /**
- * Every order of a simulated operator, and how it ended by the code of `ironkeel member`; beside it the configurations
- * through which the log went, by which these ends are judged.
+ * Records the simulated operator's commands with the outcomes that `ironkeel member` would report, and checks those
+ * against the configurations in the log.
  */
 import { equalValues } from '../../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
@@ -10,13 +10,13 @@ import { type Fate, fateOf } from '../../client/orders.js';
 import { changed } from '../../protocol/membership.js';
 import type { Membership, Message } from '../../shared/messages.js';
 
-/** One order that was sent. */
+/** An admin command that was sent. */
 export interface Entry {
   readonly change: MemberChange;
   readonly order: Message<'change'>;
-  /** An objection, where it was sent against one: replicas must ignore it then. */
+  /** The outcome, or the objection despite which the command was sent. Replicas must ignore such a command. */
   end: Fate | Objection;
-  /** The configuration that was told when it came to that. */
+  /** The reported configuration from which `end` was derived. */
   seenIn: number;
 }
 
@@ -29,7 +29,7 @@ const isCarriedOut = ({ add, remove, limits }: Message<'change'>, now: Membershi
   (remove === null || remove === add?.address || (!isIn(now, remove) && now.awaited?.address !== remove)) &&
   (limits === null || equalValues(limits, now.limits));
 
-/** The orders of one run. */
+/** The admin commands of one run. */
 export class OrderBook {
   readonly #entries: Entry[] = [];
   readonly #configurations = new Map<number, Membership>();
@@ -38,17 +38,17 @@ export class OrderBook {
   /** The last odd number of members. */
   #size = 0;
 
-  /** An order was sent, in spite of `objection` if there is one. */
+  /** Records a command that was sent, despite `objection` if there is one. */
   sent(change: MemberChange, order: Message<'change'>, objection: Objection | undefined): void {
     this.#entries.push({ change, order, end: objection ?? 'open', seenIn: order.configuration });
   }
 
-  /** A change was not ordered. */
+  /** Counts a change that the operator did not send. */
   withheld(objection: Objection): void {
     this.#count(`order refused: ${objection}`);
   }
 
-  /** The operator has heard who the members are. */
+  /** Updates the pending commands from a reported membership. */
   told(now: MembersTold): void {
     for (const entry of this.#entries.filter(isUnderWay)) {
       entry.end = fateOf(entry.order.configuration, entry.change, now);
@@ -56,12 +56,12 @@ export class OrderBook {
     }
   }
 
-  /** Those that have not ended. */
+  /** The commands without a final outcome. */
   get underWay(): readonly Entry[] {
     return this.#entries.filter(isUnderWay);
   }
 
-  /** A replica has come to `membership`. */
+  /** Records a membership that a replica has reached. */
   observe(membership: Membership, isPartitioned: boolean): void {
     const { configuration, members, awaited } = membership;
     if (configuration <= this.#last) return;
@@ -75,7 +75,7 @@ export class OrderBook {
     this.#size = members.length;
   }
 
-  /** What happened how often, by name. */
+  /** Event counts, by name. */
   get counts(): Readonly<Record<string, number>> {
     const counts: Record<string, number> = { 'run with an operator': 1, ...this.#counts };
     for (const entry of this.#entries) {
@@ -85,7 +85,7 @@ export class OrderBook {
     return counts;
   }
 
-  /** Whether what the operator was told of each order is what the log says. */
+  /** Checks each command's reported outcome against the log. */
   check(): Check {
     const wrong = this.#entries.find((entry) => !this.#isTrue(entry));
     if (wrong === undefined) return holds;
@@ -100,13 +100,13 @@ export class OrderBook {
     return `order refused: ${end === 'lost' || end === 'overtaken' ? 'another came first' : end}`;
   }
 
-  /** Whether the order, or one like it, ended its configuration. */
+  /** Whether this command, or an equivalent one, produced the next configuration. */
   #wasExecuted(order: Message<'change'>): boolean {
     const [was, next] = [order.configuration, order.configuration + 1].map((of) => this.#configurations.get(of));
     return was !== undefined && next !== undefined && equalValues(changed(was, order, next.since - 1), next);
   }
 
-  /** A configuration that was told, and is on no disk yet, is not known here. */
+  /** Passes if a configuration is unknown here, which happens if it was reported but is not yet on any disk. */
   #isTrue({ order, end, seenIn }: Entry): boolean {
     const [was, seen] = [this.#configurations.get(order.configuration), this.#configurations.get(seenIn)];
     if (was === undefined || seen === undefined || end === 'open' || end === 'awaited') return true;

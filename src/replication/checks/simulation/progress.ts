@@ -1,4 +1,4 @@
-/** What is demanded of any engine once the faults have healed. */
+/** The progress that every engine must make after the faults have healed. */
 import type { Healed, Progress } from '../../../checks/simulator/progress.js';
 import { answersTo, type Resting } from '../../../checks/simulator/simulated-users.js';
 import { type Check, holds } from '../../../spec/check.js';
@@ -12,7 +12,7 @@ import type { Membership } from '../../shared/messages.js';
 import type { RsmClientHistory } from './history.js';
 import type { OrderBook } from './order-book.js';
 
-/** Who belongs to the cluster, by who has come furthest, whether or not it runs. */
+/** The latest membership on any host, running or not. */
 export const latestMembership = (hosts: readonly EndPoint[], stateOf: (host: EndPoint) => ServiceReplica): Membership =>
   hosts
     .map((host) => stateOf(host).executor.machine.membership)

@@ -1,4 +1,4 @@
-/** What the models of linearizability (counter, table) are told of the requests to each application. */
+/** Translates each application's requests and replies for its linearizability model. */
 import {
   type Call,
   type HistoryRecorder,
@@ -30,28 +30,24 @@ import { moduleRecording } from './module-application.js';
 /** An application as a model sees it. */
 export interface Recording {
   readonly judge: (recorder: HistoryRecorder<Call, Result>, judgement: RunJudgement) => HistoryVerdict;
-  /**
-   * What a request asks, an operation of the model each; undefined for a request that the application refuses, whoever
-   * sent it.
-   */
+  /** The model's operations for a request; `undefined` if the application refuses it as malformed. */
   readonly calls: (request: Uint8Array) => readonly Call[] | undefined;
-  /** What a reply to such a request tells of each of its calls; undefined: that none of them was executed. */
+  /** The result of each of those operations; `undefined` if none was executed. */
   readonly results: (request: Uint8Array, reply: Uint8Array) => readonly Result[] | undefined;
-  /** Records what no order of the operations explains. */
+  /** Adds a non-linearizable operation, as a self-test of the checker. */
   readonly spoil: (recorder: HistoryRecorder<Call, Result>) => void;
 }
 
 /**
- * The model judges key by key, so that the commands of `all` are told apart: they share a call and a return, and what
- * happens between two of them is the judge's. What `all` expects was found so where it took place. Nothing is said of
- * commands that concern all keys, and `KeyVersions` judges versions.
+ * The model checks each key separately, so an `all` becomes concurrent calls, and its atomicity is left to the judge.
+ * Its expected values count as reads. Commands on the whole key space are omitted, and `KeyVersions` checks versions.
  */
 const kvCalls = (command: KvOperation): readonly Call[] => {
   if (!('commands' in command)) return 'key' in command ? [callOf(command)] : [];
   return [...command.expected.map(({ key }) => callOf({ tag: 'get', key })), ...command.commands.map(callOf)];
 };
 
-/** The kinds of replies that a command can have; an error that its command cannot have is told apart by the model. */
+/** The reply kind of each command. The model itself rejects errors that a command cannot have. */
 const replyTags: Readonly<Record<KvKeyCommand['tag'], KvReply['tag']>> = {
   get: 'value',
   length: 'length',
@@ -79,7 +75,7 @@ const kvResults = (command: KvOperation, bytes: Uint8Array): readonly Result[] |
   const reply = decoded.right;
   if (isOutOfMemory(command, reply)) return undefined;
   if (!('commands' in command)) return 'key' in command ? [keyResult(command, reply)] : [];
-  // Before the switch.
+  // `allIf` is refused before the switch to protocol version 2.
   if (command.tag === 'allIf' && reply.tag === 'refused') return undefined;
   if (reply.tag !== 'all') return kvCalls(command).map(() => ({ error: `a reply of the kind "${reply.tag}"` }));
   if (reply.replies === null) return undefined;

@@ -1,4 +1,4 @@
-/** The clients of a schedule of IronRSM: what they asked and were told, from their packets alone. */
+/** Reconstructs the client history of a schedule from its packets alone. */
 import type { HistoryVerdict } from '../../../checks/linearizability/index.js';
 import type { ScheduledClients } from '../../../checks/simulator/simulated-system.js';
 import { closedError } from '../../../client/failure.js';
@@ -15,20 +15,20 @@ import { type Asked, RsmClientHistory } from './history.js';
 interface Known {
   readonly client: EndPoint;
   readonly value: Uint8Array;
-  /** Take the outcomes of its operations; none once these came. */
+  /** The recorders of its operations' outcomes. Emptied once the reply has arrived. */
   asked: readonly (Asked | undefined)[];
 }
 
 const nameOf = (client: EndPoint, m: Message<'request' | 'reply' | 'read' | 'answer'>): string =>
   'session' in m ? `${m.session}.${m.seqno}` : readName(client, m);
 
-/** What was asked as a read, and is none, is asked again as a request. */
+/** The outcome of a read that needs the log: not executed. Its client resends it as a request. */
 const notRead = failed(closedError(false));
 
 /**
- * Requests are named by session and seqno. One whose reply never comes stays open for ever: its client may have given
- * it up. So do two with one name, of which one may be executed: nobody knows whose reply a reply is. A schedule has no
- * clock of its own, so the times of the history are those of its recorder: one event after the other.
+ * Identifies requests by session and seqno. A request without a reply stays open, since its client may have given up.
+ * Two different requests with one seqno also stay open, since a reply could belong to either. A schedule has no clock,
+ * so the history uses only the order of events.
  */
 export class RsmScheduledClients implements ScheduledClients<ServiceMessage> {
   readonly #history: RsmClientHistory;
@@ -44,7 +44,7 @@ export class RsmScheduledClients implements ScheduledClients<ServiceMessage> {
     const name = nameOf(source, message);
     const before = this.#known.get(name);
     if (before === undefined) {
-      // What is no command changes nothing, and its answer says nothing.
+      // A malformed command has no effect, so the history omits it.
       const asked = parted(value).map((operation) =>
         this.#history.isCommand(operation) ? this.#history.asked(source, operation, 0) : undefined,
       );

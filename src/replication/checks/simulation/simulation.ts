@@ -43,33 +43,27 @@ import type { RsmSteering } from './steering.js';
 import { probed } from './ttl-probe.js';
 import { type Leads, watchableRequests, withWatchers } from './watchers.js';
 
-/** What a campaign fixes, where the seed would draw it otherwise. */
+/** The settings that a campaign fixes. The seed decides the rest. */
 export interface Scenario<P = ServiceParameters> extends Omit<RsmSteering, 'changes' | 'handOvers'> {
   /** Only the counter, whose exactness is judged. */
   readonly counts?: boolean;
-  /**
-   * Clients begin, think and ask again this many times slower, and do not give up: many of them overload replicas
-   * otherwise.
-   */
+  /** Slows clients down by this factor and disables their timeouts, so that many clients do not overload replicas. */
   readonly slowness?: number;
-  /** Requests whose outcome the users of one session never learn, at most: each may be executed, or not. */
+  /** The maximum number of requests with an unknown outcome, per session. */
   readonly unknownMax?: number;
   readonly parameters?: Partial<P>;
-  /** An application of the user's, whose requests clients then ask, in place of the built-in ones. */
+  /** A user's application, in place of the built-in ones. Clients send the requests that it lists. */
   readonly application?: AnyApplication;
   /** These replace the drawn habits of every session. */
   readonly habits?: Partial<SessionHabits>;
 }
 
-/**
- * Sessions in use beyond those that may live. Few, since with many of them clients mostly pause before they open
- * another one, and little happens in a run.
- */
+/** How far the clients' sessions may exceed `sessionsMax`. With more, clients would spend most of a run backing off. */
 const crowdMax = 1;
 
 const sessionsOfMachineMax = 3;
 
-/** Where they are crowded, users are slower, so that most sessions are idle. */
+/** Extra think time if sessions exceed `sessionsMax`, so that most of them are idle and can be evicted. */
 const crowdedThinkMs = 60;
 
 const drawHabits = (
@@ -97,7 +91,7 @@ type Cluster = SimulatedCluster<ServiceTypes>;
 
 const clientsOf = (scenario: Scenario, c: Configuration, random: Random, parts: MachineParts, options: DrawOptions) => {
   const { rate, requests: requestsMax = Infinity } = options;
-  // Drawn in any case: a run with fewer clients is that run otherwise.
+  // Draw even if `options.clients` is set, so that the option does not shift the following draws.
   const drawn = scenario.machines ?? (options.tier === 'light' ? random.pick([1, 1, 2]) : random.int(1, 3));
   const machines = options.clients ?? drawn;
   const { sessionWindow, sessionsMax } = c.parameters;
@@ -123,8 +117,8 @@ const clientsOf = (scenario: Scenario, c: Configuration, random: Random, parts: 
 const sessionsGuessed = 4;
 
 /**
- * A stranger names sessions of others, whose numbers are small, in requests that would be executed but for their
- * tokens. It guesses none of these: those of its requests are odd, and those of sessions even.
+ * Makes an unauthorized sender's request valid for a likely session, except for its token. The token never matches:
+ * these are odd, and those of sessions are even.
  */
 const unauthorized = (m: ServiceMessage): ServiceMessage => {
   if (m.tag === 'open') return { ...m, token: m.token - (m.token % 2) };
@@ -139,7 +133,7 @@ const hostsFrom = (first: number, count: number): readonly EndPoint[] =>
 
 const administrator = endPoint('10.0.2.1:7000');
 
-/** What `serviceSimulation` needs to know of an engine. The remaining fields are passed on to the simulator. */
+/** Describes an engine to `serviceSimulation`. The remaining fields are passed on to the simulator. */
 export interface SimulatedEngine<T extends EngineTypes>
   extends Partial<Omit<SimulatedSystem<T>, 'draw' | 'strangers'>> {
   /** The messages that unauthorized senders draw from. Pass the schema of version 1, so that none can upgrade. */
@@ -222,7 +216,7 @@ const drawCluster = (
   const replicas = hostsFrom(0, size);
   const counts =
     scenario.app === undefined ? random.chance(0.3) || scenario.counts === true : scenario.app === 'counter';
-  // No machine has more sessions at a time, but for those that it left behind.
+  // A machine exceeds this share only through sessions that it has abandoned.
   const share = scenario.sessions === undefined ? { sessionShare: sessionsOfMachineMax } : {};
   const parameters = {
     ...engine.drawParameters(random),
@@ -246,8 +240,8 @@ const drawCluster = (
   const file = { replicas, joined: () => joined, app: application, requestBytesMax };
   const parts: MachineParts = { ...file, nextValue, history, membersMs: 100 };
   const { clients, misusers } = clientsOf(scenario, founded, random, parts, options);
-  // Drawn last, so that the rest of a run is the same with and without them. Whoever forgot is let in by itself, in
-  // other runs.
+  // Drawn last, so that the rest of the setup does not depend on it. Runs in which nodes lose their state have no
+  // operator: those nodes rejoin by themselves.
   const mayChange = scenario !== withReaders && engine.changes !== false && options.forgets !== true;
   const changes = mayChange && (wanted.changes ?? random.chance(0.4)) === true;
   const joined: readonly EndPoint[] = changes ? hostsFrom(size, Math.max(2, 6 - size)) : [];
@@ -298,7 +292,7 @@ export type ServiceSimulation<T extends EngineTypes> = Pick<
   'draw' | 'claims' | 'strangers' | 'scheduledClients' | 'workloadVersion'
 > & { readonly plain?: PlainConstants<T['constants']> };
 
-/** Clusters and clients as a scenario wants them, the rest as the seed draws it. */
+/** A simulation with the settings in `fixed`. The seed decides the rest. */
 export const serviceSimulationOf = <T extends EngineTypes>(
   engine: SimulatedEngine<T>,
   fixed: Scenario<T['constants']['parameters']>,
@@ -383,9 +377,9 @@ export const serviceSimulation =
     const loaded = await simulatedApplication(place);
     if (E.isLeft(loaded)) throw new ModuleFault(loaded.left);
     const application = loaded.right;
-    // An application is promised pieces of its own states alone, so it gets no detours.
+    // No differential tests: an application only has to accept pieces of its own states.
     const { applicationGoals: goals = ['executed request', 'state transfer'] } = engine;
-    // Few sessions, and none that nobody knows of: all requests are about one object, whose orders are many.
+    // Few sessions and unknown outcomes: all requests act on one object, so the checker has many orders to try.
     const scenario = { application, sessions: 3, unknownMax: 2, wellBehaved: true };
     return {
       ...watching(serviceSimulationOf({ ...engine, detours: undefined, goals }, scenario), application, engine),

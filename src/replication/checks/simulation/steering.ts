@@ -26,7 +26,7 @@ export type ClientChoices = {
   readonly alwaysMisused?: boolean;
 };
 
-/** What a plant's `hunt.systemOptions` may hold. */
+/** The options in a plant's `hunt.systemOptions`. */
 export type RsmSteering = KvWorkload &
   ClientChoices & {
     readonly app?: 'counter' | 'kv';

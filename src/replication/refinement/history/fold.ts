@@ -57,10 +57,7 @@ export interface Fold {
   readonly membership: Membership;
 }
 
-/**
- * A step of the service that an operation takes; `reply`: what an execution answers; `app`: the application's state
- * after it.
- */
+/** A spec step of an operation, with its reply (for an execution) and the application's state after it. */
 export interface Taken {
   readonly step: RsmStep;
   readonly reply: Uint8Array | undefined;
@@ -87,13 +84,13 @@ export const foldOfNothing = ({ app, replicas, parameters }: Configuration): Fol
   },
 });
 
-/** The members after a request, with the numbers of before; `undefined` where it changes nothing. */
+/** The membership after a request, still with the old number and position; `undefined` if nothing changes. */
 const membersAfter = (m: Membership, r: MembersRequest): Membership | undefined => {
   const byAddress = new Map(m.members.map((member) => [member.address, member]));
   if (r.tag === 'replace') {
     const member = m.members[r.member] ?? (r.member === m.members.length ? m.awaited : null);
     if (member === null) return undefined;
-    // A map keeps the places of those that it has, and puts new ones at the end.
+    // A Map keeps existing members at their index, and appends new ones.
     byAddress.set(member.address, { ...member, life: r.life });
     const isNew = byAddress.size > m.members.length;
     return { ...m, members: [...byAddress.values()], awaited: isNew ? null : m.awaited };
@@ -119,11 +116,11 @@ const membersAfter = (m: Membership, r: MembersRequest): Membership | undefined 
   };
 };
 
-/** One operation under way. */
+/** The execution of one batch. */
 class Operation {
   readonly taken: Taken[] = [];
   readonly #c: Configuration;
-  /** Of the configuration in which it was chosen. */
+  /** Includes the limits from before the batch. */
   readonly #parameters: ServiceParameters;
   #fold: Fold;
 
@@ -137,7 +134,7 @@ class Operation {
     return this.#fold;
   }
 
-  /** The log's time is the batch's stamp from now on, or later. */
+  /** Advances the log's time to the batch's stamp, unless it is already later. */
   advance(batch: Batch): void {
     for (const step of timeSteps(this.#fold.time, batch, this.#fold.membership.version ?? 1)) {
       const { membership: m } = this.#fold;
@@ -191,7 +188,7 @@ class Operation {
     this.#took({ tag: 'close', client, session, token: live.token });
   }
 
-  /** The service takes no step: clients do not see who serves them. `opn`: which operation this is. */
+  /** Changes the membership in operation `opn`. The spec takes no step here, because it does not model members. */
   changeMembers(r: MembersRequest, opn: number): void {
     const { membership: m } = this.#fold;
     if (m.configuration !== r.configuration || r.configuration >= configurationsMax) return;
@@ -220,7 +217,7 @@ class Operation {
     this.#took({ tag: 'upgrade', version });
   }
 
-  /** Behind all requests: other limits are for those that come after. */
+  /** Called after the batch's requests, since new limits apply only to later batches. */
   end(): void {
     const { limits } = this.#fold.membership;
     const { sessionsMax, sessionIdleMs, sessionShare, replyBytesMax } = this.#parameters;
@@ -274,7 +271,7 @@ class Operation {
     this.#took({ tag: 'execute', client, session, token: s.token, seqno, until, value }, reply);
   }
 
-  /** Replies that no message has room for undo what they answer. */
+  /** Applies a request's operations, or none if their replies would not fit into a message. */
   #answered(value: Uint8Array): { readonly app: unknown; readonly reply: Uint8Array } {
     let { app } = this.#fold;
     const time = this.#applicationTime;
@@ -317,7 +314,7 @@ class Operation {
     this.#fold = { ...f, sessions: f.sessions.delete(id), tokens: f.tokens.delete(token), ...rest };
   }
 
-  /** `given`: the key of the reply that stays. */
+  /** Discards the replies of the least recently used sessions until the rest fit. The reply at key `given` stays. */
   #makeRoom(given: number): void {
     const { replyBytesMax, sessionWindow } = this.#parameters;
     const stays = this.#fold.done.get(given)?.reply?.length ?? 0;
@@ -343,7 +340,7 @@ class Operation {
     }
   }
 
-  /** The keys of a session's entries in `done`: they lie side by side. */
+  /** The keys of a session's `wanted` entries in `done`. Each session has a contiguous key range. */
   #entries(session: number, wanted: (entry: DoneRecord) => boolean): readonly number[] {
     const { sessionWindow: window } = this.#parameters;
     const { done } = this.#fold;
@@ -367,10 +364,7 @@ class Operation {
   }
 }
 
-/**
- * The state machine after one more operation, `opn`, and the service's steps that it took. Bytes that are no batch take
- * none.
- */
+/** The state after operation `opn`, and the spec steps that it took. A malformed batch takes none. */
 export const folded = (
   c: Configuration,
   fold: Fold,

@@ -17,17 +17,17 @@ export interface Asked {
 /** An engine extends this class with its own ghosts, and calls `append` for each position that becomes committed. */
 export class ServiceHistory {
   readonly configuration: Configuration;
-  /** The batches of the folded operations: of what was chosen for one, that of its own configuration. */
+  /** The committed batch of each folded position, as chosen in that position's own configuration. */
   readonly chosen = new Map<number, Uint8Array>();
-  /** Of each configuration that has begun, from configuration 1 on. */
+  /** The membership of each configuration so far, from configuration 1 on. */
   readonly memberships: Membership[];
-  /** How many operations a replica had executed at most, whether or not it remembers. */
+  /** The most operations that each replica has ever executed, even if it has since lost its state. */
   readonly reached = new Map<EndPoint, number>();
   /** `folds[k]`: after the operations 0 to k - 1, as far as they are chosen without a gap. */
   readonly folds: Fold[];
   /** The steps of the service that operation k takes. */
   readonly steps: (readonly Taken[])[] = [];
-  /** By `readName`, what was chosen without a gap when a read was asked first. */
+  /** The committed prefix at the time when each read was first sent, by `readName`. */
   readonly reads = new Map<string, Asked>();
   /** By `requestName`, the values of all requests that were executed. */
   readonly executed = new Map<string, Uint8Array>();
@@ -43,7 +43,7 @@ export class ServiceHistory {
     this.memberships = [first.membership];
   }
 
-  /** Takes in the reads and the position of one change. Call it before `append`. */
+  /** Records the reads and the replica's position from one change. Call it before `append`. */
   observe({ host, after, sends }: Change<ServiceReplica, Tagged>): void {
     this.appended = 0;
     for (const { source, message } of sends) if (message.tag === 'read') this.ask(source, message as Message<'read'>);
@@ -76,14 +76,13 @@ export class ServiceHistory {
     if (fold.membership.configuration !== configuration) this.memberships.push(fold.membership);
   }
 
-  /** Takes in where a replica stands. */
+  /** Updates `reached` from a replica's state. */
   rememberPosition(host: EndPoint, { executor: { opsComplete } }: ServiceReplica): void {
     if (opsComplete > (this.reached.get(host) ?? 0)) this.reached.set(host, opsComplete);
   }
 
   /**
-   * The sessions after `opn` operations as a transfer carries them; undefined where these are not chosen. Kept: a
-   * transfer takes many pieces.
+   * The encoded sessions after `opn` operations, if those are committed. Cached, because a transfer has many pieces.
    */
   sessionsAt(opn: number): Uint8Array | undefined {
     const fold = this.folds[opn];
@@ -98,10 +97,10 @@ export class ServiceHistory {
   }
 }
 
-/** Sessions bytes of how many positions are kept. */
+/** The number of positions that `sessionsAt` caches. */
 const statesKept = 8;
 
-/** What the service remembers for ever, from its steps. */
+/** Rebuilds the spec's ghost fields from its steps. */
 const ghostsOf = (
   history: ServiceHistory,
 ): Pick<RsmSpec, 'opened' | 'highs' | 'executed' | 'apps' | 'version' | 'reads'> => {

@@ -12,7 +12,7 @@ import { reachedBy } from './states.js';
 
 type Invariant = ClusterInvariant<ServiceReplica, ServiceMessage, ServiceHistory>;
 
-/** Of every message that a replica's step sends. It has no form from scratch: one state shows no step. */
+/** An invariant on every message that a replica's step sends. It checks only steps, so a full-state check passes. */
 export const everyAnswer = <S, M extends { readonly tag: string }, G>(
   name: string,
   source: string,
@@ -31,7 +31,7 @@ export const everyAnswer = <S, M extends { readonly tag: string }, G>(
   },
 });
 
-/** Whether the answer says that what is asked now was executed; `undefined` where it says nothing of that. */
+/** Whether the answer claims that this same request was executed; `undefined` if it makes no claim. */
 const saysExecuted = (answer: Message<'reply' | 'refused'>): boolean | undefined => {
   if (answer.tag === 'reply' || answer.reason === 'REPLY_GONE') return true;
   return answer.reason === 'SEQNO_REUSED' ? false : undefined;
@@ -62,7 +62,7 @@ export const suppliesAreBounded: Invariant = everyAnswer(
   },
 );
 
-// Sound by change: how far a replica has come, in whichever life, only grows.
+// Checking each packet once is sound, because `reachedBy` never decreases, even across incarnations.
 export const answersHoldWhatWasChosen: Invariant = everyPacket(
   'a replica answers a read only after executing every operation chosen before the read',
   'Ongaro, Consensus: Bridging Theory and Practice, section 6.4; IronFleet RSL answers no reads without the log',

@@ -21,7 +21,7 @@ export const ofExecution = (
   { hosts, history: { memberships } }: Pick<ServiceCluster, 'history' | 'hosts'>,
 ): readonly Bound[] => {
   const { logLengthMax, retainOpsMax, retainBytesMax, sessionWindow } = constants.configuration.parameters;
-  // Where the limit was lowered, those above it live on until they end.
+  // Use the highest limit so far, because lowering it does not end live sessions.
   const sessionsMax = Math.max(...memberships.map(({ limits }) => limits.sessionsMax));
   const { sessions, membership } = executor.machine;
   const live = sessions.live.size;

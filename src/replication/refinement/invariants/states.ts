@@ -10,7 +10,7 @@ import type { ServiceChange, ServiceCluster, ServiceHistory } from '../history/h
 
 type Invariant = ClusterInvariant<ServiceReplica, ServiceMessage, ServiceHistory>;
 
-/** How many operations a replica has executed, or had before it forgot them. */
+/** The most operations that a replica has ever executed, even if it has since lost its state. */
 export const reachedBy = (host: EndPoint, c: Pick<ServiceCluster, 'history' | 'hosts'>): number =>
   Math.max(c.history.reached.get(host) ?? 0, c.hosts.get(host)?.executor.opsComplete ?? 0);
 
@@ -77,8 +77,8 @@ const foldedParts = ({ time, uses, nextSession, replyBytes, endedFirst, endedNex
 const partNames = ['app', 'sessions', 'tokens', 'done', 'ended', 'membership', 'numbers'] as const;
 
 /**
- * The first part of a replica's state that is not the fold's. Given a state before it that was a fold, looks only at
- * what the replica changed, and at what the operations between them change: the second finds what was forgotten.
+ * The first part of a replica's state that differs from the fold. Given a correct earlier state, it compares only the
+ * entries that the replica changed and those that the fold changed. The latter reveal missed updates.
  */
 const foldDifference = (s: ServiceReplica, c: ServiceCluster, before?: ServiceReplica): Evidence => {
   const { opsComplete } = s.executor;
@@ -104,7 +104,7 @@ const statesFromScratch: Invariant = everyHost(
   (s, _host, c: ServiceCluster) => foldDifference(s, c),
 );
 
-/** By change: where the step changed them, they equal the fold; a state that was transferred is compared in full. */
+/** Compares incrementally after a step of at most one batch, and in full after a longer jump by state transfer. */
 export const statesAreFolds: Invariant = {
   ...statesFromScratch,
   checkChange: (cluster: ServiceCluster, change: ServiceChange) => {

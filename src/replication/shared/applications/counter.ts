@@ -15,7 +15,7 @@ const encodeCount = (count: number): Uint8Array => {
   return bytes;
 };
 
-/** The count in a reply, or in a state on the wire; `Left` says why there is none. */
+/** Decodes a reply or a transferred state. Returns `Left` with the reason if it is invalid. */
 export const decodeCount = (bytes: Uint8Array): E.Either<string, number> => {
   if (bytes.length !== countBytes) return E.left(`a count must have ${countBytes} bytes, not ${bytes.length}`);
   const count = Number(new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getBigUint64(0));

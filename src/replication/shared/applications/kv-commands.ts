@@ -1,6 +1,6 @@
 /**
- * What clients of the key-value application ask and are told: the commands of `src/key-value`, several at one moment,
- * and what concerns all keys. What a command does is said by `kv.ts`.
+ * The commands and replies of the key-value application: the single-key commands of `src/key-value`, transactions, and
+ * commands on the whole key space. `kv.ts` implements them.
  */
 
 import {
@@ -30,23 +30,23 @@ export const keyBytesMax = 4096;
 /** The longest value, in bytes; the cluster's `requestBytesMax` may set a lower bound. */
 export const valueBytesMax = 1_048_576;
 
-/** Commands in one `all`. */
+/** The maximum number of commands in one `all`. */
 export const allCommandsMax = 65_536;
 
-/** Keys to ask for in one `keys`. */
+/** The maximum `count` of a `keys` command. */
 export const keysMax = 1000;
 
-/** Bytes of the values in the reply to one `all`. */
+/** The maximum total size of the values in the reply to one `all`. */
 export const allValuesBytesMax = 8 * valueBytesMax;
 
-/** What a client may ask. */
+/** A command of the key-value application. */
 export type KvCommand =
   | Command
-  /** Executes its commands in order and at one moment, if all that is expected is so; else nothing. */
+  /** Executes its commands atomically and in order if every expected value matches, and otherwise does nothing. */
   | { readonly tag: 'all'; readonly expected: readonly Expected[]; readonly commands: readonly Command[] }
-  /** Counts the keys, with those whose time is over and which were not yet removed. */
+  /** Counts the keys, including expired ones that have not been removed yet. */
   | { readonly tag: 'size' }
-  /** About so many keys, those at the position `from` in an order of the store's own, which begins at 0. */
+  /** Scans about `count` keys in the store's internal order, from the cursor `from`. A scan starts at 0. */
   | { readonly tag: 'keys'; readonly from: number; readonly count: number }
   /** Removes all keys. */
   | { readonly tag: 'clear' };
@@ -68,21 +68,18 @@ export const isReading = (command: KvOperation): boolean => {
   }
 };
 
-/**
- * Why a request changed nothing, besides what a command on one key may fail with: its bytes are no command; the values
- * that `all` reads are more than a reply takes.
- */
+/** The request could not be decoded, or the values that an `all` reads exceed `allValuesBytesMax`. */
 type KvRefusal = 'MALFORMED' | 'REPLY_TOO_LARGE';
 
 /** Why a request changed nothing. */
 export type KvError = CommandError | KvRefusal;
 
-/** The answers: of one operation, and to the others. */
+/** The reply to a `KvCommand`. */
 export type KvReply =
   | Outcome
-  /** To `all`: one answer for each command; null where something expected was not so. */
+  /** For `all`: one reply per command, or null if an expected value did not match. */
   | { readonly tag: 'all'; readonly replies: readonly Outcome[] | null }
-  /** To `keys`: and the position from which to go on, null behind the last one. */
+  /** For `keys`: the keys and the next cursor, which is null at the end of the scan. */
   | { readonly tag: 'keys'; readonly keys: readonly Uint8Array[]; readonly next: number | null }
   | { readonly tag: 'refused'; readonly error: KvRefusal };
 
@@ -132,7 +129,7 @@ const firstReplies = <S>(S: IronSchemable<S>) => ({
   }),
   keys: S.struct({
     tag: S.literal('keys'),
-    // A part of the keys may have more than were asked for.
+    // A scan may return more keys than requested.
     keys: S.list<Uint8Array>(S.bytes(keyBytesMax), allCommandsMax),
     next: S.nullable(S.int(0, positions - 1)),
   }),
@@ -184,8 +181,8 @@ export const commandCodec = codecOf(kvCommand);
 /** Replies as bytes, and back. */
 export const replyCodec = codecOf(kvReply);
 
-/** A command as the bytes of an operation, the caller's own. Throws on a key or value above its bound. */
+/** Encodes a command into bytes that the caller owns. Throws if a key or value is too long. */
 export const encodeCommand = (command: KvCommand): Uint8Array => commandCodec.encode(command);
 
-/** The reply in the bytes that a replica sent; `Left` says why there is none. Never throws. */
+/** Decodes a replica's reply. Returns `Left` with the reason if it is invalid, and never throws. */
 export const decodeReply = (bytes: Uint8Array): E.Either<string, KvReply> => replyCodec.decode(bytes);

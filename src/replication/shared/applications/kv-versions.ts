@@ -80,7 +80,7 @@ const pieceCodec = codecOf(
 /** The first byte of a piece of versions. No piece of values begins with it: MessagePack reserves it. */
 const pieceMark = 0xc1;
 
-/** What an entry takes in a piece besides its key, at most. */
+/** The maximum overhead of an entry in a piece, beyond its key. */
 const entryHeaderBytes = 13;
 
 /** As `Application.piece`, for the table. The cursor is the last key of the previous piece. */

@@ -1,7 +1,4 @@
-/**
- * The key-value application: byte strings by key, whose TTLs end by the log's time, and several commands at one
- * moment.
- */
+/** The key-value application: binary keys and values, with TTLs and atomic transactions. */
 
 import { type Applied as AppliedToKey, applied, isOver } from '../../../key-value/applied.js';
 import { textOfKey } from '../../../key-value/commands.js';
@@ -42,9 +39,8 @@ import {
 export * from './kv-commands.js';
 
 /**
- * The values by key, and of keys that do not live for ever the time at which they end. `swept` is the position from
- * which on the next write looks for keys that ended. A key's bytes are the code units of its string (latin1), so that
- * equal keys are equal strings.
+ * The values by key. `ends` has the expiry time of each key with a TTL, and `swept` is the cursor from which the next
+ * write scans for expired keys. Keys are stored as latin1 strings, so that equal bytes make equal keys.
  */
 export interface KvState {
   readonly values: PersistentMap<string, Uint8Array>;
@@ -86,10 +82,10 @@ const kept = (value: Uint8Array, values: KvState['values']): Uint8Array => {
 /** A draft keeps up to 1,024 replaced values in memory, so longer values are written at once. */
 const draftedBytesMax = 1024;
 
-/** The reply to every `set` that took place, encoded once. */
+/** The reply to every successful `set`, encoded once. */
 const stored = operationReplyCodec.encode({ tag: 'done', done: true });
 
-/** What an operation leaves and tells, and whether it would tell the same at any other time. */
+/** An operation's next state and reply, and whether the reply is independent of the time. */
 interface Told {
   readonly state: KvState;
   readonly reply: KvOperationReply;
@@ -110,7 +106,7 @@ const storedAt = (state: KvState, key: string, endsBefore: number, made: Applied
   return stateOf(values, ends, state.swept, withoutVersion(state.watched, key), quota);
 };
 
-/** Whether a command does and tells the same whatever its key holds, which then need not be looked up. */
+/** Whether a command's effect and reply are independent of the current value, so the lookup can be skipped. */
 const isBlind = (command: KvOperation): boolean => command.tag === 'set' && command.when === 'always';
 
 /**
@@ -137,7 +133,7 @@ const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told
   const value = isBlind(command) ? undefined : BytesMap.borrowed(state.values).get(key);
   const endsAtMs = state.ends.size === 0 ? Infinity : (state.ends.get(key) ?? Infinity);
   const made = applied({ value, endsAtMs }, command, { timeMs, valueBytesMax });
-  // `===` would look into the value of before, which lies cold in memory.
+  // `===` would dereference the old value, which is probably not in the CPU cache.
   const isSame = isReading(command) || (Object.is(made.value, value) && made.endsAtMs === endsAtMs);
   let after = state;
   if (!isSame) after = storedAt(state, key, endsAtMs, made);
@@ -197,7 +193,7 @@ const cleared = ({ values, watched, quota }: KvState): KvState => {
   return { ...initial, watched: { ...watched, versions }, ...(quota && { quota: { ...quota, usedBytes: 0 } }) };
 };
 
-/** One command after the other; nothing where something expected is not so, or the reply would be too large. */
+/** Applies the commands in order. Has no effect if an expected value differs or the reply would be too large. */
 const applyAll = (
   before: KvState,
   { expected, commands }: Extract<KvOperation, { tag: 'all' | 'allIf' }>,
@@ -235,12 +231,12 @@ const keysAt = (state: KvState, from: number, count: number, timeMs: number): To
   return { state, reply: { tag: 'keys', keys, next }, timeless: state.ends.size === 0 };
 };
 
-/** Keys that a write looks at for those that ended. */
+/** The number of keys that each write checks for expiry. */
 const sweptAtOnce = 8;
 
 /**
- * The state without the keys that ended by now among the next few that do not live for ever: what is never asked for
- * again must not stay for ever, and every replica removes it with the same request.
+ * Checks the next few keys with a TTL and removes the expired ones, which would otherwise stay until they are accessed.
+ * Every replica removes the same keys at the same request.
  */
 const swept = (state: KvState, timeMs: number): KvState => {
   if (state.ends.size === 0) return state;
@@ -324,17 +320,17 @@ const keyBytesOf = (key: string): Uint8Array => Buffer.from(key, 'latin1');
 // The bound of a list in a piece: more entries than any message holds.
 const entriesMax = 0xffff_ffff;
 
-/** What an entry takes in a piece besides its key and its value, at most. */
+/** The maximum overhead of an entry in a piece, beyond its key and value. */
 const entryHeaderBytes = 20;
 
 interface KvEntry {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** Null: never. */
+  /** Null if the key has no TTL. */
   readonly endsAtMs: number | null;
 }
 
-/** Entries, and how far the sweep had come. */
+/** Some entries, and the cursor of the expiry sweep. */
 interface KvPiece {
   readonly swept: number;
   readonly entries: readonly KvEntry[];
@@ -352,7 +348,7 @@ const kvPiece: Schema<KvPiece> = schema((S) =>
 
 const pieceCodec = codecOf(kvPiece);
 
-/** The entries behind the key `after` in the order of the map, as many as fit but at least one. */
+/** The entries that follow the key `after` in map order: as many as fit, but at least one. */
 const valuesPiece = (
   { values, ends, swept: sweptTo }: KvState,
   after: Uint8Array | null,
@@ -426,7 +422,7 @@ const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
 
 const initial: KvState = { values: new BytesMap(), ends: PersistentMap.empty(), swept: 0 };
 
-/** The key-value application. A request that is no command is answered with an error, never an exception. */
+/** The key-value application. A malformed request gets an error reply, and never causes an exception. */
 export const kv = {
   name: 'kv',
   version: 2,
