@@ -11,7 +11,7 @@ import type { KeptNode } from '../storage/kept-node.js';
 import { restoredFrom } from '../storage/origin.js';
 import { journalIdentity, type NamedCluster } from './node-journal.js';
 
-/** Whose journal it is, and where it is written. */
+/** The node that an audit journal belongs to, and its directory. */
 export interface AuditJournalParts<T extends HostTypes> {
   readonly config: NamedCluster;
   readonly me: EndPoint;

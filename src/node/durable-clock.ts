@@ -7,10 +7,10 @@ import { resumeClock, type StoredClock } from '../storage/node-clock.js';
 import { readClockAnchor, writeClockAnchor } from './clock-file.js';
 import type { Machine } from './machine.js';
 
-/** Between two syncs of steps that send nothing, at least. */
+/** The minimum interval between syncs of steps that send nothing. */
 const idleSyncPeriodMs = 500;
 
-/** What a `DurableClock` works with. */
+/** The dependencies of a `DurableClock`. */
 export interface DurableClockParts {
   readonly machine: Machine;
   readonly disk: Disk;
@@ -29,7 +29,7 @@ export class DurableClock {
     this.#parts = parts;
   }
 
-  /** Call it once, before the first step. `Left`: one sentence. */
+  /** Call it once, before the first step. Returns `Left` with the reason if the anchor cannot be written. */
   start(): E.Either<string, LoopTime> {
     const { machine, disk, directory, life, recovered } = this.#parts;
     const stored = { ...recovered, anchor: readClockAnchor(disk, directory, life) };

@@ -37,7 +37,7 @@ export interface NodeStorage<T extends HostTypes> extends Pick<GuardParts, 'mayR
   readonly hasPast: boolean;
   /** Loads the rules under which the WAL with this header was written. */
   readonly loadReplay: (header: JournalHeader, done: (replay: E.Either<string, Replay>) => void) => void;
-  /** Continues the start after the peers have answered, so that an exception reaches whoever started the node. */
+  /** Continues the start after the peers have answered, so that an exception reaches the code that started the node. */
   readonly proceed: (callback: () => void) => void;
   /** Called once the directory is known to be this node's. */
   readonly onOpened?: () => void;
@@ -51,7 +51,7 @@ export interface Recovered<T extends HostTypes> {
   readonly kept: E.Either<string, KeptNode<T>>;
   /** `undefined` if the node never took a step. */
   readonly state: T['state'] | undefined;
-  /** What was wrong with the files that the node set aside, or refused. */
+  /** The defect of the files that the node set aside or refused. */
   readonly problem?: StorageProblem;
 }
 
@@ -97,9 +97,9 @@ export interface CodeCheck {
   commit(): E.Either<string, void>;
 }
 
-/** What a node runs on. */
+/** A node's network, clocks, randomness and probes. */
 export interface Environment<T extends HostTypes> {
-  /** Its owner passes the aside messages to `Node.receiveAside`, and closes it. */
+  /** Its owner passes out-of-band messages to `Node.receiveAside`, and closes it. */
   readonly transport: Transport<T['message']>;
   /** The wire version that the node offers in the bootstrap. */
   readonly wireVersion: number;

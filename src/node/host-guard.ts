@@ -1,15 +1,15 @@
 /**
- * Host code is also asked between its steps: how it is, what it counted, what a gateway may expect. A bug may throw
- * there as well, and no answer to a client rests on what is said there: so it costs a log line, as in a step.
+ * Guards calls into host code between steps: health, counters and hints for the gateway. The correctness of replies
+ * does not depend on them, so an exception is only logged.
  */
 
-/** `question` as a function that never throws: it gives `otherwise` then. */
+/** Wraps `question`, so that it returns `otherwise` instead of throwing. */
 export type HostGuard = <A extends readonly unknown[], R>(
   question: (...args: A) => R,
   otherwise: R,
 ) => (...args: A) => R;
 
-/** A guard that calls `onThrown` once for each question, with the stack of the first error. */
+/** A guard that calls `onThrown` with the stack of each wrapped function's first error. */
 export const hostGuard =
   (onThrown: ((message: string) => void) | undefined): HostGuard =>
   (question, otherwise) => {

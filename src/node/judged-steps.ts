@@ -1,4 +1,4 @@
-/** What a reader of a node's state in the same process needs, so that it reveals no more than a packet could. */
+/** Lets code in a node's process read its state without revealing steps that are unchecked or not yet durable. */
 
 /** The steps of a running node. */
 export interface JudgedSteps {

@@ -2,7 +2,7 @@
 import type { LoopTime } from '../host/main-loop.js';
 import { type MachineTime, machineTime, monotonicNowMs, realTimeAt } from '../host/real-time.js';
 
-/** What a node's clock is derived from. */
+/** The time sources of a node's clock. */
 export interface Machine {
   /** Reads the boot ID, the uptime and the date. */
   readonly read: () => MachineTime;

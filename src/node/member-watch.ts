@@ -5,13 +5,13 @@ import type { Environment } from './environment.js';
 import type { NodeListener, TakenPart } from './node-events.js';
 import type { NodeJudge } from './node-judge.js';
 
-/** The watch of one process. */
+/** Tracks the membership for one node process. */
 export class MemberWatch<T extends HostTypes> {
   readonly #judge: NodeJudge<T>;
   readonly #environment: Environment<T>;
   readonly #listener: NodeListener;
   readonly #health: () => NodeHealth | undefined;
-  /** Set until the other members count on this node. */
+  /** Set until this node is a voting member. */
   #awaited: TakenPart | undefined;
   #newcomers: NodeJudge<T>['standing']['newcomers'] | undefined;
   #parameters: NodeJudge<T>['standing']['parameters'];

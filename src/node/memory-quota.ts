@@ -11,8 +11,8 @@ import { natMax } from '../spec/nat.js';
 import { E } from '../spec/prelude.js';
 
 /**
- * They keep the messages apart from the others on the aside channel. A leader of 0.3.0 reads only the first kind, and
- * enforces it whatever the store holds.
+ * They identify these messages on the out-of-band channel. A leader of 0.3.0 reads only the first kind, and enforces it
+ * whatever the store holds.
  */
 const [fixedMagic, defaultMagic] = ['memory', 'budget'];
 
@@ -61,7 +61,7 @@ export interface QuotaStatus {
 /** A second on a real node. */
 const ticksPerRound = 10;
 
-/** What a `MemoryQuota` needs. */
+/** The dependencies of a `MemoryQuota`. */
 export interface QuotaParts {
   readonly me: EndPoint;
   /** The cluster ID. */
@@ -84,7 +84,7 @@ export class MemoryQuota {
     this.#parts = parts;
   }
 
-  /** Takes an aside message; `false` if it is not about memory. */
+  /** Handles an out-of-band message. Returns `false` if it is not about memory. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const decoded = limitCodec.decode(bytes);
     if (E.isLeft(decoded)) return false;

@@ -1,4 +1,4 @@
-/** What a node reports to the program that runs it. */
+/** The events that a node reports to the program that runs it. */
 import type { Refusal } from '../birth/host.js';
 import type { Waiting } from '../birth/participation.js';
 import type { Violation } from '../spec/check.js';
@@ -7,15 +7,15 @@ import type { SetAside } from '../storage/storage-guard.js';
 
 /** A refused step, for the log, and its trace. */
 export interface RefusedStep {
-  /** Whether the node goes on, by its protocol alone. */
+  /** Whether the node continues, with the protocol in place of the host code. */
   readonly goesOn: boolean;
   readonly violation: Violation;
   readonly step: number;
-  /** The text of a file that `replay` opens; `undefined` where no judge kept the protocol's state. */
+  /** The trace file's text, for `replay`; `undefined` if no judge kept the protocol's state. */
   readonly trace: () => string | undefined;
 }
 
-/** What a node takes part in. */
+/** A node's cluster ID (`birth`) and incarnation ID (`life`). */
 export interface TakenPart {
   readonly birth: number;
   readonly life: number;
@@ -26,13 +26,13 @@ export interface NodeEvents {
   /** A violation. Step 0 means that the host had not begun, as after a wrong `restore`. */
   readonly onRefused: (refused: RefusedStep) => void;
   /**
-   * The node takes part, and the others count on it. Called once, before anything leaves that rests on it. Throwing
-   * stops the node.
+   * The node has become a voting member. Called once, before any packet that depends on this is sent. Throwing stops
+   * the node.
    */
   readonly onBirth: (taken: TakenPart) => void;
-  /** The node has forgotten what it promised, and asks the others to let it in again; `onBirth` comes once they did. */
+  /** The node is new or lost its state, and asks the members to admit it. `onBirth` follows once they have. */
   readonly onReturning: () => void;
-  /** Most members, these, take part in another birth than the node does. Called once; the caller ends the node. */
+  /** These members, a majority, have a different cluster ID. Called once; the caller stops the node. */
   readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
   /** The node's storage was damaged or rolled back. It has moved the files, and rejoins as a new incarnation. */
   readonly onStorageSetAside?: (setAside: SetAside) => void;
@@ -45,7 +45,7 @@ export interface NodeEvents {
   readonly onLeft?: () => void;
   /** The parameters that the nodes agree on while they run: at first, and whenever one has changed. */
   readonly onParameters?: (parameters: Readonly<Record<string, number>>) => void;
-  /** Something changed in what the node waits for, or in who differs from it. */
+  /** The peers that the node is waiting for, or those whose settings differ, have changed. */
   readonly onWaiting: (waiting: Waiting) => void;
   /** The data directory was written under the protocol version `from`, and is now of version `to`. */
   readonly onMigrated?: (versions: { readonly from: number; readonly to: number }) => void;
@@ -63,7 +63,7 @@ export interface NodeEvents {
   }) => void;
   /** The node has read its data directory, if it has one. `isRestart`: it had joined a cluster before. */
   readonly onRecovered?: (isRestart: boolean) => void;
-  /** Host code threw when it was asked something between two steps; the node goes on. Once for each question. */
+  /** Host code threw in a call between two steps, and the node continues. Reported once per kind of call. */
   readonly onHostThrew?: (message: string) => void;
   /** The protocol runs in place of the host code after a restart, because the system has no `restore`. */
   readonly onNoRestore?: () => void;

@@ -10,7 +10,7 @@ export interface NamedCluster extends ClusterDescription {
   readonly system: string;
 }
 
-/** Whose records they are: the node at `me`. */
+/** The journal identity of the node at `me`. */
 export const journalIdentity = (
   { cluster, system, application, nodes, administrators, parameters }: NamedCluster,
   me: EndPoint,

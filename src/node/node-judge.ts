@@ -28,7 +28,7 @@ type Steps<T extends HostTypes> = readonly StepRecord<T['action']>[];
 export const isHostBug = ({ code, kind }: Violation): boolean =>
   code !== 'JOURNAL_NOT_WRITTEN' && stopsNode(checkOf(code, kind));
 
-/** What a `NodeJudge` is made of. */
+/** The dependencies of a `NodeJudge`. */
 export interface NodeJudgeParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly me: EndPoint;
@@ -97,7 +97,7 @@ export class NodeJudge<T extends HostTypes> {
     return returning.from(origin ?? refinement.protocol.init(this.constants, this.#me), life);
   }
 
-  /** What the node knows of its cluster's members, in the words of `KnownMembers`. */
+  /** The node's view of the membership, as `KnownMembers` defines it. */
   get standing() {
     const { returning, members } = this.#definition;
     const { state } = this;
@@ -126,7 +126,7 @@ export class NodeJudge<T extends HostTypes> {
     }
   }
 
-  /** The protocol's state after the last step; `undefined` where nobody keeps it. */
+  /** The protocol's state after the last step; `undefined` if host code runs unchecked. */
   get state(): T['state'] | undefined {
     if (this.#judge !== undefined) return this.#judge.state;
     const { actor } = this;
@@ -139,7 +139,7 @@ export class NodeJudge<T extends HostTypes> {
     return state === undefined ? userCode?.stateOfHost?.(this.host) : userCode?.stateOf?.(state);
   }
 
-  /** Whose steps are judged. */
+  /** The code that takes the steps: the understudy if it has taken over, and otherwise the host. */
   get actor(): Host<T['message'], T['action']> {
     return (this.#understudy as Host<T['message'], T['action']> | undefined) ?? this.host;
   }
@@ -153,12 +153,12 @@ export class NodeJudge<T extends HostTypes> {
     return this.#judge?.stepsChecked ?? 0;
   }
 
-  /** Whether the host acts, and no understudy in its place. */
+  /** False once the understudy has taken over. */
   get hostActs(): boolean {
     return this.#understudy === undefined;
   }
 
-  /** Before the first step: the components look at all of the state, and the host's first is the protocol's. */
+  /** Checks that the components cover the whole state, and that host and protocol start in the same state. */
   checkInitialState(): Check {
     if (this.#judge === undefined) return holds;
     const { components, trace } = this.#definition.refinement;
@@ -166,7 +166,7 @@ export class NodeJudge<T extends HostTypes> {
     return E.isLeft(covered) ? covered : this.compareAll();
   }
 
-  /** Compares everything. The state of a host that acts no longer is of no interest. */
+  /** Compares the host's whole state with the protocol's, unless the understudy has taken over. */
   compareAll(): Check {
     return (this.hostActs ? this.#judge?.compareAll(this.host) : undefined) ?? holds;
   }
@@ -188,7 +188,7 @@ export class NodeJudge<T extends HostTypes> {
     return this.#understudy !== undefined;
   }
 
-  /** The text of a file that `replay` opens; `steps` are the last ones. None where nobody kept the protocol's state. */
+  /** The trace file's text for the most recent `steps`, for `replay`; `undefined` with `--check off`. */
   traceOf(config: ClusterDescription, violation: Violation, steps: Steps<T>): string | undefined {
     if (this.#judge === undefined) return undefined;
     const { name, refinement } = this.#definition;

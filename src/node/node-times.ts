@@ -3,17 +3,17 @@ import { systemDisk } from '../host/disk.js';
 import { Durations } from '../host/durations.js';
 import type { Host } from '../host/host.js';
 
-/** The parts of a step, each time that it was done. */
+/** The durations of each phase of a step. */
 export interface NodeTimes {
-  /** A step of the host, or of the protocol where that acts. */
+  /** A step of the host, or of the protocol if it runs instead. */
   readonly step: Durations;
   /** The judgement of a step. */
   readonly judge: Durations;
-  /** A write that was brought to the disk. */
+  /** A disk sync. */
   readonly sync: Durations;
 }
 
-/** Nothing yet. */
+/** Empty measurements. */
 export const newNodeTimes = (): NodeTimes => ({ step: new Durations(), judge: new Durations(), sync: new Durations() });
 
 /** `host`, each of whose steps adds to `times`. */
@@ -36,7 +36,7 @@ export const timed =
     return done;
   };
 
-/** The disk of this machine; how long it takes to bring something there adds to `times`. */
+/** The real disk, with the duration of each sync added to `times`. */
 export const timedDisk = (times: Durations): typeof systemDisk => ({
   ...systemDisk,
   sync: timed(systemDisk.sync, times),

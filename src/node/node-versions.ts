@@ -26,7 +26,7 @@ export interface VersionStatus {
   readonly waitingFor: readonly EndPoint[];
 }
 
-/** What `NodeVersions` needs. */
+/** The dependencies of `NodeVersions`. */
 export interface NodeVersionsParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly environment: Environment<T>;
@@ -101,7 +101,7 @@ export class NodeVersions<T extends HostTypes> {
     };
   }
 
-  /** Takes an aside message; `false` if it is not about versions. */
+  /** Handles an out-of-band message. Returns `false` if it is not about versions. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     return this.#agreement.receive(source, bytes);
   }

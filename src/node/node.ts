@@ -44,7 +44,7 @@ import { isNewAmong } from './rejoin-rules.js';
 import type { ServiceStatus } from './service-rollout.js';
 import { StateComparison } from './state-comparison.js';
 
-/** What a node runs, and in which cluster. */
+/** The system that a node runs, and its cluster. */
 export interface NodeSetup<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly cluster: ClusterDescription;
@@ -148,7 +148,7 @@ export class Node<T extends HostTypes> {
     this.#recovery.run((recovered) => this.#writing(() => this.#recovered(start, storage, recovered)));
   }
 
-  /** Dispatches a message that travels beside those of the system. */
+  /** Dispatches an out-of-band message, which the system's protocol never sees. */
   receiveAside(source: EndPoint, bytes: Uint8Array): void {
     for (const receiver of [
       this.#witness,
@@ -169,7 +169,7 @@ export class Node<T extends HostTypes> {
     if (this.#environment.transport.inbox.push({ packet, bytes })) this.#loop?.wake();
   }
 
-  /** Connects a client in the node's own process. Nobody else may listen on `client`. */
+  /** Connects a client in the node's own process. The endpoint `client` must not be in use. */
   openDoor(client: EndPoint, listener: DoorListener): LocalDoor<T['message']> {
     return this.#doors.open(client, listener, () => this.#loop?.wake());
   }
@@ -468,7 +468,7 @@ export class Node<T extends HostTypes> {
       offer: (message) => this.#offer(message),
       onDiskFailure: (error) => this.diskFailed(error),
     });
-    // Without a door, a reply to the version input would be sent to the network.
+    // Without a local listener, a reply to the version input would be sent to the network.
     if (definition.versions?.switchover !== undefined) this.openDoor(versionSource, () => undefined);
     this.#memberWatch = new MemberWatch(judge, this.#environment, listener, () => this.#health);
     this.#peers = new PeerWatch(transport, draw(), store?.birth?.id, listener.onOtherBirth);

@@ -12,7 +12,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import type { Environment } from './environment.js';
 import { isNewAmong } from './rejoin-rules.js';
 
-/** What it needs. */
+/** The dependencies of `participationOf`. */
 export interface ParticipationParts<T extends HostTypes> {
   readonly environment: Environment<T>;
   readonly time: LoopTime;
@@ -21,9 +21,9 @@ export interface ParticipationParts<T extends HostTypes> {
   readonly terms: readonly Term[];
   readonly life: number;
   readonly birth: Birth | null;
-  /** Whether the system lets nodes in. */
+  /** Whether the system readmits nodes that lost their state. */
   readonly letsIn: boolean;
-  /** Whether the node takes part without what it promised in a life before. */
+  /** Whether the node may enter as a new incarnation, without the promises of an earlier one. */
   readonly returns: boolean;
   readonly forgotten: boolean;
   /** The members in the recovered state. */
@@ -35,7 +35,7 @@ export interface ParticipationParts<T extends HostTypes> {
   readonly onViolation: (violation: Violation) => void;
 }
 
-/** The way of the node of `transport` into its cluster. Nothing is asked before `start`. */
+/** Creates the procedure by which the node enters its cluster. It sends nothing before `start`. */
 export const participationOf = <T extends HostTypes>(parts: ParticipationParts<T>): Participation | Newcomer => {
   const { environment, nodes, transport, terms, life, birth, letsIn, returns, forgotten, members, ...told } = parts;
   const { draw, askPeriodMs, wireVersion, shortStart } = environment;
@@ -43,7 +43,7 @@ export const participationOf = <T extends HostTypes>(parts: ParticipationParts<T
   const isNew = isNewAmong(nodes, transport.me);
   const founders = foundersOf(nodes).map(({ address }) => address);
   const someLeft = (): boolean => founders.some((founder) => !members().includes(founder));
-  // The cluster was born before, and those with which it began may all have left since.
+  // The cluster is already bootstrapped and its founders may all have left, so ask any configured node.
   if (isNew || (letsIn && forgotten) || (birth !== null && shortStart === undefined && (letsIn || someLeft())))
     return new Newcomer({
       ...{ ...common, terms, life, birth, askPeriodMs },

@@ -10,7 +10,7 @@ import { type SetAside, StorageGuard } from '../storage/storage-guard.js';
 import { messageOf, type StorageProblem } from '../storage/storage-problem.js';
 import type { Environment, NodeStorage, Recovered } from './environment.js';
 
-/** What a `Recovery` needs of its node. */
+/** The dependencies of a `Recovery`. */
 export interface RecoveryParts<T extends HostTypes> {
   readonly storage: NodeStorage<T>;
   readonly environment: Pick<Environment<T>, 'timers' | 'shortStart' | 'probes'>;

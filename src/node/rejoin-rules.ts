@@ -10,15 +10,15 @@ interface JoinOptions {
 }
 
 /**
- * Whether a node that has forgotten takes part again: its system lets it in, the others are a majority without it, and
- * it is in memory, or its operator says so.
+ * Whether a node without state may join. The system must support that, and a founder's peers must be able to form a
+ * majority without it. A durable node also needs `--join`.
  */
 export const canReturn = <T extends HostTypes>(
   definition: SystemDefinition<T>,
   { nodes }: Pick<ClusterDescription, 'nodes'>,
   { me, dataDir, join = false }: JoinOptions,
 ): boolean => {
-  // Where members come and go the others may be a majority without it, however many the file names.
+  // After membership changes, the others may form a majority however few nodes the configuration lists.
   const own = nodes.find(({ address }) => address === me)?.group;
   const peers = nodes.filter(({ group }) => group === own);
   const hasOthers = peers.length > 2 || peers.some(({ joined }) => joined === true);
@@ -26,11 +26,11 @@ export const canReturn = <T extends HostTypes>(
   return isLetIn && (dataDir === undefined || join);
 };
 
-/** Whether the node at `me` came after the cluster had begun. */
+/** Whether the node at `me` was added after the bootstrap. */
 export const isNewAmong = (nodes: ClusterDescription['nodes'], me: EndPoint): boolean =>
   nodes.some(({ address, joined }) => address === me && joined === true);
 
-/** Why `--join` makes no sense for this node, if it does not. */
+/** The error if `--join` was given but does not apply to this node. */
 export const objectionToJoin = <T extends HostTypes>(
   definition: SystemDefinition<T>,
   config: Pick<ClusterDescription, 'nodes'>,

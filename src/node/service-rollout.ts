@@ -12,7 +12,7 @@ import type { ServiceControl } from '../refinement/service-control.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 
-/** Keeps the message apart from the others on the aside channel. */
+/** Identifies this message on the out-of-band channel. */
 const magic = 'service';
 
 const announcementSchema = schema((S) =>
@@ -48,7 +48,7 @@ export interface ServiceStatus {
   readonly obstacle?: string | undefined;
 }
 
-/** What a `ServiceRollout` needs. */
+/** The dependencies of a `ServiceRollout`. */
 export interface RolloutParts<M> {
   readonly me: EndPoint;
   /** The cluster ID. */
@@ -110,7 +110,7 @@ export class ServiceRollout<M> {
     return active < supported && isUnused && !this.#waitingFor.some((peer) => this.#received.get(peer)?.code);
   }
 
-  /** Takes an aside message; `false` if it is not about the service. */
+  /** Handles an out-of-band message. Returns `false` if it is not about the service. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const decoded = announcementCodec.decode(bytes);
     if (E.isLeft(decoded) || decoded.right.magic !== magic) return false;

@@ -11,7 +11,7 @@ import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 
-/** Keeps the message apart from the others on the aside channel. */
+/** Identifies this message on the out-of-band channel. */
 const magic = 'digest';
 
 const digestCodec = codecOf(
@@ -25,7 +25,7 @@ const ticksPerResend = 10;
 
 const turnOf = ({ timeMs }: ReplicaState): number => Math.floor(timeMs / periodMs);
 
-/** What a `StateComparison` needs. */
+/** The dependencies of a `StateComparison`. */
 export interface ComparisonParts {
   /** The cluster ID. */
   readonly birth: number;
@@ -47,7 +47,7 @@ export class StateComparison {
     this.#parts = parts;
   }
 
-  /** Takes an aside message; `false` if it is not a digest. */
+  /** Handles an out-of-band message. Returns `false` if it is not a digest. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const decoded = digestCodec.decode(bytes);
     if (E.isLeft(decoded) || decoded.right.magic !== magic) return false;
