@@ -12,13 +12,13 @@ export class GapRecorder {
     this.#last = now;
   }
 
-  /** Forgets what was before. */
+  /** Starts a new measurement. */
   restart(): void {
     this.#last = performance.now();
     this.#longestMs = 0;
   }
 
-  /** Milliseconds, with a gap that still lasts. */
+  /** The longest gap, including the current one. */
   get longestMs(): number {
     return Math.round(Math.max(this.#longestMs, performance.now() - this.#last));
   }

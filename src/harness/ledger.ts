@@ -1,4 +1,4 @@
-/** What clients were told, and what must therefore be found in the service at the end. */
+/** Derives bounds on each key's final value from the acknowledged writes. */
 
 interface Counter {
   acknowledged: number;
@@ -12,7 +12,7 @@ interface Written {
   sent: number;
 }
 
-/** A key whose value contradicts what a client was told. */
+/** A key whose value is outside the bounds that the clients' writes imply. */
 export interface Contradiction {
   readonly key: string;
   readonly found: number;
@@ -32,7 +32,7 @@ export class Ledger {
     return this.#acknowledged;
   }
 
-  /** Requests of which nobody knows whether they were executed. */
+  /** Requests with an unknown outcome. */
   get unknown(): number {
     return this.#unknown;
   }
@@ -60,7 +60,7 @@ export class Ledger {
     return [...this.#counters.keys(), ...this.#written.keys()];
   }
 
-  /** Compares the number found under `key` (0 where it holds nothing) with what clients were told. */
+  /** Checks the number found under `key` (0 if absent) against its bounds. */
   contradiction(key: string, found: number): Contradiction | undefined {
     const [atLeast, atMost] = this.#bounds(key);
     return found >= atLeast && found <= atMost ? undefined : { key, found, atLeast, atMost };

@@ -1,4 +1,4 @@
-/** Where the package lies, from its built files and from its sources alike. */
+/** Locates the package's root, from both built files and sources. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +13,7 @@ const findRoot = (): string => {
   return at;
 };
 
-/** The package's folder. */
+/** The package's root directory. */
 export const packageRoot = findRoot();
 
 /** The command line's executable file. */

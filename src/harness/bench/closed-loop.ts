@@ -1,9 +1,9 @@
-/** Clients that each keep a number of requests outstanding: whoever is answered asks again. */
+/** A closed loop: each client keeps a fixed number of requests in flight. */
 import type { LoadResult } from '../../system/tools/bench.js';
 import { LoadClients, type LoadClientsOptions, type Operation } from './load-clients.js';
 import { type Ending, Tally } from './tally.js';
 
-/** What the clients of a loop do, and how they are opened. */
+/** The clients and operations of a closed loop. */
 export interface LoopOptions<R, O> extends Omit<LoadClientsOptions<R, O>, 'ended' | 'timeoutMs'> {
   readonly bundle: number;
   readonly operation: (client: number, sequence: number) => Operation<R, O>;
@@ -11,7 +11,7 @@ export interface LoopOptions<R, O> extends Omit<LoadClientsOptions<R, O>, 'ended
   readonly onAnswered?: (() => void) | undefined;
 }
 
-/** After which a request without an answer is given up. */
+/** The default timeout of a request. */
 export const requestTimeoutMs = 10_000;
 
 /** A closed loop of many clients. */
@@ -26,7 +26,7 @@ export class ClosedLoop<R, O extends Ending> {
     this.#sequences = new Array<number>(options.clients).fill(0);
   }
 
-  /** Opens the sockets and starts asking. Throws where a socket cannot be opened. */
+  /** Opens the sockets and starts the load. Throws if a socket cannot be opened. */
   static async over<R, O extends Ending>(options: LoopOptions<R, O>): Promise<ClosedLoop<R, O>> {
     const { clients, bundle, timeoutMs = requestTimeoutMs } = options;
     const loop = new ClosedLoop<R, O>(options);
@@ -37,7 +37,7 @@ export class ClosedLoop<R, O extends Ending> {
     return loop;
   }
 
-  /** Starts to count: what came before was warm-up. */
+  /** Ends the warm-up and starts measuring. */
   measure(): void {
     this.#tally.start();
   }
@@ -47,7 +47,7 @@ export class ClosedLoop<R, O extends Ending> {
     return this.#tally.answered;
   }
 
-  /** Stops counting; what was counted. The clients go on until `close`. */
+  /** Stops measuring and returns the result. The clients continue until `close`. */
   result(): LoadResult {
     return this.#tally.result();
   }

@@ -1,7 +1,7 @@
-/** What a benchmark of durable nodes writes to. */
+/** The disk that a benchmark of durable nodes uses. */
 import { statfsSync } from 'node:fs';
 
-/** By the number that Linux has for each. */
+/** File system names by Linux's magic number. */
 const names: Readonly<Record<number, string>> = {
   61267: 'ext4',
   2035054128: 'overlayfs',
@@ -12,7 +12,7 @@ const names: Readonly<Record<number, string>> = {
   26985: 'nfs',
 };
 
-/** Where durable nodes keep their state, and on what: the working directory, since temporary files may be in memory. */
+/** Puts durable nodes in the working directory, since the temporary one may be in memory. Reports the file system. */
 export const diskOf = (durable: boolean) => {
   if (!durable) return { cluster: {}, fields: {} };
   const within = process.cwd();

@@ -1,42 +1,42 @@
-/** Clients that do what a load tells them, each in its own session. Light, so that what is measured is the service. */
+/** The clients of a load, each with its own session. They are lightweight, so that the service is the bottleneck. */
 import { UnderWay } from '../../client/under-way.js';
 import { E } from '../../spec/prelude.js';
 import type { Ending } from './tally.js';
 
-/** A client of any system, as a load needs it. `R` what it asks, `O` how that ends. */
+/** The client interface that a load needs. `R` is a request, and `O` its outcome. */
 export interface LoopPort<R, O> {
-  /** Asks; the id of the request. */
+  /** Sends a request and returns its ID. */
   request(asked: R, timeoutMs: number): number;
   onSettled(callback: (id: number, outcome: O) => void): void;
   onTime(): void;
-  /** One more on its socket. */
+  /** Creates another client on the same socket. */
   another(): LoopPort<R, O>;
   close(): Promise<void>;
 }
 
-/** Something that a client does: one request, or several one after the other. */
+/** One measured operation: a single request, or a sequence of them. */
 export interface Operation<R, O> {
   readonly asked: R;
-  /** Whether this is the answer that it should get. */
+  /** Whether the outcome is the expected one. */
   readonly accept: (outcome: O) => boolean;
-  /** What belongs to it, and is asked once this one is answered. */
+  /** The operation's next request, sent once this one's outcome is accepted. */
   readonly next?: Operation<R, O>;
 }
 
-/** How clients are opened, and what is done when they have done something. */
+/** How a load opens its clients and receives their outcomes. */
 export interface LoadClientsOptions<R, O> {
   readonly clients: number;
-  /** So many sockets are shared by the clients, in turn; absent: each has its own. */
+  /** The number of sockets, which clients share round-robin. By default, each client has its own. */
   readonly sockets?: number | undefined;
-  /** Opens a client on a socket of its own. `Left`: one sentence. */
+  /** Opens a client on its own socket. Returns `Left` with the reason on failure. */
   readonly openPort: () => Promise<E.Either<string, LoopPort<R, O>>>;
-  /** After which a request without an answer is given up. */
+  /** The timeout of a request. */
   readonly timeoutMs: number;
-  /** What began at `sinceMs` has ended, with `outcome`, which was `accepted` or not. */
+  /** Called when an operation that started at `sinceMs` has ended. */
   readonly ended: (client: number, sinceMs: number, outcome: O, accepted: boolean) => void;
 }
 
-/** How often clients are asked whether they want to try again. */
+/** How often the clients' retry timers are polled. */
 const tickMs = 20;
 
 interface Doing<R, O> {
@@ -44,7 +44,7 @@ interface Doing<R, O> {
   readonly sinceMs: number;
 }
 
-/** Several clients. */
+/** Runs operations on a pool of clients. */
 export class LoadClients<R, O extends Ending> {
   readonly #options: LoadClientsOptions<R, O>;
   readonly #ports: LoopPort<R, O>[] = [];
@@ -54,7 +54,7 @@ export class LoadClients<R, O extends Ending> {
     this.#options = options;
   }
 
-  /** Opens their sockets. Throws where one cannot be opened. */
+  /** Opens the clients. Throws if a socket cannot be opened. */
   static async open<R, O extends Ending>(options: LoadClientsOptions<R, O>): Promise<LoadClients<R, O>> {
     const clients = new LoadClients<R, O>(options);
     for (let i = 0; i < options.clients; i++) clients.#ports.push(await clients.#opened(i));
@@ -64,12 +64,12 @@ export class LoadClients<R, O extends Ending> {
     return clients;
   }
 
-  /** Has the client do it; `sinceMs`: the moment from which on its time counts. */
+  /** Starts an operation on a client. Its latency counts from `sinceMs`. */
   readonly do = (client: number, operation: Operation<R, O>, sinceMs: number): void => {
     this.#ask(client, { operation, sinceMs });
   };
 
-  /** Ends all sessions; what is under way ends as closed. */
+  /** Closes all sessions, which fails the requests in flight. */
   async close(): Promise<void> {
     clearInterval(this.#ticker);
     await Promise.all(this.#ports.map((port) => port.close()));

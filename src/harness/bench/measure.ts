@@ -1,14 +1,14 @@
-/** One measurement of a cluster of processes under load: warm-up, what was counted, and the end of all. */
+/** One benchmark run on a cluster of processes: warm-up, measurement and shutdown. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MeasuredLoad, MeasuredTime } from '../../system/tools/bench.js';
 import { graceMsDefault } from '../processes/node-process.js';
 import { type ProcessCluster, totalsOf } from '../processes/process-cluster.js';
 
-/** A node that is stopped compares all that it holds once more: so long it may take for each MB, besides. */
+/** Extra shutdown time per MB, because a stopping node compares its whole state once more. */
 const graceMsPerMb = 50;
 
-/** The most memory that the process ever had, in MB of 10^6 bytes; 0 where the system does not tell. */
+/** The process's peak resident memory, in MB of 10^6 bytes; 0 if the system does not report it. */
 const memoryMaxMb = (pid: number | undefined): number => {
   try {
     const [, kb = 0] = /VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
@@ -18,10 +18,7 @@ const memoryMaxMb = (pid: number | undefined): number => {
   }
 };
 
-/**
- * Measures for so long, and ends the load and the cluster; the fields of the result. Throws where a node ended other
- * than by its judge.
- */
+/** Measures the load, and then stops it and the cluster. Throws if a node failed other than by a violation. */
 export const measured = async (
   cluster: ProcessCluster,
   load: MeasuredLoad,
@@ -38,7 +35,7 @@ export const measured = async (
   const running = cluster.nodes.filter(({ gone }) => !gone).map(({ id }) => id);
   const graceMs = graceMsDefault + graceMsPerMb * Math.max(...memories);
   const reports = await cluster.stop(graceMs);
-  // A replica that stopped itself is a result, with its violation; any other end is none.
+  // Exit code 1 is a violation, which the result reports. Any other failure invalidates the run.
   const lost = reports.find((r) => r.exit.code !== 0 && r.exit.code !== 1);
   if (lost !== undefined) {
     const isLate = running.includes(lost.id) && lost.exit.signal === 'SIGKILL';
@@ -57,9 +54,9 @@ export const measured = async (
     steps: after.steps - before.steps,
     stepsChecked: after.stepsChecked - before.stepsChecked,
     violations: totalsOf(reports.map((r) => r.stats)).violations,
-    /** Processor time of all nodes together, which other programs on the machine disturb less than the rate. */
+    /** The CPU time of all nodes. Other programs on the machine affect it less than they affect throughput. */
     replicaCpuMicrosPerRequest: round(((after.cpuMs - before.cpuMs) * 1000) / Math.max(result.answered, 1)),
-    /** Of the node that had most. */
+    /** The highest peak of any node. */
     memoryMaxMb: Math.max(...memories),
     exits: reports.map((r) => r.exit.code),
   };

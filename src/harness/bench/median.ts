@@ -1,6 +1,6 @@
 /** The middle of several measurements. */
 
-/** The median of `values`, the mean of the two in the middle where their number is even; NaN of none. */
+/** The median of `values`: the mean of the middle two for an even count, and NaN for none. */
 export const medianOf = (values: readonly number[]): number => {
   const sorted = [...values].sort((a, b) => a - b);
   const half = sorted.length / 2;

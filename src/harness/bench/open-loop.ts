@@ -1,32 +1,28 @@
 /**
- * Requests that come when they come, whether or not earlier ones are answered: a load of many users who know nothing of
- * each other. Each one's time counts from the moment at which it was to be made, so that what had to wait behind a slow
- * answer is counted as slow (Tene's "coordinated omission").
+ * An open loop: requests start at a fixed rate, whether or not earlier ones were answered. Latency counts from the
+ * scheduled start, which avoids coordinated omission (Tene).
  */
 import type { LoadResult } from '../../system/tools/bench.js';
 import { LoadClients, type LoadClientsOptions, type Operation } from './load-clients.js';
 import { type Ending, Tally } from './tally.js';
 
-/**
- * How much the nodes on this machine give way to the load (`nice`): clients that share the processors with them, and
- * come late, would measure themselves.
- */
+/** The niceness of local nodes. If they starved the load generator of CPU, its delays would count as their latency. */
 export const nodesGiveWay = 10;
 
-/** Operations that are made before answers have their turn: a load that caught up first would hear none any more. */
+/** Caps the operations started per turn, so that a load that is catching up still processes replies. */
 const madeAtOnceMax = 4096;
 
-/** The share of its time after which an operation that was not even made is given up. */
+/** An operation is dropped if it has not started within this share of its timeout. */
 const lateShare = 1 / 4;
 
-/** What is asked, and how often. */
+/** The clients, operations and rate of an open loop. */
 export interface OpenLoopOptions<R, O> extends Omit<LoadClientsOptions<R, O>, 'ended'> {
-  /** Operations a second, of all clients together, at equal distances. */
+  /** Evenly spaced operations per second, across all clients. */
   readonly rate: number;
   readonly operation: (client: number, sequence: number) => Operation<R, O>;
 }
 
-/** An open loop of many clients, who take turns. */
+/** An open loop that uses its clients round-robin. */
 export class OpenLoop<R, O extends Ending> {
   readonly #options: OpenLoopOptions<R, O>;
   readonly #clients: LoadClients<R, O>;
@@ -42,7 +38,7 @@ export class OpenLoop<R, O extends Ending> {
     this.#timer = setTimeout(this.#turn, 1);
   }
 
-  /** Opens the sockets and starts asking. Throws where a socket cannot be opened. */
+  /** Opens the sockets and starts the load. Throws if a socket cannot be opened. */
   static async over<R, O extends Ending>(options: OpenLoopOptions<R, O>): Promise<OpenLoop<R, O>> {
     const tally = new Tally();
     const ended = (_client: number, sinceMs: number, outcome: O, accepted: boolean): void =>
@@ -50,12 +46,12 @@ export class OpenLoop<R, O extends Ending> {
     return new OpenLoop(options, await LoadClients.open({ ...options, ended }), tally);
   }
 
-  /** Starts to count: what came before was warm-up. */
+  /** Ends the warm-up and starts measuring. */
   measure(): void {
     this.#tally.start();
   }
 
-  /** Stops counting; what was counted. The clients go on until `close`. */
+  /** Stops measuring and returns the result. The clients continue until `close`. */
   result(): LoadResult {
     return this.#tally.result();
   }

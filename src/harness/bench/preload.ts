@@ -1,18 +1,18 @@
 /** Writes the records that a benchmark will read, before anything is measured. */
 import { E } from '../../spec/prelude.js';
 
-/** Writes that are under way at a time. */
+/** The number of concurrent writes. */
 const together = 10_000;
 
-/** Tries in a row in which no record is written, after which the store is taken to be gone. */
+/** The preload gives up after this many consecutive rounds without a successful write. */
 const fruitlessMax = 3;
 
-/** Writes the record of that number; it may be called again for the same. */
+/** Writes one record. It may be retried. */
 export type WriteRecord = (record: number) => Promise<E.Either<{ readonly message: string }, unknown>>;
 
 /**
- * Writes the records from 0 to below `records`. What fails is written again: a large store stands still for seconds
- * now and then. Throws where nothing more is written.
+ * Writes the records 0 to `records` - 1. Retries failures, because a large store can stall for seconds. Throws if it
+ * stops making progress.
  */
 export const preloadRecords = async (records: number, write: WriteRecord): Promise<void> => {
   for (let from = 0; from < records; from += together) {

@@ -15,7 +15,7 @@ export interface LoadRequest {
   readonly timeoutMs: number;
 }
 
-/** How a load opens its clients, and what they request. */
+/** How a load opens its clients and makes requests. */
 export interface RequestLoad<C> {
   /** Opens one client. `Left`: the reason, as one sentence. */
   open(): Promise<E.Either<string, C>>;

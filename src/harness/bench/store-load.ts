@@ -6,7 +6,7 @@ import type { LoadClientsOptions, Operation } from './load-clients.js';
 import { OpenLoop } from './open-loop.js';
 import type { Ending } from './tally.js';
 
-/** The operations on so many records, in turn. */
+/** Cycles each client through the records, and caches the operation for each record. */
 export const inTurns = <R, O>(
   make: (record: number) => Operation<R, O>,
   records: number,
@@ -20,7 +20,7 @@ export const inTurns = <R, O>(
   };
 };
 
-/** Starts it. Throws where a socket cannot be opened. */
+/** Starts an open loop if a `rate` is set, and otherwise a closed loop. Throws if a socket cannot be opened. */
 export const startLoad = <R, O extends Ending>(
   { clients, sockets, bundle, rate, timeoutMs = requestTimeoutMs }: LoadSettings,
   asking: Pick<LoadClientsOptions<R, O>, 'openPort'> & {

@@ -1,4 +1,4 @@
-/** What a load counts while it is measured. */
+/** The counters and latencies of a load. */
 import { createHistogram } from 'node:perf_hooks';
 import type { Known } from '../../client/failure.js';
 import type { LoadResult } from '../../system/tools/bench.js';
@@ -8,19 +8,19 @@ export type Ending =
   | { readonly tag: 'reply' | 'outcome' }
   | { readonly tag: 'failed'; readonly error: { readonly tag: string; readonly known: Known } };
 
-/** The longest latency that is told apart from longer ones, in microseconds: an hour. */
+/** The histogram's upper limit: one hour, in microseconds. */
 const latencyMax = 3_600_000_000;
 
-/** Counts what ends from `start` on. */
+/** Counts the operations that end after `start`. */
 export class Tally {
-  /** Of microseconds, to three figures (`HdrHistogram`). */
+  /** Microseconds, with three significant digits (`HdrHistogram`). */
   readonly #latencies = createHistogram({ lowest: 1, highest: latencyMax, figures: 3 });
   #failures: Record<string, number> = {};
   #answered = 0;
   #errors = 0;
   #startedAt: number | undefined;
 
-  /** Forgets what was counted, and counts from now on. */
+  /** Resets the counts and starts measuring. */
   start(): void {
     this.#latencies.reset();
     this.#failures = {};
@@ -29,7 +29,7 @@ export class Tally {
     this.#startedAt = performance.now();
   }
 
-  /** Something that was to begin at `sinceMs` has ended, and was `accepted` or not. */
+  /** Counts an operation that was scheduled for `sinceMs` and has just ended. */
   count(sinceMs: number, ending: Ending, accepted: boolean): void {
     if (this.#startedAt === undefined) return;
     if (accepted) {
@@ -42,7 +42,7 @@ export class Tally {
     this.fail(why, 1);
   }
 
-  /** So many ended without an answer. */
+  /** Counts `count` failures with the reason `why`. */
   fail(why: string, count: number): void {
     if (this.#startedAt === undefined) return;
     this.#errors += count;
@@ -54,7 +54,7 @@ export class Tally {
     return this.#answered;
   }
 
-  /** Stops counting; what was counted. */
+  /** Stops measuring and returns the result. */
   result(): LoadResult {
     const seconds = (performance.now() - (this.#startedAt ?? 0)) / 1000;
     this.#startedAt = undefined;

@@ -7,13 +7,13 @@ import { UsageError } from '../../system/tools/outcome.js';
 import type { Operation } from './load-clients.js';
 import { latest, scrambledZipfian } from './zipfian.js';
 
-/** Shares of what is done besides reading. */
+/** The share of each kind of operation. The remainder are reads. */
 interface Mix {
   readonly update?: number;
   readonly insert?: number;
-  /** Reads some records that follow each other. */
+  /** Reads consecutive records. */
   readonly scan?: number;
-  /** Reads a record, and writes it once it is there. */
+  /** Reads a record, and then writes it. */
   readonly readModifyWrite?: number;
 }
 
@@ -26,11 +26,11 @@ const mixes: Readonly<Record<Workload, Mix>> = {
   f: { readModifyWrite: 0.5 },
 };
 
-/** Bytes of a record, ten fields of 100, and the number of them where nothing else is said. */
+/** YCSB's record size (ten fields of 100 bytes), and the default number of records. */
 export const recordBytes = 1000;
 export const recordsDefault = 1000;
 
-/** Records of a scan; all lengths are equally likely. */
+/** The maximum length of a scan. Lengths are uniformly distributed. */
 const scannedMax = 100;
 
 /** The workload of the flag `--workload`. */
@@ -40,7 +40,7 @@ export const workloadOf = (text: string): Workload => {
   return name as Workload;
 };
 
-/** What a store is asked for its records, by number. */
+/** A store's operations, by record number. */
 export interface StoreRequests<R, O> {
   read(record: number): Operation<R, O>;
   write(record: number): Operation<R, O>;
@@ -48,7 +48,7 @@ export interface StoreRequests<R, O> {
   scan(first: number, count: number): Operation<R, O>;
 }
 
-/** The operations of a workload on so many records, which were there before; `random` from 0 to 1. */
+/** Generates a workload's operations on `records` preloaded records. `random` returns numbers in [0, 1). */
 export const operationsOf = <R, O>(
   workload: Workload,
   records: number,
@@ -56,11 +56,11 @@ export const operationsOf = <R, O>(
   random: () => number = Math.random,
 ): (() => Operation<R, O>) => {
   const { update = 0, insert = 0, scan: scans = 0, readModifyWrite = 0 } = mixes[workload];
-  /** Records from 0 up to here are there. */
+  /** All records below this number exist. */
   let there = records;
   let next = records;
   const answered = new Set<number>();
-  /** Of unknown outcome, and to be inserted anew. */
+  /** Inserts with an unknown outcome, which must be retried. */
   const again: number[] = [];
   const choose = workload === 'd' ? latest(() => there, random) : scrambledZipfian(records, random);
   const inserted = (): Operation<R, O> => {
@@ -70,7 +70,7 @@ export const operationsOf = <R, O>(
       const accepted = accept(outcome);
       if (accepted) answered.add(record);
       else again.push(record);
-      // Nobody asks for a record before it, and all before it, are known to be there.
+      // A record becomes readable only when it and all earlier ones are known to exist.
       while (answered.delete(there)) there++;
       return accepted;
     };

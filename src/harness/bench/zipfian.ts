@@ -1,7 +1,6 @@
 /**
- * Which of many records is asked for, where some are asked for far more often than others: the choosers of YCSB
- * (Cooper et al., "Benchmarking cloud serving systems with YCSB", SoCC 2010, section 4.1; their constants from
- * https://github.com/brianfrankcooper/YCSB, core/src/main/java/site/ycsb/generator).
+ * YCSB's skewed key distributions (Cooper et al., "Benchmarking cloud serving systems with YCSB", SoCC 2010, section
+ * 4.1). The constants are from https://github.com/brianfrankcooper/YCSB, core/src/main/java/site/ycsb/generator.
  */
 
 /** The exponent of YCSB's distributions. */
@@ -26,19 +25,19 @@ export class Zipfian {
   #count: number;
   #zeta: number;
 
-  /** `zeta`: the sum of 1/i^theta for i from 1 to `count`, where it is known. */
+  /** `zeta` is the sum of 1/i^theta for i from 1 to `count`. Pass it if it is precomputed. */
   constructor(count: number, zeta = zetaBetween(0, count)) {
     this.#count = count;
     this.#zeta = zeta;
   }
 
-  /** There are `count` of them from now on, no fewer than before. */
+  /** Raises the number of ranks to `count`. */
   grow(count: number): void {
     this.#zeta += zetaBetween(this.#count, count);
     this.#count = count;
   }
 
-  /** The rank that the number `u`, drawn uniformly from 0 to 1, means. */
+  /** Maps a uniform random number in [0, 1) to a rank. */
   rank(u: number): number {
     const place = u * this.#zeta;
     if (place < 1 || this.#count === 1) return 0;
@@ -52,7 +51,7 @@ const octets = 8;
 const hashStart = 0xcbf29ce484222325n;
 const hashFactor = 0x100000001b3n;
 
-/** FNV-1a of the eight bytes of `n`, lowest first, without its sign: what scatters YCSB's popular records. */
+/** The absolute FNV-1a hash of `n` as eight little-endian bytes. YCSB uses it to scatter the popular records. */
 export const scattered = (n: number): bigint => {
   let hash = hashStart;
   for (let i = 0, rest = BigInt(n); i < octets; i++, rest >>= 8n)
@@ -61,17 +60,17 @@ export const scattered = (n: number): bigint => {
   return signed < 0n ? -signed : signed;
 };
 
-/** Ranks of `scrambledZipfian`, and the sum for so many: as in YCSB. */
+/** YCSB's number of ranks for `scrambledZipfian`, and their precomputed zeta. */
 const scrambledRanks = 1e10;
 const scrambledZeta = 26.46902820178302;
 
-/** Chooses of `count` records; the popular ones lie anywhere among them. */
+/** Chooses among `count` records, with the popular ones scattered over the range. */
 export const scrambledZipfian = (count: number, random: () => number): (() => number) => {
   const ranks = new Zipfian(scrambledRanks, scrambledZeta);
   return () => Number(scattered(ranks.rank(random())) % BigInt(count));
 };
 
-/** Chooses of those that are there by now, `count()`, which only grows; the newest are the most popular. */
+/** Chooses among `count()` records, favoring the newest. The count must never decrease. */
 export const latest = (count: () => number, random: () => number): (() => number) => {
   const ranks = new Zipfian(count());
   return () => {

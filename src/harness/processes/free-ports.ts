@@ -1,23 +1,23 @@
-/** Free ports of the loopback interface, for clusters that live for a moment. */
+/** Reserves loopback ports for short-lived clusters. */
 import { createSocket } from 'node:dgram';
 import { createServer, type Server } from 'node:net';
 
-/** Below the ports that systems give to sockets which ask for any: a client's socket never takes one of these. */
+/** Below the ephemeral port range, so that a client's socket never takes one of these. */
 const firstPort = 10_000;
 const lastPort = 32_767;
 
 const triesMax = 1000;
 
-/** What is held for this process. */
+/** The TCP listeners that reserve ports for this process. */
 const held = new Map<number, Server>();
 
-/** Takes `port` for TCP; `undefined` where somebody has it. */
+/** Listens on the TCP `port`. Resolves to `undefined` if it is unavailable. */
 const holdTcp = (port: number): Promise<Server | undefined> =>
   new Promise((resolve) => {
     const server = createServer();
     server.once('error', () => resolve(undefined));
     server.listen({ port, host: '127.0.0.1', exclusive: true }, () => {
-      // It keeps no process awake.
+      // A reservation must not keep the process alive.
       server.unref();
       resolve(server);
     });
@@ -45,9 +45,8 @@ const drawPort = async (): Promise<number> => {
 };
 
 /**
- * `count` distinct UDP ports that are free, whose TCP twins this process holds until it ends or calls `releasePorts`:
- * that is how processes that draw ports here at the same time, and bind them later, do not draw the same. Throws where
- * there are none.
+ * Finds `count` free UDP ports, or throws. The process holds the TCP ports with the same numbers until it exits or
+ * calls `releasePorts`, so that concurrent callers cannot pick a port before it is bound.
  */
 export const freePorts = async (count: number): Promise<readonly number[]> => {
   const ports: number[] = [];
@@ -55,7 +54,7 @@ export const freePorts = async (count: number): Promise<readonly number[]> => {
   return ports;
 };
 
-/** Lets others draw the ports. Those that were not drawn here are left alone. */
+/** Releases ports that `freePorts` reserved, and ignores others. */
 export const releasePorts = (ports: readonly number[]): void => {
   for (const port of ports) {
     held.get(port)?.close();

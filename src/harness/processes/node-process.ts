@@ -12,7 +12,7 @@ import { withPlant } from './planted-process.js';
 
 const alive = new Set<ChildProcess>();
 
-// The last resort, for every way in which this process can end by itself.
+// Kills any remaining nodes when this process exits.
 process.on('exit', () => {
   for (const child of alive) child.kill('SIGKILL');
 });
@@ -32,19 +32,19 @@ export interface NodeExit {
   readonly signal: NodeJS.Signals | null;
 }
 
-/** What `startNodeProcess` needs. */
+/** The options of a `NodeProcess`. */
 export interface NodeProcessOptions {
   readonly id: string;
   readonly address: EndPoint;
   readonly configFile: string;
   readonly check: string;
-  /** Whose steps the node takes; by default its host code's. */
+  /** Whether the node runs its host code (the default) or its protocol. */
   readonly run?: Runner | undefined;
-  /** The folder of its journal, if it writes one. */
+  /** The directory of its audit journal, if it writes one. */
   readonly journal?: string | undefined;
-  /** The folder in which it keeps what it must remember; without it, it forgets when it ends. */
+  /** Its data directory. Without one, it runs in memory. */
   readonly dataDir?: string | undefined;
-  /** Whether it serves clients of Redis, on a port that `respPort` tells. */
+  /** Whether it serves Redis clients, on the port `respPort`. */
   readonly resp?: boolean | undefined;
   /** Further flags of `serve`. */
   readonly serveFlags?: readonly string[] | undefined;
@@ -52,36 +52,36 @@ export interface NodeProcessOptions {
   readonly holdVersion?: number | undefined;
   /** Its `--max-memory`. */
   readonly memoryBytesMax?: number | undefined;
-  /** Whether it is new, or lost its folder, and the others are to let it in. */
+  /** Whether it starts with `--join`, because it is new or lost its data directory. */
   readonly join?: boolean | undefined;
-  /** Where the node's log goes, one JSON object a line. */
+  /** The node's log file, with one JSON object per line. */
   readonly logFile: string;
-  /** Where the traces of its violations go; by default the working directory. */
+  /** The directory for violation traces; by default the working directory. */
   readonly traceDir?: string | undefined;
   /** The executable file of another build; by default this one's. */
   readonly bin?: string | undefined;
   /** Further options of `node` itself, such as those of its profiler. */
   readonly execArgv?: readonly string[];
-  /** A bug planted in it, and what follows from that. */
+  /** The bug to inject, if any. */
   readonly planted?: PlantedNode | undefined;
 }
 
-/** A node with a planted bug, in whose host's place the protocol goes on. */
+/** A node with an injected bug. After a violation, the protocol takes over from its host. */
 export interface PlantedNode {
   /** `SYSTEM/ID`. */
   readonly plant: string;
-  /** Where the traces of its violations go. */
+  /** The directory for violation traces. */
   readonly traceDir: string;
 }
 
-/** How long a node may take to stop, unless told otherwise. */
+/** The default time that a node gets to stop cleanly. */
 export const graceMsDefault = 20_000;
 
 /** A node that runs in a process of its own. */
 export class NodeProcess {
   readonly id: string;
   readonly address: EndPoint;
-  /** Resolves when it listens; rejects, with the last lines of its log, where it ends before. */
+  /** Resolves when the node is ready. Rejects with the end of its log if it exits first. */
   readonly ready: Promise<void>;
   /** Resolves when the process is gone. */
   readonly exited: Promise<NodeExit>;
@@ -147,7 +147,7 @@ export class NodeProcess {
         reject(new Error(`the node ${this.id} exited with code ${code} before it was ready:\n${this.logTail()}`));
       });
     });
-    // Whoever waits for readiness hears of it; nobody else has to.
+    // Avoids an unhandled rejection if no caller awaits `ready`.
     this.ready.catch(() => undefined);
   }
 
@@ -159,17 +159,17 @@ export class NodeProcess {
     return this.#exit !== undefined;
   }
 
-  /** How it ended; `undefined` where it runs. */
+  /** The exit status; `undefined` while the process runs. */
   get exit(): NodeExit | undefined {
     return this.#exit;
   }
 
-  /** What the node told last about its counters. */
+  /** The counters that the node reported last. */
   get lastStats(): NodeStats | undefined {
     return this.#stats;
   }
 
-  /** Asks for the counters; those told last where the node is gone. */
+  /** Requests the node's counters. Returns the last reported ones if it has exited. */
   async stats(): Promise<NodeStats | undefined> {
     if (this.gone || !this.#child.connected) return this.#stats;
     await new Promise<void>((resolve) => {
@@ -195,8 +195,8 @@ export class NodeProcess {
   }
 
   /**
-   * Ends the process with `signal`, by its id, and waits for that; SIGKILL after `graceMs`, since a node that is
-   * stopped compares all that it holds once more.
+   * Stops the process and waits for its exit. Sends SIGKILL after `graceMs`, which must allow for the node's final
+   * comparison of its whole state.
    */
   async end(signal: 'SIGTERM' | 'SIGKILL', graceMs = graceMsDefault): Promise<NodeExit> {
     if (signal === 'SIGTERM' && this.#takesStopRequest && this.#child.connected)
@@ -213,14 +213,14 @@ export class NodeProcess {
     return readFileSync(this.#logFile, 'utf8').trimEnd().split('\n').slice(-lines).join('\n');
   }
 
-  /** What the node logged, line by line; what it printed besides is left out. */
+  /** The JSON lines of the node's log. Other output is skipped. */
   log(): readonly LogLine[] {
     // The last line may be in the middle of being written.
     const lines = readFileSync(this.#logFile, 'utf8').split('\n').slice(0, -1);
     return lines.filter((line) => line.startsWith('{')).map((line) => JSON.parse(line) as LogLine);
   }
 
-  /** The port of its gateway of the Redis protocol, once it is ready; `undefined` where it has none. */
+  /** The port of its Redis gateway, if it has one and is ready. */
   get respPort(): number | undefined {
     return this.log().findLast(({ event }) => event === 'ready')?.resp;
   }

@@ -1,30 +1,32 @@
-/** The program that started a node as its child, if one did: it hears when the node is ready, and what it counted. */
+/** The IPC channel on which a node reports its readiness and counters to its parent process. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { NodeStats } from '../../system/serve.js';
 
-/** What a node tells the program that started it. */
+/** A message from a node to its parent. */
 export type NodeMessage =
   | { readonly tag: 'ready'; readonly node: string; readonly address: EndPoint }
   | { readonly tag: 'stats'; readonly stats: NodeStats }
   /** The last message: the node has closed its socket. */
   | { readonly tag: 'stopped'; readonly stats: NodeStats | undefined };
 
-/** What the program may send: it is answered with `stats`. */
+/** The parent's request for a `stats` message. */
 export const statsRequest = 'stats';
 
 /** Has the effect of SIGTERM. Windows cannot deliver that signal, and kills the process instead. */
 export const stopRequest = 'stop';
 
-/** What a parent may cause. */
+/** The node's handlers for its parent's requests. */
 export interface ParentEvents {
   readonly stats: () => NodeStats | undefined;
-  /** The parent ended without a word: its nodes must not outlive it. */
+  /** Called when the parent disconnects, so that the node does not outlive it. */
   readonly stop: () => void;
 }
 
 /** The channel to the parent; without one, every call does nothing. */
 export class Parent {
-  /** From now on the parent is heard. Only for a node that runs: nothing takes the listeners away again. */
+  /**
+   * Starts handling the parent's messages. Call it only for a running node, because the listeners are never removed.
+   */
   listen(events: ParentEvents): void {
     if (process.send === undefined) return;
     process.on('message', (message) => {
@@ -37,12 +39,12 @@ export class Parent {
     if (!process.connected) events.stop();
   }
 
-  /** The node listens. */
+  /** Reports that the node is ready. */
   ready(node: string, address: EndPoint): void {
     this.#send({ tag: 'ready', node, address });
   }
 
-  /** Says goodbye; resolves when the message is out, after which the channel no longer keeps this process alive. */
+  /** Sends the final counters and disconnects, so that the channel no longer keeps the process alive. */
   async farewell(stats: NodeStats | undefined): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#send({ tag: 'stopped', stats }, resolve);

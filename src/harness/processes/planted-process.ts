@@ -7,7 +7,7 @@ import { binFile } from '../package-root.js';
 
 const loader = new URL('../../cli/plants/plant-loader.js', import.meta.url).href;
 
-/** How a process of `node` gets the plant `SYSTEM/ID`: its options and its environment. */
+/** The `node` options and environment that inject the plant `SYSTEM/ID`. */
 export const withPlant = (name: string) => ({
   execArgv: ['--import', loader],
   env: { ...process.env, IRONKEEL_PLANT: name },
@@ -22,7 +22,7 @@ export const spawnPlanted = (name: string, args: readonly string[], stdio: 'inhe
   });
 };
 
-/** Ends a command that needs the plant `SYSTEM/ID`, which this process runs without: it must be run again with it. */
+/** Thrown by a command that must be rerun in a process with the plant `SYSTEM/ID`. */
 export class PlantNeeded extends Error {
   override readonly name = 'PlantNeeded';
   readonly plant: string;
@@ -33,7 +33,7 @@ export class PlantNeeded extends Error {
   }
 }
 
-/** Runs `ironkeel ARGS` in a process with the plant, on this one's streams; the exit code of that. */
+/** Runs `ironkeel ARGS` with the plant and with inherited stdio. Resolves to its exit code. */
 export const runPlanted = (name: string, args: readonly string[]): Promise<number> =>
   new Promise((resolve, reject) => {
     const child = spawnPlanted(name, args, 'inherit');

@@ -13,7 +13,7 @@ import type { CheckLevel, NodeStats } from '../../system/serve.js';
 import { freePorts, releasePorts } from './free-ports.js';
 import { type NodeExit, NodeProcess, type NodeProcessOptions } from './node-process.js';
 
-/** What runs. */
+/** The options of `ProcessCluster.start`. */
 export interface ProcessClusterOptions {
   readonly name: string;
   readonly nodes: number;
@@ -21,7 +21,7 @@ export interface ProcessClusterOptions {
   readonly system: string;
   /** The application, if the system replicates one. */
   readonly application?: string | undefined;
-  /** Further nodes that the file names, and that are not started: they may join (`join`). */
+  /** The number of further nodes that are configured, but start only with `join`. */
   readonly joined?: number;
   /** The ID of each node; by default r1, r2 and so on. */
   readonly ids?: readonly string[] | undefined;
@@ -29,29 +29,29 @@ export interface ProcessClusterOptions {
   readonly roles?: Readonly<Record<string, readonly string[]>> | undefined;
   /** For a system with groups: the group of each node, those that may join included. */
   readonly groups?: readonly string[] | undefined;
-  /** End points, on free ports, from which orders may come. */
+  /** The number of addresses to reserve for admin commands. */
   readonly administrators?: number;
   readonly check: CheckLevel;
-  /** Whose steps the nodes take; by default their host code's. */
+  /** Whether the nodes run their host code (the default) or their protocol. */
   readonly run?: Runner | undefined;
   readonly parameters?: Readonly<Record<string, number | string>> | undefined;
   /** The largest datagram that nodes send; by default that of every cluster on one machine. */
   readonly datagramBytesMax?: number | undefined;
-  /** The folder of the nodes' journals, if they write any. */
+  /** The directory of the nodes' audit journals, if they write any. */
   readonly journal?: string | undefined;
   /** The executable file of another build. */
   readonly bin?: string;
   /** Further options of `node` itself for each process. */
   readonly execArgv?: readonly string[];
-  /** The folder into which each node writes a CPU profile when it ends, if any. */
+  /** The directory into which each node writes a CPU profile at exit. */
   readonly profileDir?: string | undefined;
-  /** Whether its nodes remember what they did when they are started again. */
+  /** Whether the nodes have data directories. */
   readonly durable?: boolean | undefined;
-  /** Where the cluster's folder is made, which is removed in the end; by default among temporary files. */
+  /** The parent of the cluster's scratch directory; by default the system's temporary directory. */
   readonly within?: string | undefined;
-  /** A bug, `SYSTEM/ID`, planted in every node; the protocol goes on in their hosts' places. */
+  /** A bug, `SYSTEM/ID`, to inject into every node. After a violation, the protocol takes over from the host. */
   readonly plant?: string;
-  /** Where the traces of violations go; by default the working directory. */
+  /** The directory for violation traces; by default the working directory. */
   readonly traceDir?: string | undefined;
   /** Whether its nodes have keys. */
   readonly keys?: boolean | undefined;
@@ -63,13 +63,13 @@ export interface ProcessClusterOptions {
   readonly holdVersion?: number | undefined;
   /** The nodes' `--max-memory`. */
   readonly memoryBytesMax?: number | undefined;
-  /** The nodes' niceness, from 0 to 19, where they are to give way to this process. */
+  /** The nodes' niceness, from 0 to 19, to give this process priority. */
   readonly niceness?: number | undefined;
   /** Runs for each initial node before any starts, for example to restore its data directory. */
   readonly prepare?: ((node: NodeProcessOptions) => Promise<unknown>) | undefined;
 }
 
-/** How a node ended, and what it had counted. */
+/** A node's exit status and final counters. */
 export interface NodeReport {
   readonly id: string;
   readonly exit: NodeExit;
@@ -78,7 +78,7 @@ export interface NodeReport {
   readonly lastWords: string;
 }
 
-/** Whose key gives orders, where there are keys. */
+/** The name of the key that authorizes admin commands. */
 const administratorId = 'administrator';
 
 const folders = new Set<string>();
@@ -87,13 +87,13 @@ process.on('exit', () => {
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });
 });
 
-/** Removes the folder, unless the process does so first. */
+/** Removes a directory now, instead of at exit. */
 const removeFolder = (folder: string): void => {
   rmSync(folder, { recursive: true, force: true });
   folders.delete(folder);
 };
 
-/** Makes the key of a node beside the cluster's file; the public half. */
+/** Generates a key file next to the cluster configuration, and returns the public key. */
 const newKey = (configFile: string, id: string): PublicKey => {
   const made = newKeyFile(nodeKeyFile(configFile, id));
   if (E.isLeft(made)) throw new Error(made.left);
@@ -132,7 +132,7 @@ const configurationOf = (
 const execArgvOf = ({ execArgv = [], profileDir }: ProcessClusterOptions): readonly string[] =>
   profileDir === undefined ? execArgv : [...execArgv, '--cpu-prof', '--cpu-prof-dir', profileDir];
 
-/** Rejects once a node has ended that was ready: others that are not would wait for it for ever. */
+/** Rejects when a node exits after it was ready. The nodes that are still starting would wait for it forever. */
 const endAfterReady = async (node: NodeProcess): Promise<never> => {
   await node.ready;
   const { code } = await node.exited;
@@ -144,12 +144,12 @@ export class ProcessCluster {
   readonly name: string;
   readonly configFile: string;
   readonly administrators: readonly EndPoint[];
-  /** What clients need where the nodes have keys. */
+  /** The public keys that clients need, if the nodes have keys. */
   readonly keys: ClientKeys | undefined;
   readonly #folder: string;
   readonly #made: readonly NodeProcessOptions[];
   #nodes: readonly NodeProcess[];
-  /** Those in whose place others run now. */
+  /** Processes that a restart or a join has replaced. */
   readonly #before: NodeProcess[] = [];
 
   private constructor(
@@ -170,7 +170,7 @@ export class ProcessCluster {
     this.configFile = configFile;
   }
 
-  /** Starts the processes and waits until all listen. Throws, with none left running, where one does not. */
+  /** Starts the processes and waits until all are ready. If one fails, it stops all of them and throws. */
   static async start(options: ProcessClusterOptions): Promise<ProcessCluster> {
     const folder = mkdtempSync(join(options.within ?? tmpdir(), 'ironkeel-'));
     folders.add(folder);
@@ -217,7 +217,7 @@ export class ProcessCluster {
     );
     const { nodes } = cluster;
     for (const { pid } of options.niceness === undefined ? [] : nodes) {
-      // One that did not start is told of below.
+      // A failed spawn is reported below.
       if (pid !== undefined) setPriority(pid, options.niceness ?? 0);
     }
     try {
@@ -229,7 +229,7 @@ export class ProcessCluster {
     return cluster;
   }
 
-  /** The secret key of who may give orders, where there are keys. */
+  /** The path of the administrator's secret key, if the nodes have keys. */
   get administratorKey(): string | undefined {
     return this.keys && nodeKeyFile(this.configFile, administratorId);
   }
@@ -239,7 +239,7 @@ export class ProcessCluster {
     return this.nodes.map((n) => n.address);
   }
 
-  /** The processes that run last, one for each node. */
+  /** The latest process of each node. */
   get nodes(): readonly NodeProcess[] {
     return this.#nodes;
   }
@@ -252,8 +252,7 @@ export class ProcessCluster {
   }
 
   /**
-   * Starts a node that ended again, as a supervisor would; it is ready when this resolves, and throws where it ends.
-   * `changed`: what is otherwise than before.
+   * Restarts an exited node, with the options in `changed`. Resolves when it is ready, and rejects if it exits first.
    */
   async restart(
     node: NodeProcess,
@@ -266,7 +265,7 @@ export class ProcessCluster {
     return again;
   }
 
-  /** Starts one of those that may join, or one that lost its folder; it is ready once the others count on it. */
+  /** Deletes the node's data directory, if any, and starts the node. It is ready once it is a voting member. */
   join(id: string): NodeProcess {
     const made = this.#made.find((options) => options.id === id);
     if (made === undefined) throw new Error(`the cluster configuration has no node ${id}`);
@@ -279,8 +278,8 @@ export class ProcessCluster {
   }
 
   /**
-   * Starts a node that ended again, on an empty folder, and waits until it is ready or has ended; what it said, if it
-   * ended.
+   * Restarts an exited node on an empty data directory. Returns its error message if it refuses to start. Otherwise
+   * stops it again, and returns `undefined`.
    */
   async startForgetful(node: NodeProcess): Promise<string | undefined> {
     const dataDir = join(this.#folder, `${node.id}-forgetful`);
@@ -304,12 +303,12 @@ export class ProcessCluster {
     return this.#made.find((options) => options.id === id) as NodeProcessOptions;
   }
 
-  /** What the nodes counted so far, all together. */
+  /** The sums of the nodes' current counters. */
   async totals(): Promise<Totals> {
     return totalsOf(await Promise.all(this.nodes.map((n) => n.stats())));
   }
 
-  /** Stops every node that runs, cleanly or after `graceMs` by SIGKILL, and removes the folder; how each ended. */
+  /** Stops all nodes, with SIGKILL after `graceMs`, and removes the cluster's directory. Reports on each process. */
   async stop(graceMs?: number): Promise<readonly NodeReport[]> {
     const reports = await Promise.all(
       [...this.#before, ...this.nodes].map(async (node) => {
@@ -331,7 +330,7 @@ export interface Totals {
   readonly cpuMs: number;
 }
 
-/** Adds up what nodes told; one that told nothing counts nothing. */
+/** Sums the nodes' counters. A node without a report counts as 0. */
 export const totalsOf = (stats: readonly (NodeStats | undefined)[]): Totals => {
   const sum = (key: keyof Totals): number => stats.reduce((total, s) => total + (s?.[key] ?? 0), 0);
   return { steps: sum('steps'), stepsChecked: sum('stepsChecked'), violations: sum('violations'), cpuMs: sum('cpuMs') };
