@@ -1,4 +1,4 @@
-/** `ironkeel/vitest`: a system's refinement suite in a test file, and matchers. The only door that loads vitest. */
+/** `ironkeel/vitest`: test suites and matchers for a system. It is the only entry point that loads Vitest. */
 
 import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -36,15 +36,15 @@ import type { HostTypes, SystemTypes } from '../refinement/system-types.js';
 
 declare module 'vitest' {
   interface Matchers<T> {
-    /** A check found nothing wrong. */
+    /** Asserts that a check found no violation. */
     toHold(): T;
-    /** A packet may be sent by a service in a state. */
+    /** Asserts that `service` may send the packet in `state`, after clients have sent `sent`. */
     toBeJustifiedBy<Spec, SpecStep, M>(
       service: Service<Spec, SpecStep, M>,
       state: Spec,
       sent?: readonly Packet<M>[],
     ): T;
-    /** A host's state abstracts to a state of the protocol. */
+    /** Asserts that the host's state abstracts to the protocol state `state`. */
     toRefine<R extends HostTypes>(refinement: HostRefinement<R>, state: R['state']): T;
   }
 }
@@ -102,8 +102,8 @@ export const contractSuite = async (system: string, options: ContractOptions = {
   (await import('./contract/suite.js')).declareContract(system, options);
 
 /**
- * Declares a test for each counterexample (`*.json`) in `folder`, as `ironkeel simulate --out` saves them: its steps
- * must lead to no violation any more.
+ * Declares a test for each counterexample (`*.json`) that `ironkeel simulate --out` saved in `folder`. The test passes
+ * if replaying it no longer causes a violation.
  */
 export const counterexampleSuite = (
   system: { readonly name: string; counterexamples(): Promise<Counterexamples> },
@@ -123,8 +123,8 @@ export const counterexampleSuite = (
 };
 
 /**
- * Declares a test for each story (`*.txt`) in `folder`: it is acted out, and must be what the file tells. `vitest -u`
- * writes what happens into the files.
+ * Declares a test for each scenario (`*.txt`) in `folder`. It runs the scenario and compares the output with the file.
+ * `vitest -u` updates the files.
  */
 export const scenarioSuite = (
   system: { readonly name: string; scenario(text: string): Promise<string> },

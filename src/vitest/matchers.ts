@@ -1,4 +1,4 @@
-/** What tests of a system say about checks, packets and hosts, as matchers of vitest. */
+/** Vitest matchers for checks, packets and hosts. */
 import { ComponentComparison } from '../refinement/host/component-comparison.js';
 import type { HostRefinement } from '../refinement/host/host-refinement.js';
 import type { HostTypes } from '../refinement/system-types.js';
@@ -21,7 +21,7 @@ const matched = (check: E.Either<Violation, unknown>, what: string): Matched =>
     ? { pass: true, message: () => `expected ${what} to fail, but it passed` }
     : { pass: false, message: () => words(check.left) };
 
-/** Packets by value, for a spec to look at. */
+/** A `SentSet` that compares packets by value. */
 const setOf = <M>(packets: readonly Packet<M>[]): SentSet<M> => ({
   has: (packet) => packets.some((p) => equalValues(p, packet)),
   packets: () => packets,
@@ -32,8 +32,8 @@ const setOf = <M>(packets: readonly Packet<M>[]): SentSet<M> => ({
 export const toHold = (check: E.Either<Violation, unknown>): Matched => matched(check, 'the check');
 
 /**
- * `expect(packet).toBeJustifiedBy(service, state, sent)`: the service in that state may have sent it, after clients
- * sent `sent` (nothing unless given).
+ * `expect(packet).toBeJustifiedBy(service, state, sent)`: the service may send the packet in `state`, after clients
+ * have sent `sent` (by default nothing).
  */
 export const toBeJustifiedBy = <Spec, SpecStep, M>(
   packet: Packet<M>,
