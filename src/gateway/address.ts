@@ -1,8 +1,8 @@
-/** Where a gateway listens. This is apart from the gateway, which a node loads only if it has one. */
+/** Parses listen addresses. It is a separate module, so that a node loads the gateway only if it has one. */
 import { parseAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 
-/** Where a gateway listens. */
+/** A gateway's listen address. */
 export interface GatewayAddress {
   /** An IP address without brackets, or a host name. */
   readonly host: string;

@@ -1,4 +1,4 @@
-/** What stands behind the connections of a port: nothing at first, then a store, which may itself not be ready yet. */
+/** The store behind a port's connections. It is absent at startup, and may then take time to become ready. */
 import { E } from '../spec/prelude.js';
 import { KeyQueue } from './key-queues.js';
 import type { RespStore, StoreSession } from './store.js';
@@ -10,7 +10,7 @@ export class Backing {
   /** Shared by the `KeyQueue` of every connection. */
   readonly lastTurns = new Map<string, Promise<boolean>>();
 
-  /** Why there is no store yet, in one sentence. Of no effect once there is one. */
+  /** Sets the reason why there is no store yet. Has no effect once there is one. */
   loading(sentence: string): void {
     if (E.isLeft(this.#store)) this.#store = E.left(sentence);
   }
@@ -20,12 +20,12 @@ export class Backing {
     this.#store = E.right(store);
   }
 
-  /** The store is asked nothing more: why, in one sentence. What it was asked it still answers. */
+  /** Refuses further commands with the reason `sentence`. Commands in flight are still answered. */
   stop(sentence: string): void {
     this.#stopping = sentence;
   }
 
-  /** The store, where commands may ask it now. `Left`: why not, in one sentence. */
+  /** The store if it accepts commands now, or `Left` with the reason. */
   ready(): E.Either<string, RespStore> {
     if (this.#stopping !== undefined) return E.left(this.#stopping);
     if (E.isLeft(this.#store)) return this.#store;
@@ -33,7 +33,7 @@ export class Backing {
     return why === undefined ? this.#store : E.left(why);
   }
 
-  /** Bytes of the longest value; without a bound while there is no store to set one. */
+  /** The store's limit on values; unlimited while there is no store. */
   get valueBytesMax(): number {
     return E.isLeft(this.#store) ? Number.POSITIVE_INFINITY : this.#store.right.valueBytesMax;
   }

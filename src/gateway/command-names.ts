@@ -1,4 +1,4 @@
-/** Finds the name of a command in what a client sent, in any case, without making text of it. */
+/** Looks up command names case-insensitively, without allocating a string. */
 
 const lowerCase = (byte: number): number => (byte >= 0x41 && byte <= 0x5a ? byte | 0x20 : byte);
 
@@ -20,7 +20,7 @@ export class CommandNames {
     }
   }
 
-  /** The name that `bytes` write; `undefined` where it is none of the set. */
+  /** The name that `bytes` spell, if it is in the set. */
   find(bytes: Uint8Array): string | undefined {
     const names = this.#byLength[bytes.length];
     if (names === undefined) return undefined;

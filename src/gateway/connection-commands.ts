@@ -1,4 +1,4 @@
-/** The commands of the Redis protocol that concern the connection: as much of them as clients need to start. */
+/** The Redis commands about the connection, as far as client libraries need them to connect. */
 import { type Args, databaseError, int64Of, lower, quoted, syntaxError, textOf, wrongNumber } from './arguments.js';
 import {
   type ConnectionCommand,
@@ -18,9 +18,7 @@ const badName = (what: string): Reply =>
 
 const wrongPass = errorReply('WRONGPASS invalid username-password pair or user is disabled.');
 
-/**
- * Says who the client is; the error where that is not true. Without users `default` needs no password, as in Redis.
- */
+/** Authenticates the client, or returns the error. Without users, `default` needs no password, as in Redis. */
 const logIn = (connection: ConnectionState, name: string, password: Uint8Array): Reply | undefined => {
   const { users } = connection;
   const isRight = users === undefined ? name === 'default' : isPasswordOf(users, name, password);

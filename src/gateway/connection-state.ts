@@ -1,4 +1,4 @@
-/** What the commands of the Redis protocol that concern no key of their own know of their connection. */
+/** The connection state that commands can read and change. */
 import { E } from '../spec/prelude.js';
 import { type Args, databaseError, notAnInteger, quoted } from './arguments.js';
 import type { StoreAt } from './backing.js';
@@ -9,11 +9,11 @@ import { array, errorReply, loadingReply, type Reply, type RespVersion } from '.
 import type { Transaction } from './transaction.js';
 import type { Users } from './users.js';
 
-/** A gateway as it tells of itself, and what it counted since it started. */
+/** A gateway's identity, and its counters since it started. */
 export interface GatewayFigures {
-  /** Of this package. */
+  /** The version of this package. */
   readonly serverVersion: string;
-  /** The cluster's name, by which clients that look for one find the gateway. */
+  /** The cluster's name, which Sentinel clients use as the master name. */
   readonly cluster: string;
   /** The names of the clusters from which it was restored. */
   readonly formerNames?: readonly string[] | undefined;
@@ -30,17 +30,17 @@ export interface ConnectionState extends Caller {
   readonly id: number;
   version: RespVersion;
   name: string;
-  /** Absent where everybody is served. */
+  /** Absent if authentication is off. */
   readonly users: Users | undefined;
-  /** Who the client said that it is; `undefined` as long as it has not, and has to. */
+  /** The authenticated user; `undefined` while the client still has to authenticate. */
   user: string | undefined;
-  /** The client chose a database that there is not: it must not read and write in another one unaware. */
+  /** The client tried to select another database. Key commands then fail, instead of silently using database 0. */
   isElsewhere: boolean;
   readonly transaction: Transaction<ServedCommand>;
   readonly figures: GatewayFigures;
   readonly scripts: Scripts;
   readonly pipeline: ScriptPipeline;
-  /** Where the client reached the gateway. */
+  /** The local address at which the client reached the gateway. */
   readonly address: { readonly host: string; readonly port: number };
   /** Bytes of the largest reply. */
   readonly replyBytesMax: number;
@@ -50,7 +50,7 @@ export interface ConnectionState extends Caller {
   store(): E.Either<string, StoreAt>;
 }
 
-/** How such a command is written and run. Most answer at once. */
+/** The syntax and handler of a command that has no plan. Most answer at once. */
 export interface ConnectionCommand {
   readonly arity: number;
   /** The command is refused inside MULTI. */
@@ -88,7 +88,7 @@ export const helpOf = (command: string, subcommands: ReadonlyMap<string, number>
 export const unknownSubcommand = (command: string, arg: Uint8Array | undefined): Reply =>
   errorReply(`ERR unknown subcommand '${quoted(arg)}'. Try ${command} HELP.`);
 
-/** Runs only where the store is ready: in Redis these are the commands without the flag `loading`. */
+/** Answers LOADING until the store is ready, as Redis does for commands without the `loading` flag. */
 export const onceReady =
   (run: (args: Args, at: StoreAt, connection: ConnectionState) => Reply | Promise<Reply>): ConnectionCommand['run'] =>
   (args, connection) => {

@@ -1,6 +1,6 @@
 /**
- * One connection of the Redis protocol: commands in, replies out in their order. What it holds is bounded: it reads the
- * socket only while there is room for what it read, and starts a command only while there is room for the reply.
+ * One Redis connection, which replies in command order. To bound its memory, it reads the socket only while it has room
+ * for input, and starts a command only while it has room for the reply.
  */
 import type { Socket } from 'node:net';
 import type { Command } from '../key-value/commands.js';
@@ -20,7 +20,7 @@ import { partBytes, replyBytes, type Slot, Slots } from './slots.js';
 import { Transaction } from './transaction.js';
 import type { Users } from './users.js';
 
-/** By so much the room that is kept for a value may be too large: no more than its command holds anyway. */
+/** The allowed overestimate of a value's size. The command's own overhead is at least this large. */
 const roomSlackBytes = 2 * argumentBytes;
 
 /** Bounds on what one connection holds. */
@@ -31,20 +31,15 @@ export interface ConnectionLimits {
   readonly commandBytesMax: number;
   /** Commands without a reply. */
   readonly commandsMax: number;
-  /** Bytes of commands and replies under way, beyond which no further command is started. One command may exceed it. */
+  /** No further command starts while commands and replies in flight hold this much. One command may exceed it. */
   readonly heldBytesMax: number;
-  /**
-   * Bytes of the largest reply. Values that grew while they were read may take as much together beyond `heldBytesMax`.
-   */
+  /** The largest reply. It is also the allowance beyond `heldBytesMax` for values that grew before they were read. */
   readonly replyBytesMax: number;
-  /** Bytes that all connections hold together; from half of it on each has one command at a time. */
+  /** The limit for all connections together. From half of it on, each runs one command at a time. */
   readonly allHeldBytesMax: number;
 }
 
-/**
- * The limits of a gateway: a client that reads nothing costs a few megabytes, one that asks for the largest values
- * more.
- */
+/** The default limits. A client that never reads holds a few megabytes, or more with the largest values. */
 export const connectionLimits: ConnectionLimits = {
   argumentsMax: 65_536,
   commandBytesMax: 64 * 1024 * 1024,
@@ -54,21 +49,21 @@ export const connectionLimits: ConnectionLimits = {
   allHeldBytesMax: 512 * 1024 * 1024,
 };
 
-/** What a connection is made of. */
+/** The dependencies of a `RespConnection`. */
 export interface ConnectionParts {
   readonly socket: Socket;
   readonly backing: Backing;
   readonly scripts: Scripts;
   readonly limits: ConnectionLimits;
-  /** What all connections hold. */
+  /** The memory accounting of all connections. */
   readonly all: ClientMemory;
   readonly id: number;
   readonly figures: GatewayFigures & { commands: number };
-  /** Absent where everybody is served. */
+  /** Absent if authentication is off. */
   readonly users: Users | undefined;
   /** The client spoke HTTP, and its connection was ended. */
   readonly onHttp: () => void;
-  /** Told how long each command took until its answer, in milliseconds, if anybody wants to know. */
+  /** Receives each command's latency in milliseconds. */
   readonly onAnswered?: ((ms: number) => void) | undefined;
 }
 
@@ -79,12 +74,14 @@ const tooMuchReply = errorReply(
 /** Replies that a client may leave unread before it has authenticated. */
 const unauthenticatedHeldBytesMax = 16 * 1024;
 
-/** A client that does not read its last replies is not waited for longer. */
+/** How long a closing connection waits for its client to read the last replies. */
 const endGraceMs = 10_000;
 
-/** A class, since an object with a getter of its own has a shape of its own, and each is read for every argument. */
+/** A class, because each object literal with a getter has its own V8 shape, and these are read for every argument. */
 class ParserLimits implements RespLimits {
-  /** The longest argument that Redis takes (`proto-max-bulk-len`): up to here the store's own limits are named. */
+  /**
+   * Redis's `proto-max-bulk-len`. Up to this size, an oversized argument gets an error that names the store's limit.
+   */
   readonly skippedBytesMax = 512 * 1024 * 1024;
   readonly argumentsMax: number;
   readonly commandBytesMax: number;
@@ -102,7 +99,7 @@ class ParserLimits implements RespLimits {
     return this.#state.user === undefined;
   }
 
-  /** The store may come after the connection. */
+  /** A getter, because the store may become available after the connection was opened. */
   get argumentBytesMax(): number {
     return Math.min(this.commandBytesMax, this.#backing.valueBytesMax + 65_536);
   }
@@ -130,7 +127,7 @@ export class RespConnection {
   #ending = false;
   #ended = false;
   #draining = false;
-  /** Nothing is held any more. */
+  /** The connection's memory and session have been released. */
   #released = false;
   /** The client sends nothing more, and may still read. */
   #clientEnded = false;
@@ -166,7 +163,7 @@ export class RespConnection {
     };
     this.#parser = new RespParser(new ParserLimits(limits, backing, this.#state));
     socket.setNoDelay(true);
-    // A client that vanished without a word is noticed.
+    // Detects clients that disappear without closing the connection.
     socket.setKeepAlive(true, 60_000);
     socket.on('data', this.#onData);
     socket.on('drain', this.#turnSoon);
@@ -176,7 +173,7 @@ export class RespConnection {
     socket.on('close', this.#onClose);
   }
 
-  /** Bytes that the connection holds: input, commands under way, replies that the client has not taken. */
+  /** The connection's memory: input, commands in flight, and unsent replies. */
   get heldBytes(): number {
     const waiting = this.#slots.heldBytes + this.#state.transaction.heldBytes + this.#state.name.length;
     const unsent = this.#writer.bytes + this.#parts.socket.writableLength;
@@ -184,7 +181,7 @@ export class RespConnection {
     return input + waiting + this.#store.heldBytes + unsent;
   }
 
-  /** Takes nothing more once all that came is taken, and ends the connection with the last reply. */
+  /** Answers the commands that have already arrived, and then closes the connection. */
   drain(): void {
     this.#draining = true;
     this.#turnSoon();
@@ -215,7 +212,7 @@ export class RespConnection {
     this.#released = true;
     this.#ended = true;
     this.#slots = new Slots();
-    // What waited for EXEC is not executed.
+    // Discards an open transaction.
     this.#state.transaction.end();
     this.#parser.clear();
     this.#deferred = undefined;
@@ -224,14 +221,14 @@ export class RespConnection {
     this.#parts.all.tell(this, 0);
   }
 
-  /** Once after all replies of one moment. */
+  /** Schedules a single turn for all replies that arrive in the same tick. */
   readonly #turnSoon = (): void => {
     if (this.#turning || this.#ended) return;
     this.#turning = true;
     process.nextTick(this.#turn);
   };
 
-  /** Starts what there is room for, writes what is answered, and reads on only where all that was read is under way. */
+  /** Starts the commands that fit and writes finished replies. Reads more only once all input is consumed. */
   readonly #turn = (): void => {
     this.#turning = false;
     if (this.#ended) return;
@@ -274,14 +271,14 @@ export class RespConnection {
     return this.#waitsFor.has(this.#slots.first as Slot) && !isBacklogged;
   }
 
-  /** Whether all input was taken: what is held then waits for more of it. */
+  /** Starts commands while there is room. Returns whether the parser needs more input. */
   #startCommands(): boolean {
     while (!this.#ending && this.#hasRoom()) {
       const parsed = this.#deferred ?? this.#parser.next();
       this.#deferred = undefined;
       if (parsed.tag === 'more') return true;
       if (parsed.tag === 'http') {
-        // Without a word: a page in a browser sends it, and must not learn what answers here.
+        // Close without a reply: a web page may have sent this, and must not learn which server listens here.
         this.evict();
         this.#parts.onHttp();
         return false;
@@ -299,7 +296,7 @@ export class RespConnection {
     if (this.#waitsFor.size > 0 && (!this.#waitsForScripts || this.#deferred !== undefined)) return false;
     const { limits, socket, all } = this.#parts;
     const heldBytes = this.#slots.heldBytes + this.#slots.roomBytes + this.#writer.bytes + socket.writableLength;
-    // A reply or the socket's drain goes on with what has to wait.
+    // Always admit a command here, because no reply or drain event would come to wake the connection.
     if (this.#slots.length === 0 && !socket.writableNeedDrain) return true;
     const heldBytesMax = this.#state.user === undefined ? unauthenticatedHeldBytesMax : limits.heldBytesMax;
     return this.#slots.length < limits.commandsMax && heldBytes < heldBytesMax && !all.crowded;
@@ -342,7 +339,7 @@ export class RespConnection {
     }
   }
 
-  /** Nearly all commands, for which nothing is gathered. */
+  /** The fast path for plans with a single store command. */
   #executeOne(slot: Slot, plan: Plan, { session, store }: StoreAt): void {
     const refused = refusalOf(plan.commands, store);
     if (refused !== undefined) this.#finish(slot, refused);
@@ -362,9 +359,9 @@ export class RespConnection {
     return { session, store, gathered, replyBytesMax: this.#parts.limits.replyBytesMax };
   }
 
-  /** Bytes that the values in the reply may have: the most that there can be of one whose size is not known here. */
+  /** Estimates the size of the values in the reply. A value of unknown size counts as the largest possible. */
   #roomFor(commands: readonly Command[], { store }: StoreAt): number {
-    // The connection's own writes before it are executed first.
+    // The connection's earlier writes execute first, and may grow the values.
     const growth = this.#slots.writesBytes;
     let bytes = 0;
     for (const command of commands) {
@@ -385,7 +382,7 @@ export class RespConnection {
     this.#turnSoon();
   }
 
-  /** False only where values grew after room was kept for them. */
+  /** Whether a reply fits. It can fail only if values grew after their room was reserved. */
   #hasRoomFor(bytes: number): boolean {
     const { limits, socket } = this.#parts;
     const unread = this.#slots.answeredBytes + this.#writer.bytes + socket.writableLength;

@@ -23,7 +23,7 @@ import { errorReply, loadingReply, type Reply } from './resp-reply.js';
 import { serverCommands } from './server-commands.js';
 import type { Gathered, Queued } from './transaction.js';
 
-/** What the connection has to do for a command. */
+/** How the connection must handle a command. */
 export type Course =
   | { readonly tag: 'reply'; readonly reply: Reply }
   /** Later commands must wait for the reply. `bytes` is the memory of the transaction that is being executed. */

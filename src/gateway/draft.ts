@@ -60,7 +60,7 @@ export class Draft {
     return held;
   }
 
-  /** What a key contains now. Throws if it was not observed. */
+  /** A key's current value and TTL. Throws if it was not observed. */
   stateOf(key: Uint8Array): KeyState {
     const { value, endsAtMs } = this.#heldAt(key);
     return { value: value ?? null, ttlMs: endsAtMs === Infinity ? null : endsAtMs };

@@ -1,4 +1,4 @@
-/** Has the store execute what a command of the Redis protocol asks for, and makes the reply of what it tells. */
+/** Executes plans on the store, and turns their outcomes into Redis replies. */
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
 import type { Plan } from './plans.js';
 import { array, errorReply, nil, type Reply } from './resp-reply.js';
@@ -12,11 +12,11 @@ import {
   storeIsFull,
 } from './store.js';
 
-/** What plans are executed with. */
+/** The store, session and limits for executing plans. */
 export interface ExecutionIo {
   readonly session: StoreSession;
   readonly store: RespStore;
-  /** Where to tell of bytes that are gathered before a reply is whole. */
+  /** Reports the bytes that are buffered for an incomplete reply. */
   readonly gathered: (bytes: number) => void;
   /** Bytes of the largest reply. */
   readonly replyBytesMax: number;
@@ -43,7 +43,7 @@ const tooManyReply = errorReply(
   `ERR the request has more than ${atOnceMax} operations; nothing was executed. Split it into smaller ones`,
 );
 
-/** Why the store would not take commands, or what they expect, if so; it is then not asked for any of the same plan. */
+/** The error if commands or conditions exceed the store's limits. No part of their plan is sent then. */
 export const refusalOf = (commands: readonly (Command | Expected)[], limits: Limits): Reply | undefined => {
   if (commands.length > atOnceMax) return tooManyReply;
   for (const command of commands) {
@@ -54,12 +54,12 @@ export const refusalOf = (commands: readonly (Command | Expected)[], limits: Lim
   return undefined;
 };
 
-/** The reply where values are more than a reply may be. */
+/** The error for values that exceed the limit on a reply. */
 export const tooLargeReply = errorReply(
   'ERR the reply would be larger than this gateway allows; ask for fewer keys at a time',
 );
 
-/** One by one: the first failure is the whole reply. */
+/** Sends the commands as separate requests. The first failure becomes the whole reply. */
 const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: ExecutionIo, done: (reply: Reply) => void) => {
   const outcomes = new Array<Outcome>(plan.commands.length);
   let missing = plan.commands.length;
@@ -77,7 +77,7 @@ const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: Executio
       if (failed === undefined) {
         if (settlement.tag === 'failed') failed = storeError(settlement);
         else keep(settlement.outcome, i);
-        // What will not be told is not kept.
+        // Free the values, since the reply is now an error.
         if (failed !== undefined) outcomes.length = 0;
       }
       missing--;
@@ -86,13 +86,13 @@ const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: Executio
   }
 };
 
-/** Whether the values that a plan asks for are more than a reply may have, as far as is known here. */
+/** Whether the values of a multi-command plan exceed the reply limit, judging by their locally known sizes. */
 const asksTooMuch = (commands: readonly Command[], { store, replyBytesMax }: ExecutionIo): boolean => {
   const bytes = commands.reduce((sum, { tag, key }) => sum + (tag === 'get' ? (store.sizeOf(key) ?? 0) : 0), 0);
   return commands.length > 1 && bytes > replyBytesMax;
 };
 
-/** Whether a plan is one command, and expects nothing. */
+/** Whether a plan is a single unconditional command. */
 export const isOfOne = ({ commands, expected }: Plan): boolean => commands.length === 1 && expected === undefined;
 
 /** The reply of a plan that `isOfOne`. */

@@ -23,7 +23,7 @@ const classAt = (pattern: string, start: number, char: string): { readonly next:
   return { next: Math.min(i + 1, pattern.length), has: has !== isNegated };
 };
 
-/** Where the pattern goes on behind one character of the text; `undefined` where that does not fit. */
+/** Matches one character at `at`. Returns the next position in the pattern, or `undefined` on a mismatch. */
 const behind = (pattern: string, at: number, char: string): number | undefined => {
   const sign = pattern[at];
   if (sign === undefined) return undefined;
@@ -37,7 +37,7 @@ const behind = (pattern: string, at: number, char: string): number | undefined =
   return isQuoted ? at + 2 : at + 1;
 };
 
-/** Whether the whole text fits the pattern. Takes at most the product of their lengths. */
+/** Whether the whole text matches the pattern. The time is bounded by the product of their lengths. */
 export const isMatch = (pattern: string, text: string): boolean => {
   // In Redis, a pattern such as `**` does not match the empty key.
   if (text === '') return pattern === '' || pattern === '*';
@@ -53,7 +53,7 @@ export const isMatch = (pattern: string, text: string): boolean => {
       star = at++;
       resumeAt = i;
     } else if (star >= 0) {
-      // The last star takes one character more: what those before it take need not change.
+      // Backtrack by extending the last star. Earlier stars never need to be revisited.
       at = star + 1;
       i = ++resumeAt;
     } else return false;

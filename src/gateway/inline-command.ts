@@ -1,10 +1,10 @@
 /**
- * Inline commands of the Redis protocol: a line of words, as a person types it; and what tells the first lines of HTTP
- * from them, since a page in a browser can make it send a request to any port.
+ * Parses Redis's inline commands: words on one line. It also detects HTTP, because a web page can make a browser send a
+ * request to the gateway's port.
  */
 import { METHODS } from 'node:http';
 
-/** What a line holds. */
+/** The result of parsing a line. */
 export type InlineCommand =
   | { readonly tag: 'words'; readonly words: readonly Uint8Array[] }
   | { readonly tag: 'unbalanced quotes' }
@@ -14,12 +14,12 @@ const escapes: Readonly<Record<string, number>> = { n: 0x0a, r: 0x0d, t: 0x09, b
 
 const isSpace = (byte: number): boolean => byte === 0x20 || (byte >= 0x09 && byte <= 0x0d);
 
-/** With what HTTP/2 begins. */
+/** The HTTP methods. `PRI` starts the HTTP/2 preface. */
 const methods: ReadonlySet<string | undefined> = new Set([...METHODS, 'PRI']);
 
 const requestLine = /^\s*([A-Z-]+) +[^ ]+ +HTTP\/\d/;
 
-/** Redis, too, takes these for HTTP, whatever stands behind them. */
+/** Like Redis, treat these prefixes as HTTP, whatever follows. */
 const httpWord = /^\s*(?:post(?:\s|$)|host:)/i;
 
 const isHttp = (line: Buffer): boolean => {
@@ -27,7 +27,7 @@ const isHttp = (line: Buffer): boolean => {
   return httpWord.test(text) || methods.has(requestLine.exec(text)?.[1]);
 };
 
-/** The command in `line`, with the quotes of `redis-cli`; without words for an empty line. */
+/** Splits `line` into words, with the quoting of `redis-cli`. An empty line has no words. */
 export const inlineCommand = (line: Buffer): InlineCommand => {
   if (isHttp(line)) return { tag: 'http' };
   const words: Uint8Array[] = [];
@@ -48,7 +48,7 @@ interface Word {
   readonly end: number;
 }
 
-/** The word that begins at `from`; `undefined` where its quotes do not close, or something touches a closing quote. */
+/** Parses the word at `from`. Returns `undefined` if a quote is unclosed, or a non-space follows a closing quote. */
 const inlineWord = (line: Buffer, from: number): Word | undefined => {
   const bytes: number[] = [];
   let at = from;
@@ -68,7 +68,7 @@ const inlineWord = (line: Buffer, from: number): Word | undefined => {
   return quote === 0 ? { bytes: Uint8Array.from(bytes), end: at } : undefined;
 };
 
-/** Adds what the characters after a backslash mean; the position of the last of them. */
+/** Decodes the escape sequence after a backslash into `bytes`. Returns the position of its last character. */
 const pushEscaped = (line: Buffer, at: number, quote: number, bytes: number[]): number => {
   const escaped = String.fromCharCode(line[at] as number);
   if (quote === 0x27) {

@@ -93,7 +93,7 @@ const randomkey = async (_args: Args, { session }: StoreAt): Promise<Reply> => {
   return typeof key === 'string' ? failed(key) : bulk(key);
 };
 
-/** Who may remove all there is: where there are users, the one of this name. */
+/** The only user that may run FLUSHALL and FLUSHDB if authentication is on. */
 export const administrator = 'admin';
 
 const flush =

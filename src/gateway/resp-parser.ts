@@ -1,15 +1,14 @@
 /**
- * Reads commands of the Redis protocol (RESP2 arrays of bulk strings, and inline commands) from input that may be cut
- * at any byte. What it holds is bounded by its limits; sentences for mistakes are those of Redis, which ends the
- * connection after them.
+ * An incremental parser for Redis commands: RESP2 arrays of bulk strings, and inline commands. Its limits bound its
+ * memory. Protocol errors have Redis's messages, and end the connection as they do in Redis.
  */
 import { inlineCommand } from './inline-command.js';
 
 /** Bounds on what a client may send. */
 export interface RespLimits {
-  /** Bytes of one argument. A longer one is read over, so that the command can be refused by name. */
+  /** The longest argument. A longer one is skipped, so that the command can get a specific error. */
   readonly argumentBytesMax: number;
-  /** Bytes of the longest argument that is read over. */
+  /** The longest argument that is skipped. A longer one is a protocol error. */
   readonly skippedBytesMax: number;
   /** Arguments of one command, its name included. */
   readonly argumentsMax: number;
@@ -24,8 +23,8 @@ const unauthenticatedArgumentsMax = 10;
 const unauthenticatedArgumentBytesMax = 16_384;
 
 /**
- * What the input holds next. The arguments are views of the input; there is at least one. `skipped` is the place of the
- * first that was read over, in whose stead an empty one stands; -1 where there is none.
+ * The next item of the input. A command has at least one argument, and its arguments may be views of the input.
+ * Oversized arguments are replaced by empty ones. `skipped` is the index of the first of those, or -1.
  */
 export type Parsed =
   | {
@@ -36,62 +35,59 @@ export type Parsed =
     }
   /** The client speaks HTTP: nothing that follows may be executed. */
   | { readonly tag: 'http' }
-  /** The client does not speak the protocol: nothing that follows has a meaning. */
+  /** A protocol error. The rest of the input is ignored. */
   | { readonly tag: 'error'; readonly message: string }
   | { readonly tag: 'more' };
 
 const more: Parsed = { tag: 'more' };
 
-/** Bytes of a line, of an inline command and of a number. */
+/** The longest line, for both inline commands and length headers. */
 const lineBytesMax = 65_536;
 
-/** What each argument costs besides its bytes. */
+/** The memory overhead of each argument. */
 export const argumentBytes = 256;
 
-/** The first piece of an argument takes room for so much. */
+/** The initial buffer size for an argument that arrives in pieces. */
 const partBytesMin = 4096;
 
-/** Bytes of a line in which its end is looked for one by one. */
+/** The bytes that are scanned for a line end before falling back to `indexOf`. */
 const shortLineBytes = 16;
 
-/** Digits of a number that is read one by one. */
+/** The most digits that the fast path of `integerIn` handles. */
 const shortDigits = 9;
 
 const [star, dollar, carriageReturn, newline, zero] = [0x2a, 0x24, 0x0d, 0x0a, 0x30];
 
 const nothing = new Uint8Array();
 
-/** Arguments for which room is made before they come: `push` would make it for seventeen. */
+/** The most argument slots to preallocate. Pushing to an empty array would allocate 17. */
 const fewArguments = 8;
 
 /** One connection's input. */
 export class RespParser {
   readonly #limits: RespLimits;
-  /** No Buffer, whose `length` and `buffer` the engine looks up anew each time. */
+  /** Not a Buffer, whose `length` and `buffer` V8 would look up on every access. */
   #input: Uint8Array = nothing;
   #memory = nothing.buffer as ArrayBufferLike;
   #at = 0;
-  /** Whether an argument is a view of the input: the shortest one keeps all of it in memory. */
+  /** Whether an argument is a view of the input. Even a short view keeps the whole input in memory. */
   #isViewed = false;
   /** Bytes of earlier input of which arguments are views. */
   #viewedBytes = 0;
-  /** Arguments that the array under way still lacks; -1 outside of an array. */
+  /** The arguments that the current array still lacks; -1 outside an array. */
   #missing = -1;
-  /** The first `#argsCount` have come. */
+  /** Only the first `#argsCount` are filled. */
   #args: Uint8Array[] = [];
   #argsCount = 0;
   #argsBytes = 0;
-  /** Bytes of the argument under way; -1 before its length is known. */
+  /** The length of the current argument; -1 until it is known. */
   #length = -1;
-  /**
-   * What came of an argument that did not come whole, and how much. Copied together, so that many small pieces cost no
-   * more than few.
-   */
+  /** The received part of an incomplete argument. Pieces are copied into one buffer, so small ones add no overhead. */
   #part: Uint8Array = nothing;
   #partBytes = 0;
-  /** The first argument of the command that was read over; -1 where there is none. */
+  /** The index of the command's first skipped argument, or -1. */
   #skipped = -1;
-  /** Whether the argument under way is. Decided once: the limit may come down meanwhile. */
+  /** Whether the current argument is being skipped. Decided once, because the limit may drop meanwhile. */
   #skipping = false;
   #failed: Parsed | undefined;
 
@@ -99,15 +95,15 @@ export class RespParser {
     this.#limits = limits;
   }
 
-  /** Bytes that the parser keeps in memory: input that is not read to its end, and a command that is not whole. */
+  /** The parser's memory: unconsumed input and an incomplete command. */
   get heldBytes(): number {
     const args = this.#argsBytes + argumentBytes * this.#argsCount;
     return this.#input.length + this.#viewedBytes + args + this.#part.length;
   }
 
   /**
-   * Bytes of input that nothing keeps in memory any more but the commands that were given out. From now on they are the
-   * caller's to count, until the last of these is done with.
+   * Returns and resets the size of the input that only returned commands keep alive. The caller must account for it
+   * until the last of those commands is done.
    */
   takeViewedBytes(): number {
     if (this.#argsCount > 0) return 0;
@@ -121,14 +117,14 @@ export class RespParser {
     return this.#skipping ? 0 : Math.max(0, this.#length);
   }
 
-  /** Lets go of everything. */
+  /** Releases all buffered input. */
   clear(): void {
     this.#goOnWith(nothing);
     this.#viewedBytes = 0;
     this.#startOver();
   }
 
-  /** Whether something was put in that `next` has not looked at. */
+  /** Whether there is input that `next` has not consumed. */
   get unread(): boolean {
     return this.#at < this.#input.length;
   }
@@ -147,7 +143,7 @@ export class RespParser {
     this.#at = 0;
   }
 
-  /** The next command; `more` where the input does not hold all of it. */
+  /** The next command, or `more` if it is incomplete. */
   next(): Parsed {
     if (this.#failed !== undefined) return this.#failed;
     const parsed = this.#next();
@@ -207,7 +203,7 @@ export class RespParser {
     return undefined;
   }
 
-  /** Gathers one argument; `undefined` where it is whole. */
+  /** Reads one argument. Returns `undefined` once it is complete. */
   #argument(): Parsed | undefined {
     if (this.#length < 0) {
       if (!this.unread) return more;
@@ -228,7 +224,7 @@ export class RespParser {
         return protocolError(`the command is larger than the limit of ${commandBytesMax} bytes`);
       this.#length = length;
     }
-    // With the line end behind it, of which Redis does not look at the bytes either.
+    // Includes the trailing CRLF, which Redis does not validate either.
     const wanted = this.#length + 2 - this.#partBytes;
     if (this.#skipping) return this.#skip(wanted);
     const isWhole = this.#at + wanted <= this.#input.length;
@@ -256,7 +252,7 @@ export class RespParser {
     this.#partBytes = 0;
   }
 
-  /** Reads over the `wanted` bytes that are left of an argument; `undefined` where they all came. */
+  /** Skips the remaining `wanted` bytes of an argument. Returns `undefined` once all have arrived. */
   #skip(wanted: number): Parsed | undefined {
     const came = Math.min(wanted, this.#input.length - this.#at);
     this.#at += came;
@@ -267,7 +263,7 @@ export class RespParser {
     return undefined;
   }
 
-  /** Adds a piece of the argument under way. */
+  /** Buffers a piece of the current argument. */
   #keep(piece: Uint8Array): void {
     const needed = this.#partBytes + piece.length;
     if (needed > this.#part.length) {
@@ -281,7 +277,7 @@ export class RespParser {
     this.#partBytes = needed;
   }
 
-  /** Goes on behind the next line; where that ends, without its end, or -1 where that has not come. */
+  /** Consumes a line and returns its end, excluding the terminator. Returns -1 if it is incomplete or too long. */
   #line(): number {
     const start = this.#at;
     let end = start;
@@ -298,7 +294,7 @@ export class RespParser {
   }
 }
 
-/** Not from Node's pool, of which it would keep more than is counted. */
+/** Avoids Node's Buffer pool, whose slabs would keep more memory alive than is counted. */
 const joined = (first: Uint8Array, second: Uint8Array): Uint8Array => {
   const both = new Uint8Array(first.length + second.length);
   both.set(first);
@@ -319,9 +315,9 @@ const inlineIn = (line: Uint8Array): Parsed | undefined => {
 
 const printable = (byte: number): string => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '?');
 
-/** The number that `bytes` from `start` up to `end` write. */
+/** Parses the decimal integer between `start` and `end`. */
 const integerIn = (bytes: Uint8Array, start: number, end: number): number | undefined => {
-  // Few digits are what nearly every line has.
+  // The fast path for short, non-negative numbers.
   let value = end - start <= shortDigits && (bytes[start] !== zero || end - start === 1) ? 0 : Number.NaN;
   for (let i = start; i < end && value >= 0; i++) {
     const digit = (bytes[i] as number) - zero;

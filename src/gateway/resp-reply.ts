@@ -2,12 +2,12 @@
 import { textOfKey } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
 
-/** What a command answers. */
+/** The reply to a command. */
 export type Reply =
   | { readonly tag: 'simple'; readonly text: string }
-  /** Begins with a code in capitals, `ERR` where there is none better. */
+  /** The message starts with an upper-case code, by default `ERR`. */
   | { readonly tag: 'error'; readonly message: string }
-  /** Text where a number could not hold it. */
+  /** A string can hold an integer beyond the safe range. */
   | { readonly tag: 'integer'; readonly value: number | string }
   /** Null: there is no such value. RESP3 marks verbatim text as meant for people. */
   | { readonly tag: 'bulk'; readonly value: Uint8Array | string | null; readonly isVerbatim?: boolean }
@@ -33,7 +33,7 @@ export const bulk = (value: Uint8Array | string | null): Reply => ({ tag: 'bulk'
 export const verbatim = (value: string): Reply => ({ tag: 'bulk', value, isVerbatim: true });
 export const array = (items: readonly Reply[]): Reply => ({ tag: 'array', items });
 export const errorReply = (message: string): Reply => ({ tag: 'error', message });
-/** To a command that the node cannot execute yet; `why` is one sentence. */
+/** The error for a command that the node cannot execute yet. `why` is one sentence. */
 export const loadingReply = (why: string): Reply => errorReply(`LOADING ${why}`);
 
 /** Values from this size on are written as they are, and not copied into text. */
@@ -42,7 +42,7 @@ const wholeBytesMin = 4096;
 /** Keeps an error on one line. A character above one byte is removed too, since its low byte could be a line feed. */
 const oneLine = (text: string): string => text.replace(/[\r\n\u0100-\uffff]/g, ' ');
 
-/** Gathers replies as few pieces for a socket. Text is latin1: bytes as characters. */
+/** Coalesces replies into few socket writes. Strings are latin1, with one character per byte. */
 export class ReplyWriter {
   #pieces: (Buffer | string)[] = [];
   #text = '';
@@ -111,7 +111,7 @@ export class ReplyWriter {
   #raw(bytes: Uint8Array): void {
     if (bytes.length < wholeBytesMin) this.#text += textOfKey(bytes);
     else {
-      // It may wait long in the socket, which counts its length only.
+      // A view would keep its whole buffer alive while it is queued, but the socket counts only its length.
       const { buffer, byteOffset, length } = compact(bytes);
       this.#pieces.push(this.#text, Buffer.from(buffer, byteOffset, length));
       this.#bytes += this.#text.length + bytes.length;

@@ -1,4 +1,4 @@
-/** The commands of the Redis protocol that concern the server: what it is, and where clients find one like it. */
+/** The Redis commands about the server, including discovery through Sentinel. */
 import { E } from '../spec/prelude.js';
 import { type Args, int64Of, lower, notAnInteger, quoted, textOf } from './arguments.js';
 import {
@@ -14,7 +14,7 @@ import { array, bulk, errorReply, integer, type Reply, verbatim } from './resp-r
 /** The version of Redis whose commands and errors these are. */
 export const redisVersion = '7.4.0';
 
-/** Sections of INFO that cost no question to the cluster. */
+/** The sections of INFO that need no request to the cluster. */
 const sections: Readonly<Record<string, (connection: ConnectionState) => readonly (readonly [string, unknown])[]>> = {
   server: ({ figures, address }) => [
     ['redis_version', redisVersion],
@@ -50,7 +50,7 @@ const sections: Readonly<Record<string, (connection: ConnectionState) => readonl
 const sectionText = (name: string, lines: readonly (readonly [string, unknown])[]): string =>
   `# ${name[0]?.toUpperCase()}${name.slice(1)}\r\n${lines.map(([key, value]) => `${key}:${value}\r\n`).join('')}`;
 
-/** The number of keys is asked of the cluster, and told only to who names that section, or wants all. */
+/** INFO. Counting keys needs a request to the cluster, so the default sections omit `keyspace`. */
 const info = (args: Args, connection: ConnectionState): Reply | Promise<Reply> => {
   const wanted = args.map(lower);
   const isWhole = wanted.length === 0 || wanted.some((word) => ['default', 'all', 'everything'].includes(word));
@@ -66,7 +66,7 @@ const info = (args: Args, connection: ConnectionState): Reply | Promise<Reply> =
   });
 };
 
-/** What clients ask for when they start. */
+/** The settings that clients read with CONFIG GET when they connect. */
 const settings: readonly (readonly [string, string])[] = [
   ['save', ''],
   ['appendonly', 'no'],
@@ -96,7 +96,7 @@ const wait = ([replicas, timeout]: Args): Reply => {
   return timeoutMs < 0n ? errorReply('ERR timeout is negative') : integer(0);
 };
 
-/** This gateway as a master that a sentinel tells of. */
+/** Describes this gateway as a master, in Sentinel's format. */
 const masterOf = ({ address }: ConnectionState, name: string): Reply => ({
   tag: 'map',
   pairs: Object.entries({

@@ -15,11 +15,11 @@ import type { RespStore } from './store.js';
 import type { Handshake } from './tls.js';
 import type { Users } from './users.js';
 
-/** What a gateway says of itself, and whom it tells what. */
+/** A gateway's identity, security settings, limits and callbacks. */
 export interface GatewayOptions {
-  /** Of the server, for INFO. */
+  /** The server version that INFO reports. */
   readonly version?: string;
-  /** The cluster's name, by which clients that look for one find it. */
+  /** The cluster's name, which Sentinel clients use as the master name. */
   readonly cluster?: string;
   /** Further names to which it answers as a Sentinel. */
   readonly formerNames?: readonly string[] | undefined;
@@ -27,9 +27,9 @@ export interface GatewayOptions {
   readonly onHttp?: (address: string) => void;
   /** A connection that held this many bytes was closed to free memory. */
   readonly onEvicted?: (bytes: number) => void;
-  /** Who may use it; absent: everybody who reaches it. */
+  /** The users that may connect. Without it, authentication is off. */
   readonly users?: Users | undefined;
-  /** Told how long each command took until its answer, in milliseconds. */
+  /** Receives each command's latency in milliseconds. */
   readonly onAnswered?: ((ms: number) => void) | undefined;
   /** Connections that may be open at once. Further clients get an error and are disconnected. */
   readonly connectionsMax?: number;
@@ -39,9 +39,9 @@ export interface GatewayOptions {
   readonly scriptLimits?: Partial<ScriptLimits>;
 }
 
-/** What a gateway counts. */
+/** A gateway's counters. */
 export interface GatewayCounts {
-  /** Connections that are open, and all that there were. */
+  /** The open connections, and the total since the start. */
   readonly connected: number;
   readonly connections: number;
   /** The limit on open connections, and the clients that were rejected because of it. */
@@ -73,7 +73,7 @@ export class RespPort {
   readonly #held: ClientMemory;
   readonly #scripts: Scripts;
   readonly #standing: { isCutOff: boolean };
-  /** Changes as it counts. */
+  /** A live view of the counters. */
   readonly counts: GatewayCounts;
 
   private constructor(server: Server, limits: ConnectionLimits, options: GatewayOptions) {
@@ -103,10 +103,10 @@ export class RespPort {
     const accept = (socket: Socket): void => {
       socket.once('close', () => open.delete(socket));
       const [backing, all, id] = [this.#backing, held, ++figures.connections];
-      // A socket that was ended has no address.
+      // Read the address now, because a closed socket has none.
       const address = socket.remoteAddress ?? '';
       const reportHttp = (): void => onHttp?.(address);
-      // No spread, which would give the parts of each connection a shape of their own.
+      // A spread would give each connection's object its own V8 shape.
       const parts = { socket, backing, scripts, limits, all, id, figures, users, onAnswered, onHttp: reportHttp };
       open.set(socket, new RespConnection(parts));
     };
@@ -125,13 +125,13 @@ export class RespPort {
     });
   }
 
-  /** Listens, and serves whoever connects. `Left`: why that is not possible, in one sentence. */
+  /** Binds the port and accepts connections. Returns `Left` with the reason on failure. */
   static async take(
     { host, port }: GatewayAddress,
     limits: ConnectionLimits = connectionLimits,
     options: GatewayOptions = {},
   ): Promise<E.Either<string, RespPort>> {
-    // A client may close its side once it has asked, and is answered all the same.
+    // A client may half-close after its last command, and still gets its replies.
     const server = createServer({ allowHalfOpen: true });
     const taken = new RespPort(server, limits, options);
     const error = await new Promise<NodeJS.ErrnoException | undefined>((resolve) => {
@@ -160,7 +160,7 @@ export class RespPort {
     return E.isLeft(store) ? store.left : undefined;
   }
 
-  /** What clients are told until there is a store: why the node cannot serve yet, in one sentence. */
+  /** Sets the reason in the `LOADING` error that clients get until there is a store. */
   loading(sentence: string): void {
     this.#backing.loading(sentence);
   }
@@ -175,15 +175,15 @@ export class RespPort {
     if (!isReachable) for (const connection of this.#connections.values()) connection.drain();
   }
 
-  /** Serves `store`, which the gateway takes over, to those who are connected and those who come. To be called once. */
+  /** Serves `store` to current and future connections, and takes ownership of it. Call it once. */
   serve(store: RespStore): RespGateway {
     this.#backing.serve(pacedStore(store, this.#held.requests));
     return new RespGateway(this, store);
   }
 
   /**
-   * Listens no more, and asks the store nothing more: commands that still come are told `sentence`, and that they were
-   * not executed. Each connection ends with the reply to the last command that was taken. Resolves when all have.
+   * Stops listening, and refuses further store commands with `LOADING` and `sentence`. Each connection closes after its
+   * last reply. Resolves when all have.
    */
   async drain(sentence: string): Promise<void> {
     this.#server.close();
@@ -196,7 +196,7 @@ export class RespPort {
     await Promise.all(ended);
   }
 
-  /** Ends all connections, and listens no more. */
+  /** Closes all connections and stops listening. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const socket of [...this.#connections.keys(), ...this.#encrypted]) socket.destroy();

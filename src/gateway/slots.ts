@@ -1,27 +1,27 @@
-/** The commands of one connection that are under way or answered and not told, in their order, and what they hold. */
+/** A connection's commands whose replies have not been written yet, in order, with their memory accounting. */
 import type { Reply, RespVersion } from './resp-reply.js';
 
-/** A command under way, and its reply once it has one. */
+/** A command in flight, and its reply once it has one. */
 export interface Slot {
   /** The version of the protocol in which the command is answered. */
   readonly version: RespVersion;
-  /** Bytes that it holds: of its command and of what it gathered, or of its reply. */
+  /** The memory of the command and its partial results, or later of its reply. */
   held: number;
-  /** Bytes of values that may come. */
+  /** The bytes reserved for the values that it will read. */
   room: number;
   /** Bytes by which it may lengthen values. */
   writes: number;
   /** Bytes of input that it, or one before it, may keep in memory. */
   viewed: number;
-  /** When it began, in milliseconds, if anybody wants to know. */
+  /** The start time in milliseconds; 0 if latency is not measured. */
   readonly sinceMs: number;
   reply: Reply | undefined;
 }
 
-/** What each command costs besides its bytes. */
+/** The memory overhead of each command. */
 const slotBytes = 256;
 
-/** What each part of a reply costs besides its bytes. */
+/** The memory overhead of each element of a reply. */
 export const partBytes = 64;
 
 /** Bytes that a reply holds. */
@@ -66,12 +66,12 @@ export class Slots {
     return this.#held;
   }
 
-  /** Bytes of values that may come. */
+  /** The bytes reserved for values that have yet to arrive. */
   get roomBytes(): number {
     return this.#room;
   }
 
-  /** Bytes by which what is under way may lengthen a value. */
+  /** The bytes by which the commands in flight may lengthen a value. */
   get writesBytes(): number {
     return this.#writes;
   }
@@ -81,7 +81,7 @@ export class Slots {
     return this.#answered;
   }
 
-  /** A slot behind all others for a command of `bytes`, with what its arguments cost. */
+  /** Appends a slot for a command of `bytes`, which include the overhead of its arguments. */
   open(bytes: number, version: RespVersion, sinceMs: number): Slot {
     const slot: Slot = { version, held: bytes + slotBytes, room: 0, writes: 0, viewed: 0, sinceMs, reply: undefined };
     this.#slots.push(slot);
@@ -89,7 +89,7 @@ export class Slots {
     return slot;
   }
 
-  /** Counts input of which the commands may have views, until all of them are taken. */
+  /** Charges input buffers to the newest slot, because any command up to it may hold views of them. */
   keep(viewedBytes: number): void {
     const last = this.#slots.at(-1);
     if (last === undefined) return;
@@ -105,7 +105,7 @@ export class Slots {
     this.#writes += writes;
   }
 
-  /** Counts bytes that came for a reply that is not whole. */
+  /** Counts a partial result as held, and deducts it from the reservation. */
   gather(slot: Slot, bytes: number): void {
     slot.held += bytes;
     this.#held += bytes;
@@ -114,7 +114,7 @@ export class Slots {
     this.#room -= taken;
   }
 
-  /** Answers: what was kept for the command is free, and what the reply holds, its `replyBytes`, is counted. */
+  /** Stores the reply, and counts its size `held` in place of the command's memory and reservation. */
   answer(slot: Slot, reply: Reply, held: number): void {
     const bytes = slotBytes + held;
     this.#held += bytes - slot.held;
@@ -127,7 +127,7 @@ export class Slots {
     slot.writes = 0;
   }
 
-  /** Takes the answered slots before the first that is not. */
+  /** Removes and returns the answered slots at the head of the queue. */
   take(): readonly Slot[] {
     let count = 0;
     for (const { reply, held, viewed } of this.#slots) {

@@ -1,8 +1,8 @@
-/** What a gateway of the Redis protocol asks of the store behind it. */
+/** The interface between a Redis gateway and its store. */
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
 import type { ExpectedVersion } from '../key-value/versions.js';
 
-/** Why something has no outcome, in a sentence that says whether it was executed. */
+/** A failed request. The message says whether it was executed. */
 export interface StoreFailure {
   readonly tag: 'failed';
   readonly error: { readonly message: string };
@@ -17,7 +17,7 @@ export const storeIsFull: StoreFailure = {
 /** How a command ended. */
 export type StoreSettlement = { readonly tag: 'outcome'; readonly outcome: Outcome } | StoreFailure;
 
-/** How commands at one moment ended: an outcome for each; null where something expected was not so. */
+/** The result of a transaction: one outcome per command, or null if a condition failed. */
 export type StoreSettlements =
   | { readonly tag: 'outcomes'; readonly outcomes: readonly Outcome[] | null }
   | StoreFailure;
@@ -44,19 +44,19 @@ export const splitConditions = (
 /** The result of `StoreSession.versions`: one version per key, or null if the cluster has not switched to them yet. */
 export type StoreVersions = { readonly tag: 'versions'; readonly versions: readonly number[] | null } | StoreFailure;
 
-/** Some keys, and where the next ones begin: '0' behind the last. */
+/** A page of keys and the next cursor, which is '0' at the end of the scan. */
 export interface KeysFound {
   readonly keys: readonly Uint8Array[];
   readonly next: string;
 }
 
-/** Commands of one connection, executed in the order in which they were asked. Bytes must not change until they end. */
+/** Executes one connection's commands in order. Do not modify a command's bytes until it has settled. */
 export interface StoreSession {
-  /** Calls `settled` once, later than this call, or never after `close`. */
+  /** Calls `settled` once, asynchronously, unless the session is closed first. */
   request(command: Command, settled: (settlement: StoreSettlement) => void): void;
   /**
-   * Executes `commands` in order, and nothing of others in between, if all that is expected is so; else nothing. Where
-   * the store cannot do that with these keys it executes nothing, and says why. Settles as `request` does.
+   * Executes `commands` atomically and in order if all conditions hold, and otherwise nothing. A store that cannot do
+   * so for these keys fails without executing anything. Settles as `request` does.
    */
   all(
     commands: readonly Command[],
@@ -69,35 +69,35 @@ export interface StoreSession {
    */
   versions?(keys: readonly Uint8Array[], settled: (versions: StoreVersions) => void): void;
   /**
-   * About `count` keys from a cursor on, a number from 0 on. Whoever goes on from 0 to 0 meets every key that was there
-   * all the while. A text where that cannot be done: why, in one sentence.
+   * Returns about `count` keys from a numeric cursor, or an error message. A scan from '0' until the cursor is '0'
+   * again returns every key that existed throughout.
    */
   keys(cursor: string, count: number): Promise<KeysFound | string>;
-  /** Any key, null where there is none; a text where it cannot be found: why, in one sentence. */
+  /** Returns a random key, null if the store is empty, or an error message. */
   randomKey(): Promise<Uint8Array | string | null>;
-  /** Removes all keys; a text where it could not: why, in one sentence. */
+  /** Removes all keys. Returns an error message on failure. */
   clear(): Promise<string | undefined>;
-  /** All keys; `undefined` where that cannot be found out now. */
+  /** The number of keys, or `undefined` if it cannot be determined now. */
   countKeys(): Promise<number | undefined>;
   close(): void;
 }
 
-/** A store with a gateway before it. */
+/** The store behind a Redis gateway. */
 export interface RespStore {
   readonly keyBytesMax: number;
   readonly valueBytesMax: number;
-  /** Commands of many keys that need not happen at one moment are asked one by one, since keys live apart. */
+  /** Whether keys are sharded. Multi-key commands that need not be atomic are then sent key by key. */
   readonly apart?: boolean;
   /** A session that holds values before a request settles reports their total size, which counts as the gateway's. */
   session(onHeldBytes?: (bytes: number) => void): StoreSession;
   /**
-   * Why it cannot execute commands yet, in one sentence; `undefined` once it can. Asked before each command: it must be
-   * cheap. Absent where the store is ready at once.
+   * Why the store cannot execute commands yet, or `undefined` once it can. It is called before each command, so it must
+   * be cheap. Omit it if the store is ready at once.
    */
   readonly loading?: () => string | undefined;
   /**
-   * Bytes of the value at `key` as far as this process knows, or `undefined`: how much room an answer will probably
-   * need. It may be too high by `slackBytes`, where that spares a look-up.
+   * The locally known size of the value at `key`, if any, for estimating the size of a reply. It may be up to
+   * `slackBytes` too high if that saves a lookup.
    */
   sizeOf(key: Uint8Array, slackBytes?: number): number | undefined;
   close(): Promise<void>;

@@ -24,7 +24,7 @@ export interface GatewayTls {
   readonly renewal: TlsRenewal;
 }
 
-/** A client that never completes its handshake holds one of the gateway's connections for so long. */
+/** Limits how long a client that never completes its handshake occupies a connection. */
 const handshakeMsMax = 10_000;
 
 const handshakeFailures: Readonly<Record<string, string>> = {
@@ -65,7 +65,7 @@ const setUp = (
   };
 };
 
-/** Reads and checks the files. `Left`: what is wrong, in one sentence. `onFailure` is called for failed handshakes. */
+/** Reads and checks the files, or returns `Left` with the problem. `onFailure` is called for failed handshakes. */
 export const gatewayTls = (
   files: TlsFiles,
   protocol: TlsProtocol,

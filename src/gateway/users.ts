@@ -1,13 +1,13 @@
-/** Who may use a gateway: names, and the SHA-256 of their passwords (hexadecimal). */
+/** A gateway's users, with the hexadecimal SHA-256 of their passwords. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 
-/** By name; `default` is who gives a password alone. */
+/** Password hashes by user name. AUTH with only a password means the user `default`. */
 export type Users = ReadonlyMap<string, string>;
 
-/** The SHA-256 of a password: enough for one that was drawn, since nobody tries 2^128 of them. */
+/** The SHA-256 of a password. A fast hash suffices for generated passwords, which are too random to guess. */
 export const passwordHash = (password: Uint8Array): string => createHash('sha256').update(password).digest('hex');
 
-/** Whether `password` is the one of `name`; takes as long for every name. */
+/** Checks a user's password. It does the same work for unknown users, so that timing does not reveal names. */
 export const isPasswordOf = (users: Users, name: string, password: Uint8Array): boolean => {
   const known = users.get(name);
   const isRight = timingSafeEqual(Buffer.from(passwordHash(password)), Buffer.from(known ?? '0'.repeat(64)));

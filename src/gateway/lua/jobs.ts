@@ -50,7 +50,7 @@ export interface RunJob {
   readonly limits: StoreLimits;
 }
 
-/** What a worker is asked to do. A `compile` job only checks the syntax. */
+/** A worker's job. A `compile` job only checks the syntax. */
 export type Job = RunJob | { readonly tag: 'compile'; readonly source: Uint8Array };
 
 /** The script used keys that were not among its entries. */
@@ -78,7 +78,7 @@ export type JobResult =
   | NeedsKeys
   | Stopped;
 
-/** What a worker sends: `ready` once, and then one `done` for each job. */
+/** A worker sends `ready` once, and then one `done` for each job. */
 export type WorkerMessage =
   | { readonly tag: 'ready' }
   /** `isBloated`: the worker holds much memory, which only its termination returns to the system. */

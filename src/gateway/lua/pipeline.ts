@@ -24,7 +24,7 @@ const attemptsMax = 2;
 /** The errors that rule out an effect. After any other, the commit may have happened, and must not be repeated. */
 const hadNoEffect = /^OOM |nothing was (executed|written)|was not executed/;
 
-/** What a pipeline needs of its connection. */
+/** The part of a connection that its pipeline uses. */
 interface Connection extends Caller {
   readonly scripts: Scripts;
   readonly replyBytesMax: number;
@@ -37,7 +37,7 @@ interface Call {
   step?: Step;
 }
 
-/** What a script may share a commit with. Each refusal narrows it, until the pipeline is empty. */
+/** Which scripts may share a commit. Each refusal narrows it, until the pipeline is empty. */
 type Sharing = 'anyKeys' | 'sameKeys' | 'nothing';
 
 const keysOf = ({ step }: Call): readonly string[] => [...(step?.keys ?? [])];

@@ -13,7 +13,7 @@ export interface Shebang {
 /** Only `no-writes` has an effect. The others concern Redis's replicas, cluster mode and `maxmemory`. */
 const knownFlags = new Set(['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys']);
 
-/** A longer first line is no shebang that anybody wrote, and splitting it would occupy the node's main thread. */
+/** No real shebang is longer, and splitting a huge line would block the node's main thread. */
 const lineBytesMax = 4096;
 
 /** Splits the text of a script, or returns Redis's error for its shebang. */

@@ -6,7 +6,7 @@ import type { Command, Outcome } from '../../key-value/commands.js';
 import { type RespStore, type StoreFailure, type StoreSession, storeIsFull } from '../store.js';
 import type { Gate } from './gate.js';
 
-/** What a command costs besides its key and value. */
+/** The memory overhead of a command, beyond its key and value. */
 const commandBytes = 256;
 
 /** A session with no more than this in flight never waits, so that large requests do not delay small ones. */
@@ -23,7 +23,7 @@ const notSent: StoreFailure = {
   error: { message: 'OVERLOADED: the store has not answered earlier commands, so this request was not sent; retry' },
 };
 
-/** What the sessions of one store share. */
+/** The gate and size estimates that a store's sessions share. */
 class Pacer {
   readonly store: RespStore;
   readonly gate: Gate;

@@ -9,7 +9,7 @@ import { bulk, errorReply, ok, type Reply } from '../../resp-reply.js';
 import type { Changes } from '../changes.js';
 import { Abort, type StoreLimits } from '../jobs.js';
 
-/** What the commands of one run work on. */
+/** The state on which a script's commands run. */
 export interface CallContext {
   readonly changes: Changes;
   readonly limits: StoreLimits;
