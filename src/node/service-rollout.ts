@@ -1,5 +1,5 @@
 /**
- * Decides when a user's service switches to the version in this node's code (docs/adr/0070-services-on-engines.md).
+ * Decides when a user's service switches to the version in this node's code (docs/adr/0059-services-on-engines.md).
  *
  * Once all members have the same code, each migrates a copy of its state. The leader logs the switch only after all have
  * succeeded. A `migrate` that throws thus stays out of the log, where old or repaired code could not replay it.

@@ -2,6 +2,7 @@
  * The formats of all that nodes send each other and keep, written out as text, each with its version: so that none
  * changes unnoticed.
  */
+
 import { fileURLToPath } from 'node:url';
 import type { AnySystem } from '../../bench/fixtures/expected.js';
 import { birthSchema } from '../../src/birth/messages.js';
@@ -20,7 +21,9 @@ import { kv } from '../../src/replication/shared/applications/kv.js';
 import { kvOperation, kvOperationReply } from '../../src/replication/shared/applications/kv-commands.js';
 import { version as identityVersion } from '../../src/storage/identity.js';
 import { markFormat } from '../../src/storage/mark-file.js';
+import { version as codeVersion } from '../../src/system/code-guard/code-file.js';
 import { version as snapshotVersion } from '../../src/system/snapshots/snapshot-file.js';
+import { limitVersions } from '../../src/transformers/service-limits.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
 import { requestsSchema, sessionsSchema } from '../../systems/ironrsm/shared/messages.js';
@@ -91,12 +94,16 @@ const withProtocol = (version: number, { versions }: { readonly versions?: { rea
 
 type Forms = Readonly<Record<string, string>>;
 
+/** A transformer has one type of state for services and other machines. Only services have `usage`, from this version on. */
+const ofServices = `, services' protocol ${limitVersions().current}`;
+const sharesServiceState = (state: string): boolean => state.includes('usage?:');
+
 /** A system's state and messages. Its WAL holds both. */
 const formatOfSystem = (name: string, { parts }: AnySystem, state: string | undefined): Format => {
   if (state === undefined) throw new Error(`Add the state of the system "${name}" to test/upgrade/stored.ts`);
   return {
     name: `${name}-state`,
-    version: withProtocol(parts.stateVersion ?? 1, parts),
+    version: withProtocol(parts.stateVersion ?? 1, parts) + (sharesServiceState(state) ? ofServices : ''),
     versionIn: `versions.current of ${name}`,
     parts: { state, messages: formOf(parts.schema) },
   };
@@ -157,7 +164,11 @@ const nodeFormats = (stored: Forms): readonly Format[] => {
       parts: { identity, stateHead, life },
     },
     {
-      ...{ name: 'journal', version: journal.version, versionIn: 'version, src/host/journal/format.ts' },
+      ...{
+        name: 'journal',
+        version: `${journal.version}, state digests ${codeVersion}`,
+        versionIn: 'version, src/host/journal/format.ts',
+      },
       parts: {
         header: journalHeader,
         bytes: JSON.stringify({ blockKinds, recordKinds, blockHeaderBytes, recordHeaderBytes }),

@@ -1,6 +1,6 @@
 /**
  * Stack overflows in a service's code. Whether a call overflows depends on the depth of its caller and on what V8 has
- * compiled, so it can differ between replicas (docs/adr/0070-services-on-engines.md).
+ * compiled, so it can differ between replicas (docs/adr/0059-services-on-engines.md).
  */
 
 export const isStackOverflow = (error: unknown): error is RangeError =>

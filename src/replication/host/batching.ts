@@ -8,6 +8,7 @@ import { bytesOfRequest } from './room.js';
 // The encoding overhead of a batch (stamp and list length), and of a request (tag, client and four numbers).
 const listBytesMax = 13;
 const requestBytesMax = 57;
+const numberBytesMax = 9;
 
 /** What host names and IPv6 addresses add to that. */
 const addressExtraBytes = (request: Request): number => {
@@ -34,6 +35,7 @@ export const fittingCount = (
   for (let count = 0; count < countMax; count++) {
     const request = queue.at(queue.first + count) as Request;
     bytes += requestBytesMax + bytesOfRequest(request) + addressExtraBytes(request) + keyExtraBytes(request);
+    if (request.tag === 'upgrade') bytes += numberBytesMax * (request.values?.length ?? 0);
     if (bytes > batchBytesMax && count > 0) return count;
   }
   return countMax;

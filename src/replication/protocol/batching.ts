@@ -8,6 +8,7 @@ import type { Queue } from './queue.js';
 /** Bytes of an encoded batch without its requests, and of a request without its value, at most. */
 const emptyBatchBytesMax = 16;
 const emptyRequestBytesMax = 64;
+const natBytesMax = 9;
 
 /** The endpoints in a request. `emptyRequestBytesMax` allows for IPv4 ones only. */
 const endPointsIn = (r: Request | undefined): readonly EndPoint[] => {
@@ -33,6 +34,7 @@ export const fittingCount = (
     const r = q.items.get(q.first + count);
     bytes += emptyRequestBytesMax + (r?.tag === 'execute' ? r.value.length : 0) + keyBytesIn(r);
     for (const e of endPointsIn(r)) bytes += endPointExtraBytes(e);
+    if (r?.tag === 'upgrade' && r.values !== undefined) bytes += r.values.length * natBytesMax;
     if (bytes > batchBytesMax && count > 0) return count;
   }
   return countMax;

@@ -154,7 +154,11 @@ export const batchService = (c: Configuration): ServiceCheck<ServiceTypes> => {
     const batch = decoded.right;
     // Checking an eviction needs all sessions, so it is left to the cluster-wide checks.
     const isFull = machine.sessions.live.size + batch.requests.length > machine.membership.limits.sessionsMax;
-    if (isFull && batch.requests.some(({ tag }) => tag === 'open')) return undefined;
+    const opens = batch.requests.filter((r) => r.tag === 'open');
+    const exceedsShare = (opener: string): boolean =>
+      opener !== '' &&
+      (machine.sessions.openers.get(opener) ?? 0) + opens.length > machine.membership.limits.sessionShare;
+    if (opens.some(({ opener }) => isFull || exceedsShare(opener))) return undefined;
     const {
       after: spec,
       executions,

@@ -17,7 +17,9 @@ export interface CodeRecord {
 }
 
 const fileName = 'code.json';
-const version = 1;
+
+/** It also covers the state digests in the WAL, which use the same function as the samples. */
+export const version = 1;
 
 const digestOf = (record: unknown): string => hash('sha256', JSON.stringify(record ?? null));
 
