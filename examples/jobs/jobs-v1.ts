@@ -34,6 +34,12 @@ export const push = <Q extends Queue>(queue: Q, { body, priority }: Pick<Job, 'b
   return [makeReady({ ...queue, nextId: id + 1 }, id, { body, priority, attempt: 0, leasedUntilMs: null }), id];
 };
 
+/** Returns the first of their consecutive IDs. */
+export const pushAll = <Q extends Queue>(queue: Q, { bodies }: { bodies: readonly string[] }): [Q, number] => [
+  bodies.reduce((next, body) => push(next, { body, priority: 5 })[0], queue),
+  queue.nextId,
+];
+
 export const take = <Q extends Queue>(
   queue: Q,
   { visibleMs }: { visibleMs: number },
@@ -91,6 +97,7 @@ export const api = service({
   init,
   requests: {
     push: { args: { body, priority }, returns: S.nat, apply: push },
+    pushAll: { args: { bodies: S.list(body, 100) }, returns: S.nat, apply: pushAll },
     take: { args: { visibleMs: S.int(1, 3_600_000) }, returns: S.nullable(leased), timed: true, apply: take },
     ack: { args: { id: S.nat, attempt: S.nat }, returns: S.boolean, timed: true, apply: ack },
     release: { args: { id: S.nat }, timed: true, apply: release },

@@ -16,6 +16,7 @@ export const api = service({
   upgrade: { from: v1.api, migrate },
   requests: {
     push: { args: { body: v1.body, priority: v1.priority }, returns: S.nat, apply: v1.push },
+    pushAll: { args: { bodies: S.list(v1.body, 100) }, returns: S.nat, apply: v1.pushAll },
     take: { args: { visibleMs: S.int(1, 3_600_000) }, returns: S.nullable(v1.leased), timed: true, apply: v1.take },
     ack: { args: { id: S.nat, attempt: S.nat }, returns: S.boolean, timed: true, apply: v1.ack },
     release: {

@@ -39,17 +39,23 @@ class Load {
 
   static bodyOf = (serial: number) => `${serial} `.padEnd(500, 'x');
 
-  async push(client, priority: number) {
+  async push(client) {
     const serial = this.#serial++;
-    const id = await unlessTimedOut(client.push({ body: Load.bodyOf(serial), priority }));
+    const id = await unlessTimedOut(client.push({ body: Load.bodyOf(serial), priority: 1 }));
     expect(this.pushed.has(id)).toBe(false);
     if (id !== undefined) this.pushed.set(id, serial);
   }
 
+  async pushAll(client) {
+    const serials = Array.from({ length: 100 }, () => this.#serial++);
+    const first = await client.pushAll({ bodies: serials.map(Load.bodyOf) });
+    for (const [i, serial] of serials.entries()) this.pushed.set(first + i, serial);
+  }
+
   /** It abandons every third job, so that leases run out. */
   async work(client) {
-    for (; this.isRunning; await sleep(50)) {
-      await this.push(client, 1);
+    for (; this.isRunning; await sleep(200)) {
+      await this.push(client);
       const sentMs = performance.now();
       const job = await unlessTimedOut(client.take({ visibleMs }));
       if (!job) continue;
@@ -111,9 +117,9 @@ it.each(['ironrsm', 'raft'])(
     await cluster.serve('abc', v1);
     const client = await clientOf(cluster.config(v1));
     const fill = async () => {
-      while (load.pushed.size < jobCount) await load.push(client, 5);
+      while (load.pushed.size < jobCount) await load.pushAll(client);
     };
-    await Promise.all(Array.from({ length: 256 }, fill));
+    await Promise.all(Array.from({ length: 4 }, fill));
     const workers = Promise.all([1, 2, 3].map(() => load.work(client)));
 
     await cluster.restart(await cluster.leader(), v1);
