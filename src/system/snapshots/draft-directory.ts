@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isSystemError } from '../../host/disk.js';
+import { E } from '../../spec/prelude.js';
 import { FolderLock } from '../../storage/folder-lock.js';
 
 const infix = '.ironkeel-partial-';
@@ -35,11 +36,17 @@ const removeIfAbandoned = (draft: string): void => {
 
 /** No handler runs after SIGKILL or a heap overflow, so a shell waits for this process's end of a pipe to close. */
 const removeAfterDeath = (draft: string): (() => void) => {
-  const shell = spawn('/bin/sh', ['-c', 'read -r _; rm -rf -- "$1"', 'ironkeel-cleanup', draft], {
-    detached: true,
-    stdio: ['pipe', 'ignore', 'ignore'],
-  });
-  // Without a shell, the next backup removes the draft.
+  const started = E.tryCatch(
+    () =>
+      spawn('/bin/sh', ['-c', 'read -r _; rm -rf -- "$1"', 'ironkeel-cleanup', draft], {
+        detached: true,
+        stdio: ['pipe', 'ignore', 'ignore'],
+      }),
+    String,
+  );
+  // Without a shell, or without permission to start one, the next backup removes the draft.
+  if (E.isLeft(started)) return () => undefined;
+  const shell = started.right;
   shell.on('error', () => undefined).unref();
   return () => void shell.stdin?.destroy();
 };
