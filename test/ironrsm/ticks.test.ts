@@ -107,7 +107,7 @@ describe('ticks', () => {
   });
 
   it('drop the version of a key that they remove', () => {
-    const { watched } = withVersion(withVersion(nothingWatched, 'key0').watched, 'key1');
+    const { watched } = withVersion(withVersion(nothingWatched, 'key0', 1).watched, 'key1', 1);
     const swept = sweep({ ...stateWith(2, (i) => 10 + i), watched }, 10);
     expect([...(swept.watched?.versions.keys() ?? [])]).toEqual(['key1']);
   });

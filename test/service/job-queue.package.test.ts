@@ -76,20 +76,22 @@ class Load {
     expect(pairs.filter(([a, b]) => a.attempt === b.attempt || b.receivedMs < a.sentMs + visibleMs)).toEqual([]);
   }
 
-  /** Returns the number of jobs that are not dead. */
-  async expectKept(client, pushed: Map<number, number>) {
+  /** Returns the number of jobs from the ID `firstId` on that are not dead. */
+  async expectKept(client, pushed: Map<number, number>, firstId = 1) {
     const bodies = new Map();
     const lastId = [...this.pushed.keys()].reduce((a, b) => Math.max(a, b));
     let live = 0;
-    for (let from = 1; from <= lastId; from += 100) {
+    for (let from = firstId; from <= lastId; from += 100) {
       const jobs = await client.list({ from });
       live += jobs.length;
       for (const { id, body } of jobs.length === 100 ? jobs : [...jobs, ...(await client.dead({ from }))])
         bodies.set(id, body);
     }
-    expect([...pushed].filter(([id, serial]) => !this.done.has(id) && bodies.get(id) !== Load.bodyOf(serial))).toEqual(
-      [],
-    );
+    expect(
+      [...pushed].filter(
+        ([id, serial]) => id >= firstId && !this.done.has(id) && bodies.get(id) !== Load.bodyOf(serial),
+      ),
+    ).toEqual([]);
     return live;
   }
 }
@@ -136,7 +138,9 @@ it.each(['ironrsm', 'raft'])(
     load.isRunning = false;
     await workers;
     load.expectExclusiveLeases();
-    expect(await load.expectKept(await clientOf(cluster.config(v2)), load.pushed)).toBeGreaterThanOrEqual(jobCount);
+    // The earlier jobs are read from the backup below.
+    await load.expectKept(await clientOf(cluster.config(v2)), load.pushed, jobCount);
+    expect(await client.ready()).toBeGreaterThanOrEqual(jobCount);
     await cluster.stop('abc');
 
     const restored = await serviceCluster(bench, engine, 'restored', 'x', run);

@@ -63,6 +63,8 @@ const relationLaws = Object.entries({
 );
 
 export const laws: Readonly<Record<string, string>> = {
+  LivenessProofs: String.raw`
+    By(a < b, <<>>) = (a < b) /\ Stage(a < b, <<>>) /\ Decreases(a) /\ Shrinks(S)`,
   Naturals: String.raw`
     a + b = Cardinality(({0} \X (1..a)) \cup ({1} \X (1..b))) /\ (a + b) - b = a /\ a * b = Total(LAMBDA x : a, 1..b)
     a ^ b = Up(LAMBDA x, y : a * y, 1, 1..b) /\ \A n \in {a, -a} : n = b * (n \div b) + (n % b) /\ n % b \in 0..(b - 1)

@@ -54,6 +54,7 @@ export const warnOfWrite = (name: string): void => {
   warned.add(name);
   process.emitWarning(
     `${name} modifies its state or another argument in place, so it runs on copies. That is slow for a large state, and a call that returns undefined keeps no change. Return a changed copy instead`,
-    { code: 'IRONKEEL_IN_PLACE' },
+    'Warning',
+    'IRONKEEL_IN_PLACE',
   );
 };

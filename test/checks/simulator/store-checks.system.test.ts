@@ -22,7 +22,7 @@ it('passes the right restore', async () => {
 
 it.each<[string, Partial<typeof right>]>([
   ['shortens TTLs', { rebased: (s, clock) => right.rebased?.(s, { ...clock, elapsedMs: 5000 }) ?? s }],
-  ['loses keys silently', { portable: { ...portable, exported: () => E.right({ state: [] }) } }],
+  ['loses keys silently', { portable: { ...portable, exported: () => E.right({ state: { ends: new Map() } }) } }],
   ['refuses complete snapshots', { portable: { ...portable, exported: () => E.left('save again') } }],
 ])('reports a restore that %s', async (_, change) => {
   expect((await run(change)).found).toMatchObject({ code: 'RESTORE_WRONG' });
