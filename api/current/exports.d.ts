@@ -17,6 +17,9 @@ import { Schemable } from "io-ts/lib/Schemable.js";
 import { Schemable1 } from "io-ts/lib/Schemable.js";
 import { SocketAsPromised } from "dgram-as-promised";
 import { URIS } from "fp-ts/HKT.js";
+interface Accepting<Input> {
+  readonly input: Input;
+}
 interface Acceptor {
   readonly maxBal: Ballot;
   readonly votes: PersistentMap<number, Vote>;
@@ -154,6 +157,7 @@ interface AdmitHost {
 }
 type AdmittedMessage = Message<"open" | "request" | "close" | "change" | "join" | "upgrade">;
 type After = (delayMs: number, callback: () => void) => () => void;
+type Agreed = Readonly<Record<string, string>>;
 type Alone<T extends HostTypes> = Omit<T, "host" | "action"> & {
   readonly host: ProtocolRunner<T["constants"], T["state"], T["message"]>;
   readonly action: ActionRecord;
@@ -181,7 +185,8 @@ interface AnyApplication extends Application<unknown> {
   upgraded?(state: unknown, protocolVersion: number): unknown;
   readonly expiry?: Expiry<unknown>;
   readonly quota?: QuotaAccess<unknown>;
-  comparedPart?(state: unknown, turn: number): unknown;
+  command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
+  comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
   healthFigures?(state: unknown): Readonly<Record<string, readonly [
     number,
     string
@@ -229,6 +234,7 @@ interface Applied extends Held {
 }
 interface Applied$raft<A> {
   readonly app: A;
+  readonly usage?: Usage;
   readonly time: number;
   readonly count: number;
   readonly replies: PersistentMap<EndPoint, Reply>;
@@ -242,6 +248,7 @@ interface AppliedMany<A> {
   readonly state: A;
   readonly replies: readonly Uint8Array[];
 }
+type ArgumentsOf<Method> = Method extends (...args: infer Args) => unknown ? Args : never;
 type AskArguments = Readonly<Record<string, readonly string[]>>;
 type Asked = Uint8Array | {
   readonly reads: Uint8Array;
@@ -642,6 +649,9 @@ interface CampaignResult {
   readonly livenessMsMax: number;
   readonly faultsFired: Readonly<Record<string, number>>;
   readonly checkedRuns?: Readonly<Record<string, number>>;
+  readonly linkedSteps?: Readonly<Record<string, LinkedSteps & {
+    readonly partialRuns: number;
+  }>>;
   readonly selfTestsCached?: boolean;
   readonly reached: Readonly<Record<string, number>>;
   readonly found: readonly Found[];
@@ -798,6 +808,7 @@ interface Claim {
 interface Claims {
   readonly safeUnder: readonly NetworkSemantics[];
   readonly liveUnder: readonly NetworkSemantics[];
+  readonly clocks?: ClockBound;
 }
 type ClientChoices = {
   readonly sessions?: number;
@@ -830,6 +841,7 @@ declare class ClientCore$replication extends RequestCore<ServiceMessage, Asked, 
   #private;
   protected readonly failed: typeof failed;
   constructor(options: ClientCoreOptions$ironrsm, effects: ClientEffects$replication);
+  get replicas(): readonly EndPoint[];
   get session(): ClientSession | undefined;
   onPacket(source: EndPoint, received: unknown, nowMs: number): void;
   look(): void;
@@ -1029,6 +1041,10 @@ interface ClientSettings {
   readonly sessions: "spec" | "node";
   readonly result: Formula$mpcal | undefined;
 }
+interface ClientShare {
+  readonly bytesMax: number;
+  readonly peers: () => readonly EndPoint[];
+}
 interface ClientSocketOptions {
   readonly cluster: string;
   readonly address?: string;
@@ -1050,6 +1066,9 @@ interface ClientWords<M, Asked, Answer> {
 interface ClockAtSave {
   readonly lastMs: number;
   readonly elapsedMs: number;
+}
+interface ClockBound {
+  readonly driftMax: number;
 }
 type ClockMessage = ClockReport & {
   readonly sentMs: number;
@@ -1184,6 +1203,10 @@ interface Code {
   readonly steps: readonly Step[];
   readonly callees: ReadonlySet<Code>;
 }
+interface CodeInstance {
+  state(): unknown;
+  send(line: string): unknown;
+}
 interface Codec<M> {
   readonly encode: (message: M) => Uint8Array;
   readonly decode: (bytes: Uint8Array) => E.Either<string, M>;
@@ -1237,6 +1260,9 @@ interface ComparedState {
   readonly opsComplete: number;
   readonly time: number;
   readonly app: unknown;
+  readonly members?: {
+    readonly version: number;
+  };
   readonly sessions: {
     readonly uses: number;
     readonly nextId: number;
@@ -1362,7 +1388,9 @@ declare class Context {
   sendToServer(index: number, message: WormMessage): void;
   sendToServers(message: WormMessage): void;
 }
+type ContextAt<Timed, K> = K extends keyof Timed ? (unknown extends Timed[K] ? undefined : ServiceContext) : undefined;
 interface ContractOptions {
+  readonly alsoTest?: readonly Capability[];
   readonly nodes?: number;
   readonly application?: string | undefined;
   readonly parameters?: Readonly<Record<string, number | string>>;
@@ -1391,6 +1419,10 @@ interface Control {
   readonly tickAtMs: number;
   readonly ageAtMs: number;
   readonly executedAtHeartbeat: number;
+}
+interface Copy<A> {
+  readonly machine: A;
+  readonly usage?: Usage$transformers;
 }
 interface CopyFailure {
   readonly why: string;
@@ -1702,9 +1734,11 @@ interface EarlierVersion<C = unknown> {
   readonly revert?: (state: never, constants: C) => unknown;
 }
 declare class Edit {
-  growth: number;
-  readonly inPlace: boolean;
+  #private;
   constructor(inPlace: boolean);
+  get inPlace(): boolean;
+  get growth(): number;
+  set growth(growth: number);
 }
 type Effect<S> = Successor<S, ServiceMessage>;
 declare class EffectGuesses {
@@ -1747,6 +1781,28 @@ declare class Election$ironrsm {
   checkSuspicions(): boolean;
   handOver(to: number): void;
 }
+interface EmbeddedNode {
+  readonly ready: Promise<void>;
+  readonly stopped: Promise<Error | undefined>;
+  readonly isLeader: boolean;
+  onLeader(listener: (isLeader: boolean) => void): () => void;
+  close(): Promise<void>;
+}
+interface EmbeddedOptions {
+  readonly node: string;
+  readonly dataDir?: string;
+  readonly inMemory?: boolean;
+  readonly forget?: boolean;
+  readonly join?: boolean;
+  readonly keyFile?: string;
+  readonly trustNetwork?: boolean;
+  readonly holdVersion?: number;
+  readonly acceptChangedCode?: boolean;
+  readonly maxMemory?: number;
+  readonly metrics?: number | string;
+  readonly traceDir?: string;
+  readonly onEvent?: (event: LoggedEvent) => void;
+}
 type EnabledSteps<S, M, Step> = (state: S, surroundings: Surroundings<M>) => readonly Step[];
 interface Encoded {
   readonly time: number;
@@ -1782,6 +1838,7 @@ interface EngineNodes<T extends EngineTypes> {
   readonly parameters: ParameterTable;
   readonly mistakes?: (parameters: T["constants"]["parameters"]) => readonly string[];
   readonly hasLeft: (state: T["state"]) => boolean;
+  readonly mayGainTime?: boolean;
 }
 interface EngineParts<H> {
   readonly loading?: (host: H) => string | undefined;
@@ -1959,6 +2016,7 @@ interface Expiring {
 interface Expiry<A> {
   isPending(state: A): boolean;
   hasBacklog(state: A, timeMs: number): boolean;
+  nextDueMs?(state: A): number;
   sweep(state: A, timeMs: number): A;
 }
 interface Explanation {
@@ -2284,6 +2342,8 @@ interface FoundViolation<S = unknown, A = unknown> extends Violation {
 interface GatewayParts<T extends HostTypes> {
   readonly open: (parts: RespStoreParts<T>) => Promise<E.Either<string, RespStore>>;
   readonly service?: (parts: RespStoreParts<T>) => Promise<E.Either<string, LocalService>>;
+  readonly watched?: (parts: RespStoreParts<T>) => Watched;
+  readonly admission?: (parts: RespStoreParts<T>, queueBytes: number) => ((message: T["message"]) => boolean) | undefined;
   readonly problem?: (config: ClusterConfig) => string | undefined;
 }
 interface GatewayPlace<M> {
@@ -2337,6 +2397,11 @@ interface Ghosts<M, N, P> {
     readonly history: GhostHistory<unknown, N, P>;
   }, packet: Packet<M>): P | undefined;
 }
+type GivenRequest<Calls extends ServiceCalls> = {
+  [K in keyof Calls & string]: {
+    readonly tag: K;
+  } & InputOf$ironkeel<Calls[K]>;
+}[keyof Calls & string];
 type GivesUp = (node: EndPoint, waitedMs: number) => boolean;
 type Goal = (typeof serviceGoals)[number];
 interface Grant {
@@ -2545,6 +2610,7 @@ interface HandlerNode<S, Out, P extends ParameterTable> {
   readonly state: S;
   readonly timeoutAtMs: number | null;
   readonly seed: number;
+  readonly usage?: Usage$transformers;
   readonly requests: PersistentMap<EndPoint, {
     readonly seqno: number;
     readonly reply: {
@@ -2856,6 +2922,7 @@ interface Hosted<T extends HostTypes> {
   readonly restore?: (host: T["host"], state: T["state"]) => void;
   readonly members?: KnownMembers<T["host"]>;
   readonly activeVersion?: (host: T["host"]) => number;
+  readonly runningService?: (host: T["host"]) => RunningService$ironkeel<T["message"]> | undefined;
   readonly counters?: (host: T["host"]) => Readonly<Record<string, number>>;
   readonly health?: (host: T["host"]) => NodeHealth;
   readonly handOver?: (host: T["host"]) => boolean;
@@ -2945,10 +3012,13 @@ declare class InboundState {
 }
 declare class Inbox<M> {
   #private;
+  screen?: (datum: Datum<M>) => Datum<M>;
+  crowdedBytes?: number;
   constructor(capacity: number, bytesMax?: number);
   get size(): number;
   get dropped(): number;
-  push(datum: Datum<M>): boolean;
+  filter(accepts: (message: M, source: EndPoint) => boolean): void;
+  push(arrived: Datum<M>): boolean;
   putBack(datum: Datum<M>): void;
   shift(): Datum<M> | undefined;
 }
@@ -3000,7 +3070,12 @@ type Input = {
   readonly tag: "roster";
   readonly roster: GroupRoster;
 };
+type InputOf<T> = T extends Accepting<infer Input> ? Input : TypeOf<T>;
+type InputOf$ironkeel<Call extends ServiceCalls[string]> = Call["args"] | ("input" extends keyof Call ? Exclude<Call["input"], Call["args"] | undefined> : never);
 type Inputs<T extends HostTypes> = readonly (readonly Packet<T["message"]>[])[];
+type InputsOf<F> = WithOptional<{
+  readonly [K in keyof F]: InputOf<F[K]>;
+}, OptionalIn<F, boolean>>;
 interface InspectedFile {
   readonly kind: InspectedKind;
   readonly version: number;
@@ -3120,6 +3195,10 @@ interface IronSchemable<S> extends Pick<Schemable<S>, "URI" | "literal" | "boole
   readonly endPoint: HKT<S, EndPoint>;
   readonly list: <A>(item: HKT<S, A>, lengthMax: number) => HKT<S, readonly A[]>;
   readonly extended?: <A>(base: HKT<S, A>, longer: HKT<S, A>, field: string) => HKT<S, A>;
+  readonly float?: HKT<S, number>;
+  readonly omittable?: <A>(present: HKT<S, A>) => HKT<S, A | undefined>;
+  readonly defaulted?: <A>(present: HKT<S, A>, fallback: A) => HKT<S, A>;
+  readonly firstOf?: <A>(members: readonly HKT<S, A>[], indexOf: (value: unknown) => number) => HKT<S, A>;
 }
 interface IronSchemable1<S extends URIS> extends Pick<Schemable1<S>, "URI" | "literal" | "boolean" | "nullable" | "sum"> {
   readonly struct: <A>(fields: {
@@ -3134,6 +3213,10 @@ interface IronSchemable1<S extends URIS> extends Pick<Schemable1<S>, "URI" | "li
   readonly endPoint: Kind<S, EndPoint>;
   readonly list: <A>(item: Kind<S, A>, lengthMax: number) => Kind<S, readonly A[]>;
   readonly extended?: <A>(base: Kind<S, A>, longer: Kind<S, A>, field: string) => Kind<S, A>;
+  readonly float?: Kind<S, number>;
+  readonly omittable?: <A>(present: Kind<S, A>) => Kind<S, A | undefined>;
+  readonly defaulted?: <A>(present: Kind<S, A>, fallback: A) => Kind<S, A>;
+  readonly firstOf?: <A>(members: readonly Kind<S, A>[], indexOf: (value: unknown) => number) => Kind<S, A>;
 }
 declare class Journal<W> {
   #private;
@@ -3166,6 +3249,7 @@ interface JournalIdentity {
   readonly node: string;
   readonly life?: number;
   readonly recovery?: Recovery;
+  readonly hasStateDigests?: boolean;
   readonly protocolVersion?: number;
   readonly incarnation: number;
 }
@@ -3290,6 +3374,7 @@ declare class KeyVersions$ironkv {
   of(key: string): number;
   changed(key: string): void;
   leave(lo: string, hi: string | null): void;
+  get excess(): number;
   dropOldest(): void;
 }
 type KeyWrite = Write;
@@ -3599,7 +3684,7 @@ interface KvState {
   readonly values: PersistentMap<string, Uint8Array>;
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
-  readonly watched?: Watched;
+  readonly watched?: Watched$replication;
   readonly quota?: Quota;
 }
 type KvStep = StepOf<typeof ironkvProtocol>;
@@ -3641,6 +3726,7 @@ type KvValue = string | null;
 type KvVersionCommand = {
   readonly tag: "versions";
   readonly keys: readonly Uint8Array[];
+  readonly weighted?: boolean;
 } | {
   readonly tag: "allIf";
   readonly versions: readonly ExpectedVersion[];
@@ -3670,6 +3756,7 @@ declare class Lane {
   add(flight: Flight): void;
   acknowledge(flight: Flight, ack: Ack): AckDrop | undefined;
   end(flight: Flight, how: FlightEnd): void;
+  dropIfSilentSince(timeMs: number): void;
   abandon(): void;
 }
 type LaneEnd = "unread" | "open" | "complete" | "torn";
@@ -3719,6 +3806,7 @@ interface Leadership$raft {
     urged: boolean;
   } | null;
 }
+type Leads<S> = (state: S, host: EndPoint) => boolean;
 interface Learner {
   readonly maxBal: Ballot;
   readonly slots: PersistentMap<number, Slot>;
@@ -3822,6 +3910,14 @@ type Lifted<T extends HostTypes, OS, OM extends Tagged, OH> = Omit<T, "host" | "
   readonly action: ActionRecord;
 };
 type Limit = "steps" | "memory" | "time";
+interface Limited<A> {
+  readonly state: A;
+  readonly reply: Uint8Array;
+  readonly usage: Usage$transformers;
+}
+type LimitedMachine<A> = StateMachine<A> & {
+  readonly serviceLimits?: MachineLimits<A>;
+};
 type Limits = Pick<ServiceParameters, (typeof limitNames)[number]>;
 type Linearizability = CheckCost & ({
   readonly answer: "linearizable";
@@ -3873,6 +3969,10 @@ type LinkTypes<P> = P extends ActionProtocol<infer C, infer S, infer M, infer St
 } : never;
 interface LinkedRun<T extends HostTypes> extends ProtocolRun<T> {
   readonly start: (constants: Constants$tla, init?: object) => ModuleRun;
+}
+interface LinkedSteps {
+  readonly linked: number;
+  readonly total: number;
 }
 type Literal = string | number | boolean | null;
 interface LiveKey {
@@ -4104,6 +4204,15 @@ interface LoggedAction {
   readonly name: string;
   readonly witness: string | null;
 }
+interface LoggedEntry<A> extends Copy<A> {
+  readonly entry: Entry$transformers;
+}
+interface LoggedEvent {
+  readonly timeMs: number;
+  readonly level: "info" | "warn" | "error";
+  readonly event: string;
+  readonly fields: object;
+}
 interface LongSequence {
   readonly $length: number;
   readonly $pages: Page;
@@ -4163,9 +4272,17 @@ interface MachineIo<M> {
   send(target: EndPoint, message: M): void;
   touch(component: string, key?: string | number): void;
 }
+interface MachineLimits<A> {
+  configured(usage: Usage$transformers | undefined, state: A, input: number): Usage$transformers | undefined;
+  apply(usage: Usage$transformers, state: A, request: Uint8Array, timeMs: number): Limited<A>;
+  screen<M extends Tagged>(state: A, packet: Packet<M>): Packet<M> | undefined;
+  versions<S, M>(usageOf: (state: S) => Usage$transformers | undefined, runningService: (state: S) => RunningService$ironkeel<M | MachineRequest>): Versions<unknown, S, M | MachineRequest>;
+  readonly piece: typeof pieceOf;
+  readonly join: typeof joinPiece;
+}
 type MachineMessage = ClientMessage | PeerMessage | Boot;
 interface MachineParts<A, M extends Tagged> {
-  readonly machine: StateMachine<A>;
+  readonly machine: LimitedMachine<A>;
   readonly api?: AnyService;
   readonly checked: <S, G, Spec, Step>(model: ClusterModel<S, M, G, Spec, Step>) => ClusterModel<S, M, G, Spec, Step>;
   readonly agreed: () => Readonly<Record<string, string>>;
@@ -4192,6 +4309,7 @@ interface MachineServer<A> {
 }
 interface MachineSpec<A> {
   readonly app: A;
+  readonly usage?: Usage;
   readonly time: number;
   readonly index: number;
   readonly highest: PersistentMap<EndPoint, number>;
@@ -4276,13 +4394,13 @@ interface Mapping {
   readonly read: readonly Instruction[];
   readonly write: readonly Instruction[];
 }
-interface Meaning<State, Args, Result> {
-  readonly apply?: (state: State, args: Args) => readonly [
+interface Meaning<State, Args, Result, Context = never, Input = Args> {
+  readonly apply?: (state: State, args: Args, context: Context) => readonly [
     State,
     Result | (Result & "ok")
   ] | Refusal$ironkeel;
-  readonly read?: (state: State, args: Args) => Result | Refusal$ironkeel;
-  readonly examples?: readonly Args[];
+  readonly read?: (state: State, args: Args, context: Context) => Result | Refusal$ironkeel;
+  readonly examples?: readonly (Args | Input)[];
 }
 interface MeasuredLoad {
   measure(): void;
@@ -4447,6 +4565,7 @@ type MessageOf<Calls extends ServiceCalls> = {
   readonly seqno: number;
   readonly leader: EndPoint;
 };
+type MethodOf<C, Name> = Name extends RequestsOf<C> ? C[Name] : (args?: object) => Promise<unknown>;
 interface Mix {
   readonly mixed?: boolean | undefined;
   readonly drawLightSteps?: boolean | undefined;
@@ -4620,6 +4739,11 @@ interface NameEvent {
   readonly host: string;
   readonly message: string;
 }
+type NameIn<C> = [
+  RequestsOf<C>
+] extends [
+  never
+] ? string : RequestsOf<C>;
 interface NameOptions {
   readonly known?: readonly EndPoint[] | undefined;
   readonly members?: (() => readonly EndPoint[]) | undefined;
@@ -4673,6 +4797,8 @@ interface NewNode {
   readonly snapshots: readonly SnapshotFile[];
   readonly lost: readonly string[];
   readonly source?: SnapshotSource | undefined;
+  readonly memoryBytesMax?: number | undefined;
+  readonly placement?: Placement | undefined;
 }
 type Next<S, M> = Successor<S, M> | undefined;
 interface Node {
@@ -4745,6 +4871,7 @@ interface NodeDefinition<T extends HostTypes> {
   readonly constants: (cluster: ClusterDescription) => E.Either<readonly string[], T["constants"]>;
   readonly constantsFor?: ConstantsFor<T["constants"]>;
   readonly agreed?: (constants: T["constants"]) => Readonly<Record<string, string>>;
+  readonly userCode?: UserCode<T["constants"], T["state"], T["host"]>;
   readonly fixed: readonly (keyof T["state"])[];
   readonly stored?: HostRefinement<T>["trace"];
   readonly stepInvariants?: readonly StepInvariant<T["state"]>[];
@@ -4898,6 +5025,7 @@ interface ObjectModelParts<S> {
   ];
   readonly promptReturns?: boolean;
 }
+type ObjectOf<F> = WithOptional<ValuesOf<F>, OptionalIn<F, false>>;
 interface ObjectParts<N extends string, S, C, R> {
   readonly name: N;
   readonly call: Schema<C>;
@@ -4923,6 +5051,8 @@ interface ObservedNode {
   readonly isUnderstudy: boolean;
   readonly understudy?: Understudy$ironkeel | undefined;
   readonly versions?: VersionStatus;
+  readonly quota?: QuotaStatus | undefined;
+  readonly service?: ServiceStatus | undefined;
 }
 interface ObservedStep<M> {
   readonly host: EndPoint;
@@ -5020,8 +5150,14 @@ declare class Operations {
   finishCapture(nonce: number, operation: HostOperation, ballot: number, free: number): void;
   finish(nonce: number, operation: HostOperation, found: Result$wormspace): void;
 }
-type Optional = "parameters" | "constants" | "fixed";
+interface Optional<HasDefault extends boolean> {
+  readonly hasDefault: HasDefault;
+}
+type Optional$ironkeel = "parameters" | "constants" | "fixed";
 type OptionalCheck = "conduct" | "detours" | "early replies" | "recovered state" | "torn writes";
+type OptionalIn<F, HasDefault extends boolean> = {
+  [K in keyof F]: F[K] extends Optional<HasDefault> ? K : never;
+}[keyof F];
 interface Order {
   readonly seqnos: PersistentMap<number, true>;
   readonly highest: number;
@@ -5160,6 +5296,7 @@ interface PacingLimits {
   readonly unacknowledgedBytesMax: number;
   readonly giveUpMs: number;
   readonly orderMsMax?: number;
+  readonly clients?: ClientShare;
 }
 interface Packet<M> {
   readonly source: EndPoint;
@@ -5180,24 +5317,20 @@ interface Pair$ironkv {
 }
 type PairConstants = Members<typeof parameterTable$transformers>;
 interface PairHistory<A> {
-  readonly log: {
-    readonly entry: Entry$transformers;
-    readonly machine: A;
-  }[];
+  readonly log: LoggedEntry<A>[];
 }
 type PairMessage = TypeOf<typeof pairSchema>;
-interface PairNode<A> {
+interface PairNode<A> extends Copy<A> {
   readonly me: EndPoint;
   readonly constants: PairConstants;
-  readonly machine: A;
   readonly count: number;
+  readonly inputs?: number;
   readonly timeMs: number;
   readonly last: PersistentMap<EndPoint, Reply$transformers>;
   readonly queue: readonly Entry$transformers[];
   readonly resendAtMs: number;
 }
-interface PairSpec<A> {
-  readonly machine: A;
+interface PairSpec<A> extends Copy<A> {
   readonly highest: PersistentMap<EndPoint, number>;
   readonly replies: PersistentMap<number, Omit<Entry$transformers, "timeMs">>;
 }
@@ -5243,7 +5376,7 @@ interface Part$ironkeel<T> {
   readonly hi: number;
   readonly lo: number;
 }
-type Part$transformers = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, "proofs">;
+type Part$transformers = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, "proofs" | "userCode">;
 declare class PartPool<T extends object> {
   #private;
   get size(): number;
@@ -5668,10 +5801,27 @@ interface Place$lock {
   readonly next: EndPoint;
   readonly parameters: Parameters$lock;
 }
+interface PlacedData {
+  readonly exported: unknown;
+  readonly placement: Placement;
+  readonly fingerprint?: string;
+  readonly loads: readonly number[];
+  readonly limitBytes: number;
+}
+type Placement = "keep" | "spread" | "first";
+interface PlacementRequest {
+  readonly placements: readonly Placement[];
+  readonly memoryBytesMax: number | undefined;
+  readonly limitFor: (oldQuotaBytes: number) => number;
+}
 interface PlainConstants<C> {
   readonly describe: (constants: C) => ClusterDescription;
   readonly restore: (cluster: ClusterDescription) => E.Either<readonly string[], C>;
 }
+type PlainFields = Readonly<Record<string, Schema<unknown> & {
+  readonly hasDefault?: never;
+  readonly input?: never;
+}>>;
 interface Plan {
   readonly before: readonly LoggedAction[];
   readonly after: readonly LoggedAction[];
@@ -5703,9 +5853,11 @@ interface PortEffects<M, O> extends Pick<ClientEffects<M, O>, "settled"> {
 }
 interface PortableSnapshots<S> {
   readonly service: string;
+  readonly agreed?: Readonly<Record<string, string>>;
   readonly exported: (...parts: Parameters<SnapshotParts<S>["restored"]>) => E.Either<string, Beginning<unknown>>;
   readonly imported: (initial: S, exported: unknown) => S;
   readonly objection?: (initial: S, exported: unknown) => string | undefined;
+  readonly placed?: (initial: S, exported: unknown, request: PlacementRequest) => PlacedData;
 }
 declare class PositionQueue<A> {
   #private;
@@ -5784,6 +5936,7 @@ interface Promises<S> {
   readonly eventually?: Predicates<ReadonlyMap<EndPoint, S>>;
   readonly liveUnder?: Networks;
   readonly safeUnder?: Networks;
+  readonly clocks?: ClockBound;
   readonly sendTo?: SendTo;
 }
 type Property<S, A> = StateProperty<S> | StepProperty<S, A>;
@@ -5874,6 +6027,7 @@ interface ProtocolRun<T extends HostTypes> {
   readonly constants: T["constants"];
   readonly hosts: readonly EndPoint[];
   readonly transitions: readonly Transition<T>[];
+  readonly onUnlinked?: ((steps: number) => void) | undefined;
 }
 declare class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
   #private;
@@ -5896,6 +6050,7 @@ interface ProvedModule {
   readonly spec?: string;
   readonly safety?: string;
   readonly refines?: string;
+  readonly liveness?: string;
   readonly libraries?: readonly string[];
 }
 interface ProvedModuleOptions<T extends HostTypes> extends Omit<ProvedModule, "path"> {
@@ -5939,8 +6094,18 @@ interface Quota {
   readonly usedBytes: number;
 }
 interface QuotaAccess<A> {
+  isSupported?(state: A): boolean;
   of(state: A): Quota | undefined;
   set(state: A, limitBytes: number): A;
+}
+interface QuotaStatus {
+  readonly limitBytes: number;
+  readonly usedBytes: number;
+  readonly isReached: boolean;
+  readonly lowest?: {
+    readonly node: EndPoint;
+    readonly bytes: number;
+  };
 }
 interface Raft {
   readonly term: number;
@@ -6132,6 +6297,7 @@ interface ReassemblyLimits {
   readonly heldBytesPerSourceMax: number;
   readonly messagesPerSourceMax: number;
   readonly ageMsMax: number;
+  readonly clients?: ClientShare;
 }
 interface Received {
   readonly source: EndPoint;
@@ -6396,6 +6562,11 @@ declare class ReplicaHost$raft implements Host<RaftMessage, ActionRecord>, Servi
   next(io: Io$raft): void;
   wakeAtMs(): number;
 }
+interface ReplicaState {
+  readonly position: number;
+  readonly timeMs: number;
+  readonly state: unknown;
+}
 interface ReplicaStatus {
   readonly address: EndPoint;
   readonly status: Message<"status"> | undefined;
@@ -6458,6 +6629,10 @@ interface Request$ironkeel<A> {
   readonly asked: A;
   readonly timeoutMs: number;
   readonly deadlineMs: number;
+}
+interface Request$ironkeel2 {
+  readonly tag: string;
+  readonly [argument: string]: unknown;
 }
 interface Request$primary_backup {
   readonly client: EndPoint;
@@ -6537,6 +6712,7 @@ declare class Requests {
   redirect(): void;
   propose(): boolean;
 }
+type RequestsOf<C> = Exclude<keyof C, keyof Connection> & string;
 type Resolver = (host: string, signal?: AbortSignal) => Promise<readonly string[]>;
 interface Resource<S> {
   host(io: ResourceIo): HostResource<S>;
@@ -6634,7 +6810,9 @@ interface Resting {
   comeToRest(): void;
   readonly rests: boolean;
 }
-type RestoreReport = Pick<Beginning<unknown>, "lacks" | "staleRanges">;
+type RestoreReport = Pick<Beginning<unknown>, "lacks" | "staleRanges"> & {
+  readonly placement?: Placement;
+};
 type Result = Value | {
   readonly error: string;
 };
@@ -6656,6 +6834,7 @@ type Result$wormspace = {
   readonly reason: Refusal$wormspace;
 };
 type ResultAt<Returns, K> = K extends keyof Returns ? (unknown extends Returns[K] ? "ok" : TypeOf<Returns[K]>) : "ok";
+type ResultOf<Method> = Method extends (...args: never) => Promise<infer Result> ? Result : never;
 type ResultShape = "value" | "ack" | "done" | "number";
 interface Retained<T extends SystemTypes> {
   readonly history: T["history"];
@@ -6831,6 +7010,8 @@ type RsmStep = {
   readonly tag: "upgrade";
   readonly version: number;
   readonly quotaBytes?: number;
+  readonly command?: ServiceCommand["command"];
+  readonly values?: readonly number[];
 } | {
   readonly tag: "open";
   readonly client: EndPoint;
@@ -6925,6 +7106,7 @@ interface RunResult {
   readonly reboots?: number;
   readonly crashPoints: number;
   readonly checks?: Readonly<Partial<Record<ExpensiveCheck | "provedModules", boolean>>>;
+  readonly linkedSteps?: Readonly<Record<string, LinkedSteps>>;
   readonly reached: Readonly<Record<string, number>>;
   readonly checked?: Readonly<Record<string, boolean>>;
   readonly completed?: Readonly<Record<string, number>>;
@@ -6964,9 +7146,14 @@ interface RunningService {
   lost(): Promise<number>;
   judge(): HistoryVerdict["answer"];
 }
+interface RunningService$ironkeel<M> {
+  readonly replica?: ReplicaState;
+  screen(packet: Packet<M>): Packet<M> | undefined;
+}
 declare const S: {
   readonly boolean: Schema<boolean>;
   readonly nat: Schema<number>;
+  readonly float: Schema<number>;
   readonly endPoint: Schema<EndPoint>;
   readonly int: (min: number, max: number) => Schema<number>;
   readonly text: (lengthMax: number) => Schema<string>;
@@ -6975,9 +7162,11 @@ declare const S: {
     Literal,
     ...Literal[]
   ]>(...values: A) => Inline<A[number]>;
-  readonly nullable: <A>(value: Schema<A>) => Inline<A | null>;
-  readonly list: <A>(item: Schema<A>, lengthMax: number) => Inline<readonly A[]>;
-  readonly struct: <F extends Fields>(fields: F) => Inline<Merged<ValuesOf<F>>>;
+  readonly nullable: typeof nullable;
+  readonly list: typeof list;
+  readonly struct: typeof struct;
+  readonly optional: typeof optional;
+  readonly union: typeof union;
 };
 interface Saved {
   readonly facts: SnapshotFacts;
@@ -7170,6 +7359,8 @@ interface ServeOptions extends NodeEvents {
   readonly onUnlocked?: (message: string) => void;
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
   readonly holdVersion?: number | undefined;
+  readonly acceptChangedCode?: boolean | undefined;
+  readonly onCodeChanged?: (message: string) => void;
   readonly versionMin?: number | undefined;
   readonly memoryBytesMax?: number | undefined;
   readonly report?: ReportSource;
@@ -7266,6 +7457,11 @@ interface Service<S, Step, M> {
 }
 type Service$ironrsm = ServiceHost<RsmMessage, Parameters$ironrsm, ReplicaAction>;
 type Service$raft = ServiceHost<RaftMessage, Parameters$raft>;
+interface ServiceAccess<S, M> {
+  readonly since: number;
+  readonly inState: (state: S) => ServiceControl<M> | undefined;
+  readonly inHost: (host: unknown) => ServiceControl<M> | undefined;
+}
 type ServiceAction = ActionRecord<keyof typeof actions | "process" | "tellDigest">;
 interface ServiceApi<State = unknown, Calls extends ServiceCalls = ServiceCalls> extends AnyService {
   readonly calls?: Calls;
@@ -7273,7 +7469,7 @@ interface ServiceApi<State = unknown, Calls extends ServiceCalls = ServiceCalls>
   readonly init: State;
   readonly request: Schema<RequestOf<Calls>>;
   readonly messages: Schema<MessageOf<Calls>>;
-  apply<R extends RequestOf<Calls>>(state: State, request: R): readonly [
+  apply<R extends RequestOf<Calls> | GivenRequest<Calls>>(state: State, request: R, context?: Partial<ServiceContext>): readonly [
     State,
     Calls[R["tag"]]["result"] | Refusal$ironkeel
   ];
@@ -7284,13 +7480,39 @@ type ServiceCalls = Readonly<Record<string, {
 }>>;
 type ServiceCheck<T extends HostTypes> = (transition: Transition<T>) => Check | undefined;
 type ServiceCluster = Cluster<ServiceReplica, ServiceMessage, ServiceHistory>;
-interface ServiceDeclaration<State, Args, Returns> {
+interface ServiceCommand {
+  readonly command: "switch" | "fail" | "allow";
+  readonly values: readonly number[];
+}
+interface ServiceContext<R = Request$ironkeel2> {
+  readonly nowMs: number;
+  schedule(key: string, afterMs: number, request: R): void;
+  cancel(key: string): void;
+}
+interface ServiceControl<M> {
+  readonly name: string;
+  readonly supported: number;
+  readonly active: number;
+  readonly failedSwitches: number;
+  readonly isUnused: boolean;
+  problem(): string | undefined;
+  fingerprint(): string;
+  switchMistake(): string | undefined;
+  switchInput(): M;
+  requestIdOf(message: M): string | undefined;
+  overflowInput(message: M, stackSlots: number): M | undefined;
+}
+interface ServiceDeclaration<State, Args, Returns, Timed, Old> {
   readonly name: string;
   readonly init: State;
   readonly requests: {
     readonly [K in keyof Args]: {
       readonly args?: Args[K] & Fields;
-    } & NoInfer<Meaning<State, Merged<ValuesOf<Args[K]>>, ResultAt<Returns, K>>>;
+    } & NoInfer<Meaning<State, Merged<ValuesOf<Args[K]>>, ResultAt<Returns, K>, ContextAt<Timed, K>, InputsOf<Args[K]>>>;
+  } & {
+    readonly [K in keyof Timed]: {
+      readonly timed?: Timed[K] & boolean;
+    };
   } & {
     readonly [K in keyof Returns]: {
       readonly returns?: Returns[K];
@@ -7299,6 +7521,10 @@ interface ServiceDeclaration<State, Args, Returns> {
   readonly invariants?: Predicates<NoInfer<State>>;
   readonly linearizable?: boolean;
   readonly version?: number;
+  readonly upgrade?: {
+    readonly from: ServiceOver<Old>;
+    readonly migrate?: (state: Old, context: ServiceContext) => NoInfer<State>;
+  };
 }
 declare class ServiceHistory {
   #private;
@@ -7329,6 +7555,7 @@ declare class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A 
   admit(source: EndPoint, message: AdmittedMessage): Request$shared | undefined;
   onTransfer(source: EndPoint, message: TransferMessage): boolean;
   sendStatus(asker: EndPoint, nonce: number, { view, leading, truncationPoint }: Pick<Message<"status">, "view" | "leading" | "truncationPoint">): void;
+  get hasAnsweredEnough(): boolean;
   answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, "round" | "opn">): number;
   askToJoin(): void;
   tellDigest(): boolean;
@@ -7441,20 +7668,23 @@ type ServiceMessage = {
   readonly tag: "upgrade";
   readonly version: number;
   readonly quotaBytes?: number;
+  readonly command?: ServiceCommand["command"];
+  readonly values?: readonly number[];
 };
 type ServiceMethods<Calls extends ServiceCalls> = {
   readonly [Name in Exclude<keyof Calls, keyof Connection>]: (...args: keyof Calls[Name]["args"] extends never ? [
     args?: Record<string, never>
   ] : [
-    args: Calls[Name]["args"]
-  ]) => Promise<Calls[Name]["result"]>;
+    args: InputOf$ironkeel<Calls[Name]>
+  ] | (Record<never, never> extends InputOf$ironkeel<Calls[Name]> ? [
+  ] : never)) => Promise<Calls[Name]["result"]>;
 };
 type ServiceNodes<T extends EngineTypes> = Required<Pick<NodeDefinition<T>, SharedPart$refinement>> & Pick<NodeDefinition<T>, "openerOf" | "acceptsByteViews">;
 interface ServiceOver<State> extends AnyService {
   readonly init: State;
 }
 type ServiceParameters = ParametersIn<typeof serviceParameterTable>;
-type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>> & Pick<SystemParts<T>, "changesAdministrators">;
+type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>> & Pick<SystemParts<T>, "changesAdministrators" | "userCode">;
 interface ServiceRefinement<S, M extends Tagged, G, Spec, SpecStep> {
   readonly service: Service<Spec, SpecStep, M>;
   readonly steps: (cluster: Cluster<S, M, G>, change: Change<S, M>, spec: Spec) => readonly SpecStep[];
@@ -7485,6 +7715,13 @@ interface ServiceScope {
 type ServiceSimulation<T extends EngineTypes> = Pick<SimulatedSystem<T>, "draw" | "claims" | "strangers" | "scheduledClients" | "workloadVersion"> & {
   readonly plain?: PlainConstants<T["constants"]>;
 };
+interface ServiceStatus {
+  readonly name: string;
+  readonly active: number;
+  readonly supported: number;
+  readonly waitingFor: readonly EndPoint[];
+  readonly obstacle?: string | undefined;
+}
 interface ServiceTool {
   readonly nodes: number;
   readonly application?: string;
@@ -7755,6 +7992,7 @@ interface ShortSimulation<T extends SystemTypes> {
   readonly roles?: (random: Random, count: number) => readonly (readonly string[])[];
   readonly safeUnder?: readonly NetworkSemantics[];
   readonly liveUnder: readonly NetworkSemantics[];
+  readonly clocks?: ClockBound;
   readonly progress?: (constants: T["constants"], healed: Healed<T["state"]>) => Progress;
   readonly events?: Readonly<Record<string, (transition: Transition<T>) => boolean>>;
   readonly triggers?: readonly Trigger[];
@@ -7823,6 +8061,7 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
   readonly store?: StoreUnderTest | undefined;
   readonly hasQuotas?: boolean | undefined;
+  readonly inputAfter?: ((state: T["state"]) => T["message"] | undefined) | undefined;
   readonly handsOver?: boolean | undefined;
   readonly isolatesLeader?: boolean | undefined;
 }
@@ -7838,6 +8077,7 @@ interface SimulatedEngine<T extends EngineTypes> extends Partial<Omit<SimulatedS
   readonly drawParameters: (random: Random) => T["constants"]["parameters"];
   readonly proposedIn: ProposedIn<T["message"]>;
   readonly appendedIn?: AppendedIn<T["state"]>;
+  readonly leads?: Leads<T["state"]>;
   readonly progress?: (constants: T["constants"], clients: readonly Resting[], history: RsmClientHistory, healed: Healed<T["state"]>, orders?: OrderBook) => Progress;
   readonly changes?: boolean;
   readonly keepsDeadlines?: boolean;
@@ -7971,6 +8211,7 @@ interface SnapshotPosition$raft {
 }
 interface SnapshotSource {
   readonly service: string;
+  readonly agreed?: Agreed | undefined;
   exported(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Beginning<unknown>>>;
 }
 interface Snapshots {
@@ -8173,10 +8414,14 @@ interface StepRecord<W> {
   readonly events: readonly StepEvent[];
   readonly actions: readonly W[];
   readonly touches: readonly Touch[];
+  readonly stateDigest?: number | {
+    readonly whole: number;
+  };
 }
 declare class StepScope<M, A> {
   #private;
   now: number;
+  answeredBytes: number;
   constructor(cluster: Cluster$host);
   begin(io: StepIo<M, A>, now: number): void;
   sendToAll(message: M): void;
@@ -8366,7 +8611,7 @@ interface Swept {
   readonly values: PersistentMap<string, Uint8Array>;
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
-  readonly watched?: Watched;
+  readonly watched?: Watched$replication;
   readonly quota?: Quota;
 }
 interface Switchover<S, M> {
@@ -8376,6 +8621,8 @@ interface Switchover<S, M> {
     readonly since: number;
     readonly message: (limitBytes: number) => M;
   };
+  readonly service?: ServiceAccess<S, M> | undefined;
+  readonly runningService?: (state: S) => RunningService$ironkeel<M> | undefined;
 }
 interface System extends SystemShape, StoredMessages {
   readonly hosted: boolean;
@@ -8412,7 +8659,7 @@ interface SystemCommand<F extends CommandFlags = CommandFlags> {
   readonly flags?: F;
   run(context: CommandContext<F>): Promise<ToolResult>;
 }
-interface SystemDeclaration<T extends ActionTypes & SystemTypes> extends Omit<SystemParts<T>, Optional | Loosened>, Partial<Pick<SystemParts<T>, Optional>>, Promises<NoInfer<T["state"]>> {
+interface SystemDeclaration<T extends ActionTypes & SystemTypes> extends Omit<SystemParts<T>, Optional$ironkeel | Loosened>, Partial<Pick<SystemParts<T>, Optional$ironkeel>>, Promises<NoInfer<T["state"]>> {
   readonly nodes?: readonly [
     number,
     number
@@ -8431,12 +8678,14 @@ interface SystemDefinition<T extends HostTypes> {
   readonly constantsFor: ConstantsFor<T["constants"]>;
   readonly agreed: NonNullable<NodeDefinition<T>["agreed"]>;
   readonly service: NodeDefinition<T>["service"];
+  readonly userCode?: NodeDefinition<T>["userCode"];
   readonly returning?: NodeDefinition<T>["returning"];
   readonly members?: Hosted<T>["members"];
   readonly openerOf?: NodeDefinition<T>["openerOf"];
   readonly counters?: Hosted<T>["counters"];
   readonly versions?: NodeDefinition<T>["versions"];
   readonly activeVersion?: Hosted<T>["activeVersion"];
+  readonly runningService?: Hosted<T>["runningService"];
   readonly stateVersion?: NodeDefinition<T>["stateVersion"];
   readonly varying?: NodeDefinition<T>["varying"];
   readonly toleratesClockLeap?: NodeDefinition<T>["toleratesClockLeap"];
@@ -8634,6 +8883,7 @@ declare class Ticker {
   #private;
   constructor(application: AnyApplication, scope: ServiceScope, executor: Executor, leadership: Leadership);
   get dueMs(): number;
+  get timerWakeMs(): number;
   poll(): boolean;
   executed(requests: readonly Request$shared[]): void;
 }
@@ -8713,11 +8963,13 @@ interface TlaExpectation extends TlaCheckOptions {
 interface TlaObligation {
   readonly action: string;
   readonly kind: "invariant" | "safety" | "refinement";
+  readonly isLiveness?: true;
   readonly conjunct: string;
   readonly at: string;
   readonly result: "proved" | "counterexample" | "unknown" | "skipped";
 }
 interface TlaProofCounterexample extends Omit<TlaObligation, "result"> {
+  readonly facts?: readonly string[];
   readonly constants: Readonly<Record<string, string>>;
   readonly before?: Readonly<Record<string, string>>;
   readonly parameters: Readonly<Record<string, string>>;
@@ -8730,6 +8982,7 @@ interface TlaProofOptions {
   readonly spec?: string | undefined;
   readonly safety?: string | undefined;
   readonly refines?: string | undefined;
+  readonly liveness?: string | undefined;
   readonly assume?: string | undefined;
   readonly text?: string | undefined;
   readonly libraries?: readonly string[] | undefined;
@@ -8861,6 +9114,9 @@ declare class Transport<M> {
   readonly inbox: Inbox<M>;
   readonly counters: NetworkCounters;
   constructor(socket: SocketAsPromised, me: EndPoint, options: TransportOptions<M>, bound?: readonly BoundSocket[]);
+  useRelays(): void;
+  relayFor(nodes: () => readonly EndPoint[]): void;
+  resolvesTo(host: string, address: string): boolean | undefined;
   get obstacle(): string | undefined;
   isSameHost(one: EndPoint, other: EndPoint): boolean;
   get serverVersion(): number | undefined;
@@ -9069,10 +9325,18 @@ interface Update {
   readonly path: readonly Expression[];
   readonly value: Expression;
 }
-interface UpgradeRequest {
+interface UpgradeRequest extends Partial<ServiceCommand> {
   readonly tag: "upgrade";
   readonly version: number;
   readonly quotaBytes?: number;
+}
+interface Usage {
+  readonly limitBytes?: number;
+  readonly usedBytes?: number;
+}
+interface Usage$transformers {
+  readonly limitBytes?: number;
+  readonly usedBytes?: number;
 }
 declare class UsageError extends Error {
   readonly name = "UsageError";
@@ -9094,6 +9358,16 @@ interface Use {
 interface UsedClient<M, A> extends DrivenClient<M> {
   request(nowMs: number, asked: A, timeoutMs: number): number;
 }
+interface UserCode<C, S, H> {
+  stateOf?(state: S): unknown;
+  stateOfHost?(host: H): unknown;
+  machineOf?(constants: C): UserMachine | undefined;
+  instanceOf?(constants: C): CodeInstance;
+  readonly api?: unknown;
+  readonly asks?: readonly string[] | undefined;
+  readonly requestSchema?: Schema<unknown> | undefined;
+  readonly peerSchema?: Schema<unknown> | undefined;
+}
 interface UserHabits {
   readonly users: number;
   readonly startMsMax: number;
@@ -9102,6 +9376,16 @@ interface UserHabits {
   readonly unknownMax: number;
   readonly requestsMax: number;
   readonly changeShare: number;
+}
+interface UserMachine {
+  readonly api?: unknown;
+  activeVersion?(state: unknown): number;
+  readonly initial: unknown;
+  readonly requests?: readonly (string | Uint8Array)[] | undefined;
+  apply(state: unknown, request: Uint8Array, timeMs: number): {
+    readonly state: unknown;
+    readonly reply: Uint8Array;
+  };
 }
 interface UsersParts<M, A, O, C extends UsedClient<M, A>> {
   readonly habits: UserHabits;
@@ -9232,14 +9516,21 @@ interface Walked<S = unknown, A = unknown> extends SearchScope {
   readonly found: readonly FoundViolation<S, A>[];
   readonly stopped?: "time";
 }
+interface WatchOptions {
+  readonly signal?: AbortSignal | undefined;
+}
 interface Watched {
-  readonly versions: PersistentMap<string, number>;
-  readonly issued: number;
-  readonly swept: number;
+  readonly state: unknown;
+  readonly read: (request: Uint8Array) => Uint8Array;
 }
 interface Watched$ironkv {
   readonly versions: OrderedMap<number>;
   readonly issued: number;
+}
+interface Watched$replication {
+  readonly versions: PersistentMap<string, number>;
+  readonly issued: number;
+  readonly swept: number;
 }
 interface WatchedStep<W> {
   readonly node: EndPoint;
@@ -9282,6 +9573,13 @@ type WithGroups<O> = Omit<O, "hosts" | "groups"> & {
 interface WithHistory {
   readonly raft: RaftHistory;
 }
+type WithOptional<T, Names> = [
+  Names
+] extends [
+  never
+] ? Merged<T> : Merged<Omit<T, Names & keyof T> & {
+  readonly [K in Names & keyof T]?: T[K] | undefined;
+}>;
 interface WithRaft {
   readonly life: number;
   readonly raft: Raft;
@@ -10185,7 +10483,7 @@ declare const head: (s: Data) => Data;
 declare const healthFrom: (parts: HealthParts) => NodeHealth;
 declare const holds: Check;
 declare const hostModel: <T extends HostTypes>(parts: HostModelParts<T>) => SuccessorModel<HostedState<T>, HostedStep<T>>;
-declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, acceptsByteViews, health, answersFirst, }: NodeDefinition<T>, { createHost, components, counters, restore, members, health: hostHealth, handOver, activeVersion }: Hosted<T>) => SystemDefinition<T>;
+declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, userCode, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, acceptsByteViews, health, answersFirst, }: NodeDefinition<T>, hosted: Hosted<T>) => SystemDefinition<T>;
 declare const hosts: <S, A extends ActionValue>(parts: Omit<Hosts, "make"> & {
   readonly make: (size: number, bound: number) => Promise<StateModel<S, A>>;
 }) => Hosts;
@@ -10715,6 +11013,8 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
   readonly tag: "upgrade";
   readonly version: number;
   readonly quotaBytes?: number;
+  readonly command?: ServiceCommand["command"];
+  readonly values?: readonly number[];
 } | {
   readonly tag: "1a";
   readonly ballot: Ballot;
@@ -10943,6 +11243,7 @@ declare const itfNone: {
 };
 declare const itfSome: (value: unknown) => unknown;
 declare const join: (state: KvState, bytes: Uint8Array) => E.Either<string, KvState>;
+declare const joinPiece: (state: unknown, bytes: Uint8Array) => E.Either<string, unknown>;
 declare const joinSchemas: <Schemas extends readonly Schema<unknown>[]>(...schemas: Schemas) => Schema<TypeOf<Schemas[number]>>;
 declare const joined: (parts: readonly Uint8Array[]) => Uint8Array;
 declare const journalFileName: (node: string, incarnation: number, file: number) => string;
@@ -11013,6 +11314,8 @@ declare const limitsOf: <S>(S: IronSchemable<S>) => import("fp-ts/lib/HKT").HKT<
   readonly sessionShare: number;
   readonly replyBytesMax: number;
 }>;
+declare function list<A, Input>(item: Schema<A> & Accepting<Input>, lengthMax: number): Inline<readonly A[]> & Accepting<readonly Input[]>;
+declare function list<A>(item: Schema<A>, lengthMax: number): Inline<readonly A[]>;
 declare const lock: TypedSystem<Bundle<Members<{
   readonly holdMs: readonly [
     100,
@@ -11886,10 +12189,15 @@ declare const membersOf: <T extends ParameterTable>(parameters: T, [least, most]
 declare const membershipOf: (s: ServiceReplica) => Membership;
 declare const memoryBytesMaxDefault: number;
 declare const merge: (f: Data, g: Data) => Data;
-declare const messagesOf: <T extends Readonly<Record<string, Fields>>>(table: T) => Inline<{
+declare function messagesOf<T extends Readonly<Record<string, PlainFields>>>(table: T): Inline<{
   [Tag in keyof T & string]: Merged<{
     tag: Tag;
   } & ValuesOf<T[Tag]>>;
+}[keyof T & string]>;
+declare function messagesOf<T extends Readonly<Record<string, Fields>>>(table: T): Inline<{
+  [Tag in keyof T & string]: Merged<{
+    tag: Tag;
+  } & ObjectOf<T[Tag]>>;
 }[keyof T & string]>;
 declare const middleCut: (requests: number, cuts: readonly Cut$ironkv[]) => Cut$ironkv | undefined;
 declare const modelNames: readonly [
@@ -11948,6 +12256,8 @@ declare const nodesWithRole: (cluster: {
 }, role: string) => readonly EndPoint[];
 declare const nothing: <S>(state: S) => Successor<S, never>;
 declare const now: <S>(predicate: (state: S) => boolean) => Formula$ironkeel<S>;
+declare function nullable<A, Input>(value: Schema<A> & Accepting<Input>): Inline<A | null> & Accepting<Input | null>;
+declare function nullable<A>(value: Schema<A>): Inline<A | null>;
 declare const objectSchema: <const N extends string, C, R>(name: N, call: Schema<C>, result: Schema<R>) => Schema<CallMessage<N, C> | ReturnMessage<N, R>>;
 declare const ofHistory: <S, M extends Tagged, G>(name: string, source: string, predicate: (cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
 declare const ofKind: (kind: CheckKind, { left }: E.Left<Violation>) => E.Either<Violation, never>;
@@ -12020,11 +12330,13 @@ declare const operators: {
   subtract: typeof subtract;
   tabulate: typeof tabulate;
   tail: typeof tail;
-  union: typeof union;
+  union: typeof union$mpcal;
   unionOf: typeof unionOf;
   update: typeof update;
   without: typeof without;
 };
+declare function optional<T extends Schema<unknown>>(value: T): Inline<TypeOf<T> | undefined> & Optional<false> & Accepting<InputOf<T>>;
+declare function optional<T extends Schema<unknown>>(value: T, fallback: NoInfer<InputOf<T>>): Inline<TypeOf<T>> & Optional<true> & Accepting<InputOf<T>>;
 declare const ordered: NetworkSemantics;
 declare const outboundAged: (before: Transfer$protocol) => Transfer$protocol;
 declare const outcomeSchema: Schema<Outcome$ironkv>;
@@ -12800,6 +13112,10 @@ declare const paxosProtocol: ActionProtocol<Configuration$wormpaxos, Replica$wor
   readonly witness: number;
 })>;
 declare const piece: (state: KvState, after: Uint8Array | null, bytesMax: number) => Piece | undefined;
+declare const pieceOf: (value: unknown, after: Uint8Array | null, bytesMax: number) => {
+  readonly bytes: Uint8Array;
+  readonly next: Uint8Array | null;
+} | undefined;
 declare const pieceOfImage: (app: unknown, from: Uint8Array | null, bytesMax: number) => {
   readonly bytes: Uint8Array;
   readonly next: Uint8Array | null;
@@ -12977,7 +13293,7 @@ declare const recordedHistory: (recorder: HistoryRecorder<Call, Result>, inTime?
 declare const reductionObligation: (events: readonly StepEvent[]) => Check;
 declare const refinementSuite: <T extends SystemTypes>(system: SimulatedSystem<T> | {
   simulated(): Promise<SimulatedSystem<T>>;
-}, { timeoutMs, ...options }?: RefinementSuiteOptions) => Promise<void>;
+} | string, { timeoutMs, ...options }?: RefinementSuiteOptions) => Promise<void>;
 declare const refusals: readonly [
   "KEY_TOO_LONG",
   "VALUE_TOO_LARGE",
@@ -13112,9 +13428,11 @@ declare const seqNum: <T extends ActionTypes & SystemTypes>(system: TypedSystem<
 declare const seqNum$transformers: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, aboveMax?: number) => TypedSystem<SeqNumTypes<T>>;
 declare const seqnoAfter: (seqno: number) => number;
 declare const sequenceOf: (items: readonly Data[]) => Data;
-declare const service: <State, Args, Returns>(declaration: ServiceDeclaration<State, Args, Returns>) => ServiceApi<State, {
+declare const serve: (configFile: string | URL, options: EmbeddedOptions) => Promise<EmbeddedNode>;
+declare const service: <State, Args, Returns, Timed = unknown, Old = unknown>(declaration: ServiceDeclaration<State, Args, Returns, Timed, Old>) => ServiceApi<State, {
   [K in keyof Args]: {
     args: Merged<ValuesOf<Args[K]>>;
+    input?: InputsOf<Args[K]>;
     result: ResultAt<Returns, K>;
   };
 }>;
@@ -13840,6 +14158,8 @@ declare const storageGoals: {
   readonly truncate: "damaged end of a WAL detected";
   readonly rejoin: "new incarnation after lost storage";
 };
+declare function struct<F extends PlainFields>(fields: F): Inline<Merged<ValuesOf<F>>>;
+declare function struct<F extends Fields>(fields: F): Inline<ObjectOf<F>> & Accepting<InputsOf<F>>;
 declare const subSeq: (s: Data, from: Data, to: Data) => Data;
 declare const subtract: (a: Data, b: Data) => number;
 declare const successor: (n: number) => number;
@@ -14279,7 +14599,11 @@ declare const txSchema: Schema<Boot | CallMessage<"register", Call$wormspace> | 
   readonly remembered: number;
 }>;
 declare const uncheckedProtocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
-declare const union: (a: Data, b: Data) => Data;
+declare const union: <Members extends readonly [
+  Schema<unknown>,
+  ...Schema<unknown>[]
+]>(...members: Members) => Inline<TypeOf<Members[number]>> & Accepting<InputOf<Members[number]>>;
+declare const union$mpcal: (a: Data, b: Data) => Data;
 declare const unionOf: (sets: Data) => Data;
 declare const unreachable: (x: never) => never;
 declare const unsafeToken: Token;
@@ -14299,6 +14623,10 @@ declare const viewFields: <S>(S: IronSchemable<S>) => import("fp-ts/lib/HKT").HK
 declare const viewOf: (configuration: number, epoch: number, leader: number) => View;
 declare const violated: (code: string, rule: string, evidence?: Readonly<Record<string, unknown>>) => E.Either<Violation, never>;
 declare const wasRemoved: (s: ServiceReplica) => boolean;
+declare const watch: <C extends Connection, Name extends NameIn<C>>(client: C, read: Name, ...rest: [
+  ...ArgumentsOf<MethodOf<C, Name>>,
+  options?: WatchOptions
+]) => AsyncIterableIterator<ResultOf<MethodOf<C, Name>>>;
 declare const weakestFirst: {
   decidedWasChosen: ClusterInvariant<ServiceReplica<ParametersIn<{
     readonly logLengthMax: readonly [
@@ -17932,6 +18260,7 @@ declare namespace entry_ironkeel {
   export { E };
   export type { EarlierVersion };
   export { EffectGuesses };
+  export type { EmbeddedNode };
   export type { EnabledSteps };
   export type { EndPoint };
   export type { Ended };
@@ -18186,6 +18515,7 @@ declare namespace entry_ironkeel {
   export type { Service };
   export type { ServiceApi };
   export type { ServiceCheck };
+  export type { ServiceContext };
   export type { ServiceRefinement };
   export type { SessionChoices };
   export type { SessionClientOptions };
@@ -18477,6 +18807,7 @@ declare namespace entry_ironkeel {
   export { seedsOf };
   export { selectFaults };
   export { seqNum };
+  export { serve };
   export { service };
   export { serviceUsers };
   export { sessionExpired };
@@ -18510,6 +18841,7 @@ declare namespace entry_ironkeel {
   export { versionSource };
   export { violated };
   export { inMemory as volatileState };
+  export { watch };
   export { wireName };
   export { withItems };
   export { withoutItem };
