@@ -6,7 +6,9 @@ import { ModuleFault } from '../system/modules.js';
 import { type InnerView, type ProjectedPart, type ProjectedParts, projectedParts } from './projection.js';
 import { projectedProof } from './proofs.js';
 
-/** Two parts have no row. The result keeps `proofs` if the view has `transition`, and `userCode` if `constants` stay. */
+/**
+ * Two parts have no row. The result keeps `proofs` if the view has `transition`, and `userCode` if `constants` stay.
+ */
 type Part = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, 'proofs' | 'userCode'>;
 
 /**

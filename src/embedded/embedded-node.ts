@@ -41,7 +41,9 @@ export interface EmbeddedNode {
   readonly isLeader: boolean;
   /** Calls back whenever `isLeader` changes, and at first if it is true. Returns the function that unsubscribes. */
   onLeader(listener: (isLeader: boolean) => void): () => void;
-  /** Transfers leadership, answers accepted requests, and frees the port and the data directory. May be called again. */
+  /**
+   * Transfers leadership, answers accepted requests, and frees the port and the data directory. May be called again.
+   */
   close(): Promise<void>;
 }
 

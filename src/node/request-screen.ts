@@ -1,7 +1,7 @@
 /**
- * Keeps requests that nearly exhaust the stack from making replicas differ. The leader tries each request with less stack
- * than any member has. If that overflows, it logs that the request fails, and drops the packet. The client's retry then
- * fails on every replica without executing.
+ * Keeps requests that nearly exhaust the stack from making replicas differ. The leader tries each request with less
+ * stack than any member has. If that overflows, it logs that the request fails, and drops the packet. The client's
+ * retry then fails on every replica without executing.
  */
 import { stackSlots, withLessStack } from '../protocol/purity/call-stack.js';
 import type { RolloutParts, ServiceRollout } from './service-rollout.js';
@@ -9,7 +9,9 @@ import type { RolloutParts, ServiceRollout } from './service-rollout.js';
 /** Covers the callers of a request, in the host, in the judge and in a replay. */
 const marginSlots = 4096;
 
-/** The words of stack that this process has for a request. It is rounded, so that equal processes report equal sizes. */
+/**
+ * The words of stack that this process has for a request. It is rounded, so that equal processes report equal sizes.
+ */
 export const requestStackSlots = (): number => Math.max(0, Math.floor(stackSlots() / marginSlots) - 1) * marginSlots;
 
 const passedMax = 4096;

@@ -1,8 +1,8 @@
 /**
  * Decides when a user's service switches to the version in this node's code (docs/adr/0059-services-on-engines.md).
  *
- * Once all members have the same code, each migrates a copy of its state. The leader logs the switch only after all have
- * succeeded. A `migrate` that throws thus stays out of the log, where old or repaired code could not replay it.
+ * Once all members have the same code, each migrates a copy of its state. The leader logs the switch only after all
+ * have succeeded. A `migrate` that throws thus stays out of the log, where old or repaired code could not replay it.
  */
 import { hash } from 'node:crypto';
 import { codecOf } from '../network/codec/message-codec.js';
@@ -147,8 +147,8 @@ export class ServiceRollout<M> {
   }
 
   /**
-   * Returns the current round if this node's dry run succeeded in it. A restart of any member starts a new round. Without
-   * that, the last announcement of a member that has since been rolled back could complete the switch.
+   * Returns the current round if this node's dry run succeeded in it. A restart of any member starts a new round.
+   * Without that, the last announcement of a member that has since been rolled back could complete the switch.
    */
   #prepare(service: ServiceControl<M>): string {
     const runs = [this.#own, ...this.#received.values()].map(({ run }) => run);

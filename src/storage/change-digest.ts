@@ -64,7 +64,9 @@ const objectChange = (before: unknown, after: PlainObject): number => {
   return sum;
 };
 
-/** An unsigned 32-bit number, which is 0 for equal values. With `before` undefined, it is a digest of all of `after`. */
+/**
+ * An unsigned 32-bit number, which is 0 for equal values. With `before` undefined, it is a digest of all of `after`.
+ */
 export const changeDigest = (before: unknown, after: unknown): number => {
   if (before === after || Object.is(before, after)) return unchanged;
   if (typeof after !== 'object' || after === null) return scalarDigest(after);

@@ -37,7 +37,9 @@ export interface Promises<S> {
   readonly liveUnder?: Networks;
   /** The networks on which the system is safe. By default all. */
   readonly safeUnder?: Networks;
-  /** The bound on clock drift that the system assumes, as a lease does. By default, clocks may do anything but go back. */
+  /**
+   * The bound on clock drift that the system assumes, as a lease does. By default, clocks may do anything but go back.
+   */
   readonly clocks?: ClockBound;
   /**
    * Where the clients of `api` send. By default, `'one node'`, a write and its retries go to the same node until it

@@ -43,7 +43,9 @@ export const limitVersions = <S, M>(
   },
 });
 
-/** A full service must still be able to drain, as a queue does by leasing its jobs. Such writes may exceed the quota. */
+/**
+ * A full service must still be able to drain, as a queue does by leasing its jobs. Such writes may exceed the quota.
+ */
 export const drainingFactor = 1.125;
 
 export const outOfMemory = refusal('OOM the service has reached its memory quota: delete data, or raise --max-memory');

@@ -59,7 +59,9 @@ it('derives the default from the old generation of the heap, or from the contain
   expect([512, 65_536].map((container) => mebibytes(4288, '', container))).toEqual([41, 809]);
 });
 
-/** The quota after a newly started leader has run for a while. Like the real ones, the store counts only under a quota. */
+/**
+ * The quota after a newly started leader has run for a while. Like the real ones, the store counts only under a quota.
+ */
 const settled = (limit: number, used: number, before?: number, isDefault = true): number => {
   let quota = before;
   const node = new MemoryQuota({

@@ -94,7 +94,10 @@ const withProtocol = (version: number, { versions }: { readonly versions?: { rea
 
 type Forms = Readonly<Record<string, string>>;
 
-/** A transformer has one type of state for services and other machines. Only services have `usage`, from this version on. */
+/**
+ * A transformer has one type of state for services and other machines. Only services have `usage`, from this version
+ * on.
+ */
 const ofServices = `, services' protocol ${limitVersions().current}`;
 const sharesServiceState = (state: string): boolean => state.includes('usage?:');
 

@@ -1,4 +1,6 @@
-/** Lets the checkers and the test suites take a service's module, or its cluster configuration, in place of a system. */
+/**
+ * Lets the checkers and the test suites take a service's module, or its cluster configuration, in place of a system.
+ */
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { E } from '../../spec/prelude.js';

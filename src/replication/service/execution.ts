@@ -57,8 +57,8 @@ export const requestOf = (service: Definition, operation: Uint8Array): E.Either<
   );
 
 /**
- * `app` with the effects of a call; `undefined` if the quota refuses them. A full queue must still lease its jobs, or it
- * could never drain. A call that adds no entry to the service's state may therefore use the reserve.
+ * `app` with the effects of a call; `undefined` if the quota refuses them. A full queue must still lease its jobs, or
+ * it could never drain. A call that adds no entry to the service's state may therefore use the reserve.
  */
 export const withEffects = (
   app: ManagedState,
@@ -100,7 +100,9 @@ export const applyOperation = (
   };
 };
 
-/** Executes the timers that are due. One that is scheduled meanwhile waits for a later time, and so for another tick. */
+/**
+ * Executes the timers that are due. One that is scheduled meanwhile waits for a later time, and so for another tick.
+ */
 export const fireTimers = (latest: Definition, before: ManagedState, nowMs: number): ManagedState => {
   const service = activeDefinition(latest, before);
   let app = before;

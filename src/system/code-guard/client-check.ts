@@ -1,4 +1,6 @@
-/** A client compares its declaration with the cluster's before it sends a request, whose arguments travel by position. */
+/**
+ * A client compares its declaration with the cluster's before it sends a request, whose arguments travel by position.
+ */
 import { birthCodec } from '../../birth/messages.js';
 import { badArgument, closedError, timedOut } from '../../client/failure.js';
 import { openClientSocket } from '../../client/session-port.js';

@@ -74,8 +74,8 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   }
 
   /**
-   * `header`, with the module that replays its WAL. That is the configured one, wherever the code was before. A WAL of an
-   * earlier release has no digests that would show an edit, so it keeps its own module while that still loads.
+   * `header`, with the module that replays its WAL. That is the configured one, wherever the code was before. A WAL of
+   * an earlier release has no digests that would show an edit, so it keeps its own module while that still loads.
    */
   async replayHeader(header: JournalHeader): Promise<JournalHeader> {
     const { definition, config, constants } = this.#parts;

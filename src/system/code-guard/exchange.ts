@@ -1,9 +1,9 @@
 /**
- * How clients and starting nodes fetch a description of a node's code, page by page, on the bootstrap's channel. It never
- * reaches the log, so replicas of earlier releases execute the same bytes as current ones.
+ * How clients and starting nodes fetch a description of a node's code, page by page, on the bootstrap's channel. It
+ * never reaches the log, so replicas of earlier releases execute the same bytes as current ones.
  *
- * Each request travels with a bootstrap inquiry that nodes with a description ignore. An answer to the inquiry therefore
- * proves that the node has none, whereas silence could be a lost packet.
+ * Each request travels with a bootstrap inquiry that nodes with a description ignore. An answer to the inquiry
+ * therefore proves that the node has none, whereas silence could be a lost packet.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
 import type { AsideTransport } from '../../birth/aside-lane.js';

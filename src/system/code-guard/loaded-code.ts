@@ -53,7 +53,10 @@ export class LoadedCode<C> {
     return message ? { misleadsClients: false, words: `in a message, ${message}`, advice: orderAdvice } : undefined;
   }
 
-  /** Its own record. It keeps what still applies of `earlier`, so that a series of edits is compared with the first code. */
+  /**
+   * Its own record. It keeps what still applies of `earlier`, so that a series of edits is compared with the first
+   * code.
+   */
   record(earlier: readonly CodeRecord[]): CodeRecord {
     const fingerprints = this.#subjects.map((subject, i) => [
       subject.version,

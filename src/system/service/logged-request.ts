@@ -1,9 +1,9 @@
 /**
  * A request as clients send it and as a replicated log stores it, across the versions of a service.
  *
- * A line such as `pay ann bob 7` always belongs to the oldest version, as in releases that had no others. Later versions
- * write `pay@2 {"from":"ann",...}`. Until version 2 is active, every replica refuses that as an unknown request, in the
- * same words whether or not it has the new code.
+ * A line such as `pay ann bob 7` always belongs to the oldest version, as in releases that had no others. Later
+ * versions write `pay@2 {"from":"ann",...}`. Until version 2 is active, every replica refuses that as an unknown
+ * request, in the same words whether or not it has the new code.
  */
 import { equalValues } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';

@@ -1,6 +1,6 @@
 /**
- * What versions and timers mean for a service that runs alone. The checkers test a service's logic on it, and compare the
- * engines with it, so it shares none of their bookkeeping.
+ * What versions and timers mean for a service that runs alone. The checkers test a service's logic on it, and compare
+ * the engines with it, so it shares none of their bookkeeping.
  */
 import { applyWords } from '../../protocol/purity/machine.js';
 import { pureStep } from '../../protocol/purity/pure.js';

@@ -44,7 +44,9 @@ export const violationIn = ({ invariants }: Definition, { state, reply, thrown }
   return undefined;
 };
 
-/** `violationIn`, except for the bugs of earlier versions: those cannot be edited, and `latest` may exist to fix them. */
+/**
+ * `violationIn`, except for the bugs of earlier versions: those cannot be edited, and `latest` may exist to fix them.
+ */
 export const violationUnder = (
   latest: Definition,
   active: Definition,

@@ -1,4 +1,6 @@
-/** A client's side of watches, without a socket or a clock: it reads again whenever the leader reports another result. */
+/**
+ * A client's side of watches, without a socket or a clock: it reads again whenever the leader reports another result.
+ */
 import type { EndPoint } from '../../spec/endpoint.js';
 import {
   batchesOf,
@@ -38,7 +40,9 @@ interface Watch extends Subscription {
   silentRenewals: number;
 }
 
-/** After this many unanswered renewals a watch reads. That finds new members, and makes an idle cluster elect a leader. */
+/**
+ * After this many unanswered renewals a watch reads. That finds new members, and makes an idle cluster elect a leader.
+ */
 const silentRenewalsMax = 2;
 
 /** Per renewal. The leader may be silent because it is overloaded, and a read from every watch would keep it so. */

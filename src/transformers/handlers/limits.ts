@@ -55,7 +55,9 @@ const exceedsQuota = (
   return growthOf(service.init, execute(service, service.init, request).state).bytes > 0;
 };
 
-/** Turns an exception or a promise of `onInput`, and a write above the quota, into a reply that changes nothing else. */
+/**
+ * Turns an exception or a promise of `onInput`, and a write above the quota, into a reply that changes nothing else.
+ */
 export const inputGuard = (service: Definition, sendTo: SendTo | undefined): InputGuard => ({
   request: (s, id, input, onInput) => {
     const request = input as Request;

@@ -1,4 +1,6 @@
-/** Proofs that would say less than they seem to: by an inferred kind, a broken mapping, or assumptions without a model. */
+/**
+ * Proofs that would say less than they seem to: by an inferred kind, a broken mapping, or assumptions without a model.
+ */
 import { describe, expect, it } from 'vitest';
 import type { TlaProofResult } from '../../../src/tla/index.js';
 import { campaignOnly } from '../../campaign-size.js';

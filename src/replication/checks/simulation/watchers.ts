@@ -1,6 +1,6 @@
 /**
- * Adds watches to a simulated cluster: a node's `WatchServer` for each replica, and a `WatchClient`. The watchers' reads
- * are part of the history. After the heal, each watcher must get the current result.
+ * Adds watches to a simulated cluster: a node's `WatchServer` for each replica, and a `WatchClient`. The watchers'
+ * reads are part of the history. After the heal, each watcher must get the current result.
  */
 
 import { DrivenClients } from '../../../checks/simulator/driven-clients.js';

@@ -1,4 +1,6 @@
-/** `ENABLED` as a formula. The paths of paths.ts cannot serve, because they may include steps that an action forbids. */
+/**
+ * `ENABLED` as a formula. The paths of paths.ts cannot serve, because they may include steps that an action forbids.
+ */
 import { formOf, type TermOf, type Variable, variableDeclaredBy } from '../../modules/terms.js';
 import { and, type Expr, FALSE, not, or, TRUE, UNKNOWN } from '../logic/expr.js';
 import { unsupported } from '../refusal.js';

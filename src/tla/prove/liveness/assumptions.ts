@@ -1,4 +1,6 @@
-/** The temporal conjuncts of the spec that a liveness proof assumes. Unlike fairness, the others may be unsatisfiable. */
+/**
+ * The temporal conjuncts of the spec that a liveness proof assumes. Unlike fairness, the others may be unsatisfiable.
+ */
 import { type Term, valueTerm } from '../../modules/terms.js';
 import { placeOf } from '../../syntax/source.js';
 import { termsOf } from '../claim.js';
