@@ -176,7 +176,7 @@ export class Sockets {
     const socket = create(address, this.#parts.dgram);
     const entry = this.#add({ socket, address, port: 0 });
     socket.bind({ address, port: 0, exclusive: true }).catch((error: unknown) => {
-      // A lack of file descriptors passes, so the next datagram tries again.
+      // Running out of file descriptors is temporary, so in that case the next datagram tries again.
       if (['EAFNOSUPPORT', 'EADDRNOTAVAIL'].includes(errorCode(error))) this.#unavailable.add(address);
       this.#entries = this.#entries.filter((other) => other !== entry);
       // It rejects if the transport has closed the socket meanwhile.

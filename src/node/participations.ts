@@ -1,4 +1,4 @@
-/** Chooses how a node enters its cluster: through the founders' bootstrap, or by asking a running member. */
+/** Chooses how a node enters its cluster: through the bootstrap protocol, or by asking a running member. */
 import type { AsideTransport } from '../birth/aside-lane.js';
 import type { Refusal } from '../birth/host.js';
 import type { Birth, Term } from '../birth/messages.js';
@@ -43,7 +43,7 @@ export const participationOf = <T extends HostTypes>(parts: ParticipationParts<T
   const isNew = isNewAmong(nodes, transport.me);
   const founders = foundersOf(nodes).map(({ address }) => address);
   const someLeft = (): boolean => founders.some((founder) => !members().includes(founder));
-  // The cluster is already bootstrapped and its founders may all have left, so ask any configured node.
+  // The cluster is already bootstrapped and its initial members may all have left, so ask any configured node.
   if (isNew || (letsIn && forgotten) || (birth !== null && shortStart === undefined && (letsIn || someLeft())))
     return new Newcomer({
       ...{ ...common, terms, life, birth, askPeriodMs },

@@ -14,7 +14,7 @@ import type { Environment, NodeStorage, Recovered } from './environment.js';
 export interface RecoveryParts<T extends HostTypes> {
   readonly storage: NodeStorage<T>;
   readonly environment: Pick<Environment<T>, 'timers' | 'shortStart' | 'probes'>;
-  /** Recovery starts it, and the node stops it. */
+  /** Asks the peers whether the data directory was rolled back. Recovery starts it, and the node stops it. */
   readonly witness: Witness;
   /** Whether the node was started with `--join`, which requires an empty directory. */
   readonly joins: boolean;
@@ -29,7 +29,7 @@ type Attempted<T extends HostTypes> = (kept: E.Either<StorageProblem, KeptNode<T
 
 /** The recovery of one process. It does not touch the host, because the peers may still reject the state. */
 export class Recovery<T extends HostTypes> {
-  /** The node begins the WAL through it, and closes it. Only a short start has none. */
+  /** The node opens its WAL through this guard, and must close the guard. Only a simulated node may lack one. */
   readonly guard: StorageGuard<T> | undefined;
   /** Whether this process set files aside, and so is the first of a new incarnation. */
   isRenewed = false;

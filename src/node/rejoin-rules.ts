@@ -10,8 +10,8 @@ interface JoinOptions {
 }
 
 /**
- * Whether a node without state may join. The system must support that, and a founder's peers must be able to form a
- * majority without it. A durable node also needs `--join`.
+ * Whether a node without state may join. The system must support that, and an initial member's peers must be able to
+ * form a majority without it. A durable node also needs `--join`.
  */
 export const canReturn = <T extends HostTypes>(
   definition: SystemDefinition<T>,

@@ -1,4 +1,4 @@
-/** A durable node: each step is synced to the WAL before any of its packets are sent. */
+/** A durable node: each step is synced to the WAL before its packets are sent, except for settled answers. */
 import { refusalWords } from '../host/folder.js';
 import { type JournalIdentity, JournalWriteError, JournalWriter } from '../host/journal/index.js';
 import { nextIncarnation } from '../host/journal/writer.js';

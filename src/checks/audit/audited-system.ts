@@ -22,7 +22,7 @@ export interface AuditedSystem<T extends SystemTypes> {
   readonly model: (constants: T['constants']) => ModelOf<T>;
   /** The message tags that senders outside the cluster may use. */
   readonly clientMessages: readonly T['message']['tag'][];
-  /** How many requests of clients a step of the service answers, for the comparison with what clients recorded. */
+  /** The number of client requests that a spec step answers, for comparison with the clients' history. */
   readonly requestsIn: (step: T['specStep']) => number;
   /**
    * Prunes the history in place, and returns the pruned spec state. It must keep everything that a later invariant or

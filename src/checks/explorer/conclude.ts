@@ -91,7 +91,7 @@ class Conclusion<S, A extends ActionValue> {
     });
   }
 
-  /** A model that cannot be executed again is at fault, whatever was found before. */
+  /** Runs `conclude`, and records running out of memory or a `ModelFault`, even if a violation was already found. */
   async #guarded(conclude: () => Promise<void>): Promise<void> {
     try {
       await conclude();

@@ -13,7 +13,7 @@ export interface Progress {
   readonly seconds: number;
 }
 
-/** Limits and reports; every field may be left out. */
+/** Search limits and reporting options. All fields are optional. */
 export interface ExploreOptions {
   /**
    * Takes states that are equal up to the model's symmetry as one. Throws `ExploreRefusal` with leads-to, or without

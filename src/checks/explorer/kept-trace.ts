@@ -41,8 +41,8 @@ export interface ModelImport {
 }
 
 /**
- * The text of a vitest file that fails as long as the trace of `found` breaks a property. `undefined` for what no list
- * of steps shows: leads-to, and goals that were not reached.
+ * Generates a Vitest file that fails as long as the trace violates a property. Returns `undefined` if there is no
+ * finite trace, as for leads-to violations and unreached goals.
  */
 export const traceTest = (
   { rule, trace, loopFrom }: FoundViolation,

@@ -51,7 +51,7 @@ const faultOf = <S, A extends ActionValue>(model: StateModel<S, A>, state: S, er
         `a step from the state ${shownState(model, state, stateMax)} threw ${thrownWords(error)}`,
       );
 
-/** The successors of a state; throws `ModelFault`. */
+/** Returns the model's successor function, wrapped so that it throws `ModelFault` on failure. */
 export const stepsOf = <S, A extends ActionValue>(model: StateModel<S, A>): SuccessorModel<S, A>['successors'] => {
   const successors = toldSuccessorsOf(model);
   return (state, emit) => {

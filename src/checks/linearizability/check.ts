@@ -22,10 +22,7 @@ export interface Linearization {
   readonly order: readonly number[];
 }
 
-/**
- * The answer of a check: there is an order for every part; there is none for one; or a limit was reached before that
- * was known.
- */
+/** The verdict: every partition is linearizable, some partition is not, or the search reached a limit first. */
 export type Linearizability = CheckCost &
   (
     | { readonly answer: 'linearizable'; readonly linearizations: readonly Linearization[] }

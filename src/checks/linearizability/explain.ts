@@ -17,7 +17,7 @@ export interface PartialLinearization {
 
 /** Evidence that a partition is not linearizable. Operations are identified by their index in the history. */
 export interface Explanation {
-  /** The part, as the model names it. */
+  /** The partition's name, as given by the model. */
   readonly part: string | undefined;
   /** The operations considered: the whole partition, or a subset that is not linearizable by itself. */
   readonly among: readonly number[];

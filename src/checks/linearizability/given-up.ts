@@ -53,7 +53,7 @@ const overSets = <S, Op, Out>(model: Model<S, Op, Out>): Model<readonly S[], Op,
   };
 };
 
-/** Whether some operation ended when its client gave it up. */
+/** Whether a client abandoned any operation. */
 export const hasGivenUp = (history: readonly Operation<unknown, unknown>[]): boolean =>
   history.some(({ givenUp }) => givenUp !== undefined);
 

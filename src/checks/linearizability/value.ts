@@ -1,6 +1,6 @@
 /** The values of the models that come with Ironkeel, and calls as recorders and files know them. */
 
-/** What registers, keys and queues hold. Compound values of a foreign history are held as their text. */
+/** A value in a register, key or queue. Compound values from imported histories are stored as text. */
 export type Value = null | boolean | number | string;
 
 /** The answer to a call: a value, or the name of the error with which the object refused it, changing nothing. */

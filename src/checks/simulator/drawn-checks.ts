@@ -27,7 +27,7 @@ interface CheckOptions {
   readonly everyCrashPoint?: boolean | undefined;
 }
 
-/** Whether a run is checked against the system's proved modules. These seeds make no other expensive check. */
+/** Whether a run is checked against the proved modules: always, or with `drawChecks` in one seed per `drawPeriod`. */
 export const checksProvedModules = (run: CheckOptions): boolean =>
   run.drawChecks !== true || ownSeedOf(run) % drawPeriod === expensiveChecks.length + 1;
 

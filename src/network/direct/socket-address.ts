@@ -50,7 +50,7 @@ export const writePlace = (bytes: Uint8Array, address: string, port: number, fro
   bytes[from + 3] = port;
   if (address.includes(':')) {
     bytes[from] = ipv6;
-    // The flow label shares its bytes with an earlier IPv4 address.
+    // Clear the flow label, whose bytes may still hold a previous IPv4 address.
     bytes.fill(0, from + 4, from + ipv6At);
     bytes.set(bytesOfIpv6(address), from + ipv6At);
     return;

@@ -6,7 +6,7 @@ import { setBounded, Tunnel, type TunnelParts } from './tunnel.js';
 const clientsMax = 4096;
 /** A client that waits for a reply retries well within this time. */
 const routeMsMax = 10_000;
-/** Listing the nodes costs too much to do it for each datagram. */
+/** How long the node list is cached. Rebuilding it for each datagram would be too slow. */
 const nodesMsMax = 100;
 
 /** The tunnel of a node. */

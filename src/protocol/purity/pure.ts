@@ -104,7 +104,7 @@ const placeOf = (path: (string | number)[]): string => (path.length === 0 ? '' :
 /** Throws an `ImpureStep` if a function's result depends on the cryptographic values that it drew. */
 class SecretCheck {
   readonly #words: StepWords;
-  /** A run that is repeated on copies may have left a value in the module. */
+  /** The probe of an aborted attempt, which may have cached a random value in the module before the retry. */
   #unfinished: Probe | undefined;
   #args: unknown;
   /** Once the module has kept a value, later calls draw nothing and would pass. So the refusal is permanent. */

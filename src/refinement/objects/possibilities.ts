@@ -43,7 +43,7 @@ const keptShare = 1 / 32;
 /** With more open calls than this, a search of limited width tries the effect of only one of several equal calls. */
 const fewCalls = 6;
 
-/** The budget of all attempts to explain one return: how often they may try a call in a state. */
+/** The limit on (call, state) attempts in the search for an order that explains one returned result. */
 const triesMax = 100_000;
 
 /** What a call can do in a state: the results that leave the state alone, and the other outcomes. */

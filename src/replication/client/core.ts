@@ -36,7 +36,7 @@ import {
 } from './pending.js';
 import { Reads } from './reads.js';
 
-/** Caps the operations batched into one request. A larger batch gains little, and is executed or lost as a whole. */
+/** The size limit of a batch of operations. A larger batch gains little, and is executed or lost as a whole. */
 const sharedBytesMax = 65_536;
 
 /** An idle session with more bytes of replies is closed. A gateway has thousands of sessions. */

@@ -22,7 +22,7 @@ export const openWatchPort = async (options: ClientOptions): Promise<E.Either<st
   const opened = await openClientTransport(options);
   if (E.isLeft(opened)) return opened;
   const transport = opened.right;
-  // An idle watcher must know a new member before that one leads.
+  // Poll the membership, so that an idle watcher learns of a new member before it becomes the leader.
   const port = new MemberPort(transport, { ...options, lookMs: membersMs });
   const reader = new RsmClient(port, options.requestBytesMax);
   const watches = new WatchClient({

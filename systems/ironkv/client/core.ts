@@ -45,7 +45,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   readonly #retries: Retries;
   /** Present only for an unordered client with congestion control. */
   readonly #backlogs: Backlogs | undefined;
-  /** Until then, a group may still be replicating a large value of this client. */
+  /** The time until which a group may still be replicating a large value from this client. */
   #replicatingUntilMs = 0;
   protected readonly failed = failed;
 

@@ -105,7 +105,7 @@ export const answered = (s: Replica): Effect | undefined => {
   return sends.length === 0 ? undefined : { state: withReads(s, dropped(q, sends.length)), sends };
 };
 
-/** `undefined` unless reads are queued at a replica that no longer leads. */
+/** Redirects the reads queued at a replica that no longer leads. Returns `undefined` if it leads or has none. */
 export const turnedAway = (s: Replica): Effect | undefined => {
   const { queue: q } = s.reads;
   if (q.items.size === 0 || isLeading(s)) return undefined;

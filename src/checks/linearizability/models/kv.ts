@@ -1,4 +1,4 @@
-/** A key-value store: Porcupine's get, put and append, and set, del, cas and incr as IronRSM's application has them. */
+/** A key-value model with Porcupine's get, put and append, and IronRSM's set, del, cas and incr. */
 import { O, unreachable } from '../../../spec/prelude.js';
 import { callKey, callText, isError, keyOf, type Result, type Value, valueText } from '../value.js';
 import { type CallModel, type CallShape, readerOf } from './call-model.js';
@@ -111,8 +111,8 @@ const stillPossible = (state: KvValue, call: KvCall, output: Result, others: () 
 };
 
 /**
- * A key-value store, a part for each key. `absent` is what an absent key reads as: null, or '' as in Porcupine's
- * histories, in which nil stands for '' too.
+ * A key-value model, partitioned by key. A missing key reads as `absent`: null, or '' for Porcupine's histories, in
+ * which nil also means ''.
  */
 export const kvModelOf = (absent: KvValue): CallModel<KvValue, KvCall, Result> => {
   const read = readerOf<KvCall, Result>('kv', shapes);

@@ -14,7 +14,7 @@ import type { Simulation } from './simulation.js';
 /** The location and key of cached self-test results. */
 export interface SelfTestCache {
   readonly directory: string;
-  /** Whatever selects the simulation among those of the loaded code, such as the system's name. A JSON value. */
+  /** A JSON value that identifies the simulation within the loaded code, such as the system's name. */
   readonly subject: unknown;
 }
 

@@ -33,7 +33,7 @@ export interface Trigger {
 /** The goal that counts how often a trigger struck. */
 export const goalOf = ({ fault, after }: Trigger): string => `${fault} after ${after}`;
 
-/** The triggers of a run: those that it asks for, and those of its system whose kind of fault it allows. */
+/** A run's own triggers, plus the system's triggers whose fault the run allows. */
 export const triggersOf = (
   system: { readonly triggers?: readonly Trigger[] | undefined },
   run: { readonly triggers?: readonly Trigger[] | undefined; readonly faults: readonly FaultName[] },

@@ -65,7 +65,7 @@ const magnitudeOf = (value: unknown): number | undefined => {
   return value instanceof MapValue ? value.size : undefined;
 };
 
-/** The hash of a boolean or a word; 0 for any other value. */
+/** The hash of a boolean or an enum-like string; 0 for any other value. */
 const modeOf = (value: unknown): number => {
   if (typeof value === 'boolean') return abstractValues[`${value}`];
   return typeof value === 'string' && word.test(value) ? hashOf(value) : 0;
