@@ -96,7 +96,7 @@ class Load {
   }
 }
 
-it.each(['ironrsm', 'raft'])(
+it.each(sized(['raft'], ['ironrsm', 'raft']))(
   'the job queue on %s loses no job and leases none twice',
   { timeout: 1_800_000 },
   async (engine) => {
