@@ -54,7 +54,9 @@ export class StoreNode {
     return Number(new RegExp(`^ironkeel_${name}(?:\\{.*${label}.*\\})? (\\d+)$`, 'm').exec(text)?.[1]);
   }
 
-  async switched(version = 3): Promise<this> {
+  async switched(expected?: number): Promise<this> {
+    const version = expected ?? (await this.metric('protocol_version', 'kind="supported"'));
+    expect(version).toBeGreaterThan(0);
     await expect.poll(() => this.metric('protocol_version', 'kind="active"'), patiently).toBe(version);
     return this;
   }

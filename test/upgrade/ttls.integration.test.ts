@@ -1,4 +1,4 @@
-/** TTLs that release 0.2.0 stored keep their remaining time through an upgrade and the switch to version 3. */
+/** TTLs that release 0.2.0 stored keep their remaining time through an upgrade and the switch to the current version. */
 import { rmSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
@@ -49,6 +49,8 @@ it.for(stores)('$system with the groups $groups keeps a lock', async ({ system, 
   await expectLock(await node.switched());
   node = await rebooted(node);
   await expectLock(node);
-  expect(await node.metric('protocol_version', 'kind="stored"')).toBe(3);
+  expect(await node.metric('protocol_version', 'kind="stored"')).toBe(
+    await node.metric('protocol_version', 'kind="supported"'),
+  );
   await node.kill();
 });
