@@ -17,9 +17,9 @@ import { Schemable } from "io-ts/lib/Schemable.js";
 import { Schemable1 } from "io-ts/lib/Schemable.js";
 import { SocketAsPromised } from "dgram-as-promised";
 import { URIS } from "fp-ts/HKT.js";
-interface Accepting<Input> {
+type Accepting<Input> = {
   readonly input: Input;
-}
+};
 interface Acceptor {
   readonly maxBal: Ballot;
   readonly votes: PersistentMap<number, Vote>;
@@ -5150,9 +5150,9 @@ declare class Operations {
   finishCapture(nonce: number, operation: HostOperation, ballot: number, free: number): void;
   finish(nonce: number, operation: HostOperation, found: Result$wormspace): void;
 }
-interface Optional<HasDefault extends boolean> {
+type Optional<HasDefault extends boolean> = {
   readonly hasDefault: HasDefault;
-}
+};
 type Optional$ironkeel = "parameters" | "constants" | "fixed";
 type OptionalCheck = "conduct" | "detours" | "early replies" | "recovered state" | "torn writes";
 type OptionalIn<F, HasDefault extends boolean> = {

@@ -6,10 +6,11 @@ import { guardOf, type IronSchemable, type Schema, type TypeOf } from './schema.
 /** Schemas by field name. */
 export type Fields = Readonly<Record<string, Schema<unknown>>>;
 
+// The markers are aliases, so that the declarations of a user's module can spell them out.
 /** The mark of `S.optional`. */
-interface Optional<HasDefault extends boolean> {
+type Optional<HasDefault extends boolean> = {
   readonly hasDefault: HasDefault;
-}
+};
 
 /** The names of the optional fields of `F`. */
 type OptionalIn<F, HasDefault extends boolean> = {
@@ -27,10 +28,10 @@ type WithOptional<T, Names> = [Names] extends [never]
 export type ObjectOf<F> = WithOptional<ValuesOf<F>, OptionalIn<F, false>>;
 
 /** A schema whose callers may omit fields that have defaults. */
-interface Accepting<Input> {
+type Accepting<Input> = {
   /** Never present. It carries the type. */
   readonly input: Input;
-}
+};
 
 type InputOf<T> = T extends Accepting<infer Input> ? Input : TypeOf<T>;
 
