@@ -237,7 +237,9 @@ it('keeps the write of an action that catches errors, and warns once', () => {
   });
   const step = (state: State): State => stateIn(protocolOf('p', initial, { careful }).step(state, { tag: 'careful' }));
   expect(step(step(initial())).n).toBe(2);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('the action careful modifies'), expect.anything()]]);
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining('the action careful modifies'), 'Warning', 'IRONKEEL_IN_PLACE'],
+  ]);
   warn.mockRestore();
   expect(inChecker(() => step(initial()))).toThrow('in place');
 });
