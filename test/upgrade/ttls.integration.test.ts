@@ -1,4 +1,4 @@
-/** TTLs that release 0.2.0 stored keep their remaining time through an upgrade and the switch to the current version. */
+/** TTLs that release 0.2.0 stored keep their remaining time through an upgrade and its protocol switch. */
 import { rmSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
