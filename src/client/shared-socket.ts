@@ -1,6 +1,6 @@
 /**
  * Multiplexes clients, each with its own session, on one socket. Their messages to a server in one event-loop turn
- * share datagrams, as do the replies from a server's step (docs/adr/0028-what-travels-together.md).
+ * share datagrams, as do the replies from a server's step (docs/adr/0025-tuning.md).
  */
 import { nextTick } from 'node:process';
 import { monotonicNowMs } from '../host/real-time.js';

@@ -1,4 +1,4 @@
-/** A Modular PlusCal spec with its deployment section, as a system (docs/deployment.md). */
+/** A Modular PlusCal spec with its deployment section, as a system (docs/pluscal-deployment.md). */
 
 import { type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
 import { clientPartsOf, modelIn } from './clients.js';

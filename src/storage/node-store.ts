@@ -1,6 +1,6 @@
 /**
  * A node's durable storage: its identity, a checkpoint, and a WAL of every step since
- * (docs/adr/0014-a-node-comes-back-by-its-records.md). On restart, the node replays those steps through its protocol.
+ * (docs/adr/0014-wal-recovery.md). On restart, the node replays those steps through its protocol.
  */
 import { join } from 'node:path';
 import type { Birth, Term } from '../birth/messages.js';

@@ -1,4 +1,4 @@
-/** `stack`: one system from a layer that uses an object and a layer that provides it (docs/layers.md). */
+/** `stack`: one system from a layer that uses an object and a layer that provides it (docs/stacks.md). */
 
 import type { InnerView } from '../../compose/projection.js';
 import { type PartTable, wrapSystem } from '../../compose/wrap.js';

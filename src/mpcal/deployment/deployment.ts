@@ -1,4 +1,4 @@
-/** A spec with its deployment section (docs/deployment.md), checked as far as is possible without a cluster. */
+/** A spec with its deployment (docs/pluscal-deployment.md), checked as far as is possible without a cluster. */
 import { dirname, resolve } from 'node:path';
 import { parseYaml } from '../../text/yaml.js';
 import { withinStack } from '../../tla/model/spec.js';
@@ -87,7 +87,9 @@ const deploymentIn = async (file: Entry): Promise<Deployment> => {
   if (!section.isGiven)
     file
       .at('system')
-      .refuse('a .tla file needs a "deployment" section with its processes and resources; see docs/deployment.md');
+      .refuse(
+        'a .tla file needs a "deployment" section with its processes and resources; see docs/pluscal-deployment.md',
+      );
   section.entries(sectionKeys);
   section.at('simulation').entries(simulationKeys);
   const { value: semantics = 1 } = section.at('semantics');

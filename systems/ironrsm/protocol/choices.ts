@@ -51,7 +51,7 @@ const longBatchBytes = 1024;
 
 /**
  * Whether to send the vote now and execute in a later step, since clients wait only for the vote. An execution may
- * change the members, so only proposals and votes may overtake it (docs/adr/0030-the-vote-leaves-first.md).
+ * change the members, so only proposals and votes may overtake it (docs/adr/0025-tuning.md).
  */
 export const votesFirst = (packets: readonly Packet<RsmMessage>[]): boolean =>
   packets.every(({ message: { tag } }) => tag === '2a' || tag === '2b') &&

@@ -1,5 +1,5 @@
 /**
- * Tunes V8 for a process that only runs a node (docs/adr/0025-what-a-durable-request-costs.md). These flags can change
+ * Tunes V8 for a process that only runs a node (docs/adr/0025-tuning.md). These flags can change
  * at run time, because V8 reads them at each use. Flags that disable all its threads would crash the process.
  */
 import { availableParallelism } from 'node:os';

@@ -1,4 +1,4 @@
-/** The resource `timer` (docs/resources.md). */
+/** The resource `timer` (docs/pluscal-resources.md). */
 import type { ResourceKind } from '../../shared/resource.js';
 import { TimerHost } from './host.js';
 import { timerModel } from './protocol.js';
