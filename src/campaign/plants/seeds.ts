@@ -18,8 +18,16 @@ export interface RecordedSeed {
   readonly digest: string;
 }
 
-/** Version 2 adds `tier`. It is written only if needed: an older reader would replay the full run of a light seed. */
-const versions: readonly unknown[] = [1, 2];
+/**
+ * Version 2 adds `tier`, and version 3 `simulatorVersion`. An older reader would ignore the field and replay another
+ * run, so a file has the lowest version that holds its entries.
+ */
+const versions: readonly unknown[] = [1, 2, 3];
+
+const versionFor = ({ simulatorVersion = 1, tier }: SeedScope): number => {
+  if (simulatorVersion > 1) return 3;
+  return tier === undefined ? 1 : 2;
+};
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -35,6 +43,7 @@ const isEntry = (value: unknown): value is Entry =>
   isObject(value) &&
   numberFields.every((field) => isNatural(value[field])) &&
   isNatural(value.workloadVersion ?? 1) &&
+  isNatural(value.simulatorVersion ?? 1) &&
   (value.tier ?? 'light') === 'light' &&
   typeof value.digest === 'string';
 
@@ -48,24 +57,26 @@ export const readSeeds = (file: string): Map<string, RecordedSeed> => {
   if (!isObject(parsed) || !isNatural(parsed.version)) throw malformed('has no "version"');
   if (!versions.includes(parsed.version))
     throw new UsageError(
-      `${file} has format version ${parsed.version}, but this release reads versions ${versions.join(' and ')}.`,
+      `${file} has format version ${parsed.version}, but this release reads versions 1 to ${versions.at(-1)}.`,
     );
   if (!isObject(parsed.plants)) throw malformed('has no "plants" object');
   for (const [id, entry] of Object.entries(parsed.plants)) {
     if (!isEntry(entry)) throw malformed(`has no valid ${numberFields.join(', ')} and digest for the plant "${id}"`);
-    const { seed, steps, faultKinds, protocolVersion, workloadVersion, tier, digest } = entry;
+    const { seed, steps, faultKinds, protocolVersion, workloadVersion, simulatorVersion, tier, digest } = entry;
     seeds.set(id, {
       seed,
       steps,
-      scope: { faultKinds, protocolVersion, workloadVersion, ...(tier && { tier }) },
+      scope: { faultKinds, protocolVersion, workloadVersion, simulatorVersion, ...(tier && { tier }) },
       digest,
     });
   }
   return seeds;
 };
 
-const optionalFields = ({ workloadVersion = 1, tier }: SeedScope): string =>
-  (workloadVersion > 1 ? `"workloadVersion": ${workloadVersion}, ` : '') + (tier ? `"tier": "${tier}", ` : '');
+const optionalFields = ({ workloadVersion = 1, simulatorVersion = 1, tier }: SeedScope): string =>
+  (workloadVersion > 1 ? `"workloadVersion": ${workloadVersion}, ` : '') +
+  (simulatorVersion > 1 ? `"simulatorVersion": ${simulatorVersion}, ` : '') +
+  (tier ? `"tier": "${tier}", ` : '');
 
 /** Replaces the file. Each plant has one line, in the order of the ids, so that changes merge well. */
 export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed>): void => {
@@ -75,7 +86,7 @@ export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed
       ([id, { seed, steps, scope, digest }]) =>
         `    ${JSON.stringify(id)}: { "seed": ${seed}, "steps": ${steps}, "faultKinds": ${scope.faultKinds}, "protocolVersion": ${scope.protocolVersion}, ${optionalFields(scope)}"digest": ${JSON.stringify(digest)} }`,
     );
-  const version = [...seeds.values()].some(({ scope }) => scope.tier !== undefined) ? 2 : 1;
+  const version = Math.max(1, ...[...seeds.values()].map(({ scope }) => versionFor(scope)));
   try {
     writeFileSync(`${file}.new`, `{\n  "version": ${version},\n  "plants": {\n${lines.join(',\n')}\n  }\n}\n`);
     renameSync(`${file}.new`, file);

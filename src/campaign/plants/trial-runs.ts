@@ -7,6 +7,7 @@ import { type AnyFaultName, allFaultNames, selectFaults } from '../../checks/sim
 import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
 import { Guide } from '../../checks/simulator/guidance/guide.js';
 import type { RunOptions, RunResult } from '../../checks/simulator/run-result.js';
+import { currentSimulatorVersion } from '../../checks/simulator/simulator-version.js';
 import { withAliases } from '../../checks/simulator/system-options.js';
 import { checkedAlone } from '../../layers/checked-alone.js';
 import { baseVersion } from '../../refinement/versions.js';
@@ -37,6 +38,7 @@ const runOf = (hunt: Hunt, { claims }: Simulation, scope: SeedScope): Omit<RunOp
     ),
   ),
   workloadVersion: scope.workloadVersion ?? 1,
+  simulatorVersion: scope.simulatorVersion ?? 1,
   holdVersion: scope.protocolVersion,
   ...withAliases(hunt),
 });
@@ -113,6 +115,7 @@ export const runTrial = async (trial: Trial): Promise<TrialResult> => {
     faultKinds: allFaultNames.length,
     protocolVersion: simulation.protocolVersion ?? baseVersion,
     workloadVersion: simulation.workloadVersion,
+    simulatorVersion: currentSimulatorVersion,
   };
   const before = trial.selfTests === 'first' ? await runSelfTests(simulation, scope) : undefined;
   if (before?.selfTestFailed === true) return { runs: 0, steps: 0, ...before };

@@ -18,6 +18,8 @@ export interface SeedScope {
   readonly protocolVersion: number;
   /** The version of the system's simulated workload; 1 if absent. */
   readonly workloadVersion?: number | undefined;
+  /** The simulator's own version; 1 if absent. */
+  readonly simulatorVersion?: number | undefined;
   /** Absent for a full run. The seed of a light run also decides its length. */
   readonly tier?: 'light' | undefined;
 }

@@ -7,6 +7,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type AnyFaultName, allFaultNames, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import type { Found, RunOptions } from '../simulator/run-result.js';
+import { simulatorVersionOf } from '../simulator/simulator-version.js';
 import { type SystemOptions, splitAliases } from '../simulator/system-options.js';
 import {
   type Counterexample,
@@ -28,8 +29,13 @@ export const headOf = (
   const { seed, steps, simulatedMs = null, nodes = null, rate = null, clients = null, requests = null } = run;
   const { workloadVersion = currentWorkload } = run;
   const { aliases, others: declared } = splitAliases(run);
-  // Only the system's `draw` reads the workload version, so it is stored with the system's options.
-  const others = { ...declared, ...(workloadVersion > 1 && { workloadVersion }) };
+  const simulatorVersion = simulatorVersionOf(run);
+  // The system's `draw` reads both versions, so they are stored with the system's options.
+  const others = {
+    ...declared,
+    ...(workloadVersion > 1 && { workloadVersion }),
+    ...(simulatorVersion > 1 && { simulatorVersion }),
+  };
   const hasOthers = Object.keys(others).length > 0;
   // The digest is computed over what JSON keeps of the values.
   const added = {
@@ -147,6 +153,7 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     // A later release of the system may have a higher version, which the recorded run did not switch to.
     holdVersion: run.protocolVersion ?? baseVersion,
     workloadVersion: Number(run.systemOptions?.workloadVersion ?? 1),
+    simulatorVersion: Number(run.systemOptions?.simulatorVersion ?? 1),
     ...splitAliases({ ...run, systemOptions: undefined }).aliases,
     // Whatever was parsed from a file is a JSON value.
     ...(run.systemOptions !== undefined && { systemOptions: run.systemOptions as SystemOptions }),

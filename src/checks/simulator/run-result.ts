@@ -41,6 +41,8 @@ export interface RunOptions extends FaultSelection, Patience, WithSystemOptions 
   readonly holdVersion?: number | undefined;
   /** Set for a stored run: the simulation's `workloadVersion` when it was saved. By default, the current one. */
   readonly workloadVersion?: number | undefined;
+  /** The simulator's own version for a stored run. By default the current one, or 1 if `workloadVersion` is set. */
+  readonly simulatorVersion?: number | undefined;
   /** Total client requests per simulated second. By default, the system chooses. */
   readonly rate?: number | undefined;
   /**

@@ -146,6 +146,8 @@ export interface DrawOptions extends WithSystemOptions {
   readonly holdVersion?: number | undefined;
   /** Set for a stored run: the simulation's `workloadVersion` when it was saved. By default, the current one. */
   readonly workloadVersion?: number | undefined;
+  /** The simulator's own version for a stored run. By default the current one, or 1 if `workloadVersion` is set. */
+  readonly simulatorVersion?: number | undefined;
   /** By default `full`. A light run has few steps, so a small workload suits it. */
   readonly tier?: 'light' | 'full' | undefined;
   /** The seed of a light run. */

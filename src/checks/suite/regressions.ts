@@ -36,11 +36,13 @@ const saved = t.intersection([
   t.partial({ protocolVersion: t.number }),
   // Added in version 3, and also written only if it is above 1.
   t.partial({ workloadVersion: t.number }),
+  // Added in version 4. Without them, it is a full run of simulator version 1.
+  t.partial({ simulatorVersion: t.number, tier: t.literal('light') }),
 ]);
 
 const fileForm = t.type({
   format: t.literal('ironkeel-regressions'),
-  version: t.union([t.literal(1), t.literal(2), t.literal(3)]),
+  version: t.union([t.literal(1), t.literal(2), t.literal(3), t.literal(4)]),
   runs: t.array(saved),
 });
 
@@ -58,7 +60,7 @@ const readFile = (path: string): File => {
   }
   const file = fileForm.decode(parsed);
   if (E.isRight(file)) return file.right;
-  throw new Error(`${path} is not a version 1, 2 or 3 regressions file: each run needs seed, steps, faults and nodes`);
+  throw new Error(`${path} is not a version 1 to 4 regressions file: each run needs seed, steps, faults and nodes`);
 };
 
 /**
@@ -95,6 +97,12 @@ export const saveRegression = (
   };
   if (file.runs.some((known) => JSON.stringify(known) === JSON.stringify(entry))) return;
   const needsVersion3 = workloadVersion > 1 || run.faults.includes('reboot');
-  const version = Math.max(file.version, protocolVersion > baseVersion ? 2 : 1, needsVersion3 ? 3 : 1);
+  const needsVersion4 = run.simulatorVersion !== undefined || run.tier !== undefined;
+  const version = Math.max(
+    file.version,
+    protocolVersion > baseVersion ? 2 : 1,
+    needsVersion3 ? 3 : 1,
+    needsVersion4 ? 4 : 1,
+  );
   writeFileSync(path, `${JSON.stringify({ ...file, version, runs: [...file.runs, entry] }, undefined, 2)}\n`);
 };

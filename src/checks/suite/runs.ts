@@ -6,6 +6,7 @@ import type { CheckKind } from '../../spec/check.js';
 import { thrownAt } from '../../text/thrown-at.js';
 import { type AnyFaultName, faultNames, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
+import { simulatorVersionOf } from '../simulator/simulator-version.js';
 import { type Regression, type Regressions, saveRegression } from './regressions.js';
 import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';
 
@@ -121,12 +122,14 @@ export class Runs {
   }
 
   #failure(options: RunOptions, found: Found): SuiteFailure {
-    const { seed, steps, nodes = null } = options;
+    const { seed, steps, tier, nodes = null } = options;
     const faults = selectedFaults(options);
     if (this.#saved !== undefined) {
       const protocolVersion = options.holdVersion ?? this.#saved.protocolVersion;
       const { workloadVersion = this.#saved.workloadVersion } = options;
-      saveRegression({ ...this.#saved, protocolVersion, workloadVersion }, { seed, steps, faults, nodes });
+      const simulatorVersion = simulatorVersionOf(options);
+      const added = { ...(simulatorVersion > 1 && { simulatorVersion }), ...(tier === 'light' && { tier }) };
+      saveRegression({ ...this.#saved, protocolVersion, workloadVersion }, { seed, steps, faults, nodes, ...added });
     }
     return this.failure(options, found);
   }

@@ -64,6 +64,7 @@ export const sharedOptionsOf = (options: RunOptions): RunOptions => {
     holdVersion,
     workloadVersion,
     ...ofCluster,
+    ...(options.simulatorVersion !== undefined && { simulatorVersion: options.simulatorVersion }),
     ...(options.tier === 'light' && { tier: options.tier }),
     ...(reboots === true && { reboots }),
     ...(drawChecks === true && { drawChecks }),

@@ -1,0 +1,20 @@
+/**
+ * The version of everything that Ironkeel itself draws from a seed. A system's `workloadVersion` belongs to its author
+ * and may have any value, so a change that affects all systems needs a number of its own.
+ */
+
+/** The versions under which a run was saved. A new run sets neither. */
+export interface SavedVersions {
+  readonly workloadVersion?: number | undefined;
+  readonly simulatorVersion?: number | undefined;
+}
+
+/** Version 1 is the simulator of the releases up to 0.3.0. Version 2 uses production settings. */
+export const currentSimulatorVersion = 2;
+
+/** Releases up to 0.3.0 pinned a run with `workloadVersion` alone. */
+export const simulatorVersionOf = ({ simulatorVersion, workloadVersion }: SavedVersions): number =>
+  simulatorVersion ?? (workloadVersion === undefined ? currentSimulatorVersion : 1);
+
+/** Whether the run has the settings and workloads of version 2. If not, it must draw exactly what 0.3.0 drew. */
+export const hasProductionSettings = (run: SavedVersions): boolean => simulatorVersionOf(run) >= 2;
