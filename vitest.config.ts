@@ -50,7 +50,7 @@ const unit: TestProjectInlineConfiguration = {
   test: {
     ...optionsOf('unit', 120_000, 'none'),
     include: ['test/**/*.test.ts'],
-    exclude: ['test/**/*.{system,integration,package,campaign}.test.ts'],
+    exclude: ['test/**/*.{smoke,system,integration,package,campaign}.test.ts'],
   },
 };
 
@@ -71,6 +71,7 @@ export default defineConfig(({ mode }) => {
       sequence: { sequencer: LongestFirst },
       projects: [
         unit,
+        onBuild(optionsOf('smoke', 300_000, 'none')),
         onBuild(optionsOf('system', 300_000, 'none')),
         onBuild({ ...optionsOf('integration', 600_000, 'sockets and processes'), env }),
         onBuild({ ...optionsOf('package', 600_000, 'sockets and processes'), env }),

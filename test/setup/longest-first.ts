@@ -16,7 +16,7 @@ const longest = [
   'plants/share.integration',
   'package/consumers.package',
   'package/new.package',
-  'contract/refinement.system',
+  'contract/refinement.smoke',
   'contract/refinement-examples.system',
   'wormtx/wormtx.system',
 ];

@@ -21,7 +21,7 @@ const { prototype } = childProcess.ChildProcess;
 const spawn = Reflect.get(prototype, 'spawn');
 forbid(prototype, 'spawn', 'start a process');
 const refuse = Reflect.get(prototype, 'spawn');
-// The prover's solver only computes, and `npm test` must prove the systems' modules.
+// The prover's solver only computes, and system tests prove the systems' modules.
 Reflect.set(prototype, 'spawn', function (this: object, options: { readonly args: readonly string[] }) {
   return (options.args.some((arg) => /solver[\\/](z3|watchdog)-main\.js$/.test(arg)) ? spawn : refuse).call(
     this,

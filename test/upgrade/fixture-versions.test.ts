@@ -53,7 +53,7 @@ const formatsInFixtures = (): ReadonlySet<string> => {
   return new Set(paths.filter((path) => statSync(path).isFile()).flatMap(formatsOf));
 };
 
-/** The formats whose descriptions `formats.test.ts` keeps up to date, with the version on their first line. */
+/** The formats whose descriptions `formats.system.test.ts` keeps up to date, with the version on their first line. */
 const describedFormats = (): readonly string[] => {
   const directory = new URL('./formats/', import.meta.url);
   return readdirSync(directory).map((file) => {
