@@ -9,7 +9,8 @@ import { BytesMap } from '../protocol/maps/bytes-map.js';
 import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../protocol/maps/persistent-map.js';
-import { isPlainObject } from '../protocol/values/kind.js';
+import { SharedOrderedMap } from '../protocol/maps/shared-ordered-map.js';
+import { isPlainObject, type PlainObject } from '../protocol/values/kind.js';
 import { toPlain } from '../protocol/values/plain.js';
 import { E } from '../spec/prelude.js';
 import { type Allocate, type Entry, LineBuffer, readEntry, readValue } from './entry-line.js';
@@ -209,13 +210,18 @@ const collect = (maps: Collected, [number, key, value, isText]: Entry): void => 
   else maps[number] = [...map, [key, value]];
 };
 
-const built = (shape: Shape, maps: Collected): unknown => {
-  if ('fields' in shape)
-    return Object.fromEntries(Object.entries(shape.fields).map(([name, part]) => [name, built(part, maps)]));
+const built = (shape: Shape, maps: Collected, model: unknown): unknown => {
+  if ('fields' in shape) {
+    const models = model as PlainObject | null | undefined;
+    const fields = Object.entries(shape.fields).map(([name, part]) => [name, built(part, maps, models?.[name])]);
+    return Object.fromEntries(fields);
+  }
   if ('map' in shape) {
     const pairs = maps[shape.map] ?? [];
     if (pairs instanceof BytesMap) return pairs;
-    return shape.ordered ? OrderedMap.of(pairs as [string, unknown][]) : PersistentMap.of(pairs);
+    if (!shape.ordered) return PersistentMap.of(pairs);
+    const map = OrderedMap.of(pairs as [string, unknown][]);
+    return model instanceof SharedOrderedMap ? new SharedOrderedMap(map) : map;
   }
   return readValue(shape.plain);
 };
@@ -225,8 +231,8 @@ export const damagedSnapshot = 'it is damaged or truncated';
 
 /**
  * Reads a file that `writeSnapshot` wrote. `allocate` provides the memory of short byte strings in maps. `model` is a
- * state of the same system, and shows which maps are `BytesMap`s. A `Left` is the error text that follows the file's
- * path.
+ * state of the same system, and shows which maps host and judge can share. A `Left` is the error text that follows the
+ * file's path.
  */
 export const readSnapshot = (
   disk: Disk,
@@ -251,7 +257,7 @@ export const readSnapshot = (
     });
     const found = digest.digest('hex');
     if (first === undefined || last !== `${found}\n`) return E.left(damagedSnapshot);
-    return E.right({ head: first.head, state: built(first.shape, maps), digest: found });
+    return E.right({ head: first.head, state: built(first.shape, maps, model), digest: found });
   } catch (error) {
     // Any error other than an I/O error comes from parsing the file's contents.
     return E.left(isSystemError(error) ? `it cannot be read (${error.code})` : damagedSnapshot);

@@ -5,7 +5,11 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
 import { loadCluster, nodeIn } from '../../src/cli/cluster-config.js';
+import { putRequest, putResponse } from '../../src/etcd/api/messages.js';
+import { commandOf, commandReply } from '../../src/etcd/store/commands.js';
+import type { EtcdState } from '../../src/etcd/store/state.js';
 import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
+import { SharedOrderedMap } from '../../src/protocol/maps/shared-ordered-map.js';
 import { KvClient, RsmClient } from '../../src/replication/client/client.js';
 import { Executor } from '../../src/replication/host/executor.js';
 import type { KvState } from '../../src/replication/shared/applications/kv.js';
@@ -28,9 +32,16 @@ const must = <A>(result: E.Either<unknown, A>): A => (E.isRight(result) ? result
 const bytesOf = (length: number, byte: number): Uint8Array => new Uint8Array(length).fill(byte);
 
 /** Runs a durable node as `serve` does, and returns the codes of its refused steps. */
-const withNode = async (engine: string, use: (client: KvClient) => Promise<unknown>): Promise<readonly string[]> => {
+const withNode = async (
+  engine: string,
+  use: (client: KvClient, raw: RsmClient) => Promise<unknown>,
+  application = 'kv',
+): Promise<readonly string[]> => {
   const file = join(directory, 'cluster.yaml');
-  writeFileSync(file, `cluster: c\nsystem: ${engine}\napplication: kv\nnodes: [{ id: a, address: '127.0.0.1:7001' }]`);
+  writeFileSync(
+    file,
+    `cluster: c\nsystem: ${engine}\napplication: ${application}\nnodes: [{ id: a, address: '127.0.0.1:7001' }]`,
+  );
   const { config, system } = await loadCluster(file);
   const me = nodeIn(config, file, 'a').address;
   const network: SimulatedNetwork = new SimulatedNetwork((datagram) => setImmediate(() => network.deliver(datagram)));
@@ -54,7 +65,7 @@ const withNode = async (engine: string, use: (client: KvClient) => Promise<unkno
   const node = must(await system.serve(config, options, 'host'));
   const client = must(await RsmClient.open({ ...clientSocketFor(config), replicas: [me], dgram }));
   try {
-    await use(new KvClient(client));
+    await use(new KvClient(client), client);
     must(node.halt());
   } finally {
     await client.close();
@@ -105,3 +116,60 @@ it.each(Object.entries(faults).flatMap(([name, fault]) => [8, 2000].map((length)
     expect(refused).toEqual(['STATE_MISMATCH']);
   },
 );
+
+/** Puts a one-byte value, and returns the previous one. */
+type Swap = (key: string, byte: number) => Promise<number | undefined>;
+
+const swapThrough =
+  (client: RsmClient): Swap =>
+  async (key, byte) => {
+    const command = commandOf('put', putRequest.encode({ key, value: bytesOf(1, byte), prevKv: true }));
+    const { body } = commandReply.decode(must(await client.request(command, patient)));
+    return putResponse.decode(body).prevKv?.value[0];
+  };
+
+const withEtcd = (engine: string, use: (swap: Swap) => Promise<void>): Promise<readonly string[]> =>
+  withNode(engine, (_, client) => use(swapThrough(client)), 'etcd');
+
+it.each(['ironrsm', 'raft'])('%s keeps one etcd store for host and judge, also after a restart', async (engine) => {
+  const adopt = vi.spyOn(SharedOrderedMap.prototype, 'adoptIfEqual');
+  for (const start of [1, 2, 3]) {
+    const refused = await withEtcd(engine, async (swap) => {
+      await swap('k', 1);
+      adopt.mockClear();
+      expect(await swap('k', 2)).toBe(1);
+      const shared = adopt.mock.calls
+        .map(([ofJudge]) => ofJudge)
+        .filter((ofJudge, i) => ofJudge !== adopt.mock.contexts[i] && ofJudge.isSharedWith(adopt.mock.contexts[i]));
+      expect(shared.map(({ size }) => size)).toEqual([1, 2 * start - 1, 2 * start]);
+    });
+    expect(refused).toEqual([]);
+  }
+});
+
+const corrupted = (into: EtcdState, key: string, { live }: EtcdState): Partial<EtcdState> => ({
+  live: into.live.set(key, { ...(live.get(key) ?? fail(key)), value: bytesOf(1, 9) }),
+});
+
+it.each<[string, (before: EtcdState, after: EtcdState) => Partial<EtcdState>]>([
+  ['a wrong value', (before, after) => corrupted(before, 'k', after)],
+  ['a lost write', ({ live }) => ({ live })],
+  ['a lost earlier version', ({ past }) => ({ past })],
+  ['a lost event', ({ changes }) => ({ changes })],
+  ['an extra write', (_, after) => corrupted(after, 'other', after)],
+  ['an extra delete', (_, { live }) => ({ live: live.delete('other') })],
+])('refuses a step with %s in the etcd store, and goes on with the right values', async (_, fault) => {
+  const refused = await withEtcd('ironrsm', async (swap) => {
+    for (const key of ['k', 'other']) await swap(key, 1);
+    const { execute } = Executor.prototype;
+    vi.spyOn(Executor.prototype, 'execute').mockImplementation(function (this: Executor, ...given) {
+      const before = this.app as EtcdState;
+      const requests = execute.apply(this, given);
+      const after = this.app as EtcdState;
+      if (before.revision === 3 && after.revision === 4) this.app = { ...after, ...fault(before, after) };
+      return requests;
+    });
+    expect([await swap('k', 2), await swap('k', 3), await swap('other', 3)]).toEqual([1, 2, 1]);
+  });
+  expect(refused).toEqual(['STATE_MISMATCH']);
+});

@@ -88,6 +88,12 @@ const versionAt = (state: EtcdState, key: string, revision: number): KeyValue | 
 
 /** The live versions in a range, by ascending key. */
 export function* liveIn({ live }: EtcdState, range: KeyRange): Generator<KeyValue, void> {
+  // Unlike an iteration, a lookup leaves the map's writes deferred.
+  if (range.rangeEnd === '') {
+    const kv = live.get(range.key);
+    if (kv !== undefined) yield kv;
+    return;
+  }
   const end = endOf(range);
   for (const [key, kv] of live.entriesFrom(range.key)) {
     if (key >= end) return;

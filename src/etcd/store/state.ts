@@ -1,5 +1,6 @@
 /** The replicated state of the etcd application. Checkpoints and snapshots hold it as it is defined here. */
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
+import { SharedOrderedMap } from '../../protocol/maps/shared-ordered-map.js';
 import type { KeyValue } from '../api/messages.js';
 
 /** Raise it with any change to the state, the commands or their results. A node refuses data of another version. */
@@ -70,9 +71,9 @@ export const initialState: EtcdState = {
   usedBytes: 0,
   limitBytes: -1,
   alarm: alarms.none,
-  live: OrderedMap.empty(),
-  past: OrderedMap.empty(),
-  changes: OrderedMap.empty(),
+  live: new SharedOrderedMap(),
+  past: new SharedOrderedMap(),
+  changes: new SharedOrderedMap(),
   leases: OrderedMap.empty(),
   deadlines: OrderedMap.empty(),
   attached: OrderedMap.empty(),

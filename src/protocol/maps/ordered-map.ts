@@ -5,7 +5,7 @@
  */
 import { MapValue } from './map-value.js';
 import { Edit, Leaf, leafFor, type Node, positionIn, sizeOf } from './ordered-map/node.js';
-import { insert, remove, update } from './ordered-map/update.js';
+import { insert, ofAscending, remove, update } from './ordered-map/update.js';
 import { diffTrees, equalTrees, keyAtRank, leavesFrom, rankOf } from './ordered-map/walk.js';
 
 /** The mutable view that `withMutations` provides. Any use after that call throws. */
@@ -18,22 +18,46 @@ export interface OrderedDraft<V> {
 
 /** An immutable ordered map; values are never `undefined`. Iteration is ascending; an iterator holds its snapshot. */
 export class OrderedMap<V> extends MapValue<string, V> {
-  private readonly root: Node<V>;
+  private tree: Node<V> = emptyRoot;
 
-  private constructor(root: Node<V>) {
+  protected constructor() {
     super();
-    this.root = root;
+  }
+
+  private static withRoot<V>(root: Node<V>): OrderedMap<V> {
+    const map = new OrderedMap<V>();
+    map.tree = root;
+    return map;
+  }
+
+  /** The map whose tree holds the entries. An internal subclass that defers its writes applies them here. */
+  protected settled(): OrderedMap<V> {
+    return this;
+  }
+
+  private get root(): Node<V> {
+    return this.settled().tree;
   }
 
   /** The map without entries. */
   static empty<V>(): OrderedMap<V> {
-    return new OrderedMap<V>(emptyRoot);
+    return new OrderedMap<V>();
   }
 
   /** The map of `entries`; of two entries with one key the last wins. */
   static of<V>(entries: Iterable<readonly [string, V]>): OrderedMap<V> {
-    return OrderedMap.empty<V>().withMutations((draft) => {
-      for (const [key, value] of entries) draft.set(key, value);
+    // Checkpoints and copies provide ascending keys, from which the tree is built without searches.
+    const keys: string[] = [];
+    const values: V[] = [];
+    const others: (readonly [string, V])[] = [];
+    for (const [key, value] of entries) {
+      if (value !== undefined && key > (keys.at(-1) ?? '')) {
+        keys.push(key);
+        values.push(value);
+      } else others.push([key, value]);
+    }
+    return OrderedMap.withRoot(ofAscending(keys, values)).withMutations((draft) => {
+      for (const [key, value] of others) draft.set(key, value);
     });
   }
 
@@ -83,7 +107,7 @@ export class OrderedMap<V> extends MapValue<string, V> {
   }
 
   private over(root: Node<V>): OrderedMap<V> {
-    return root === this.root ? this : new OrderedMap(root);
+    return root === this.root ? this : OrderedMap.withRoot(root);
   }
 
   /** Like `MapValue.diff`, but skips the subtrees that both maps share. */

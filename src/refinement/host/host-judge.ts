@@ -53,7 +53,7 @@ export class HostJudge<T extends HostTypes> {
   /** The states before the latest steps. They share structure, so each costs only the size of its changes. */
   readonly #earlier = new StepWindow<T['state']>(traceStepsMax, traceBytesMax);
 
-  /** With `sharesValues`, host and judge keep one copy of the key-value application's values (docs/reduction.md). */
+  /** With `sharesValues`, host and judge keep one copy of the built-in stores' values (docs/reduction.md). */
   constructor(
     refinement: HostRefinement<T>,
     constants: T['constants'],

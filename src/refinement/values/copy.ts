@@ -4,13 +4,20 @@ import { BytePool } from '../../network/codec/byte-pool.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../../protocol/maps/persistent-map.js';
-import { kindIfAny } from '../../protocol/values/kind.js';
+import { SharedOrderedMap } from '../../protocol/maps/shared-ordered-map.js';
+import { kindIfAny, type PlainObject } from '../../protocol/values/kind.js';
 
 const pool = new BytePool();
 
 function* copiedEntries<K>(map: Iterable<readonly [K, unknown]>): Generator<readonly [K, unknown]> {
   for (const [key, value] of map) yield [key, copied(value)];
 }
+
+const copiedFields = (value: PlainObject): PlainObject => {
+  const copy: Record<string, unknown> = { ...value };
+  for (const name in copy) if (typeof copy[name] === 'object') copy[name] = copied(copy[name]);
+  return copy;
+};
 
 /**
  * Returns a deep copy of `value`. Parts that are not protocol values are not copied. An array that is referenced twice
@@ -25,9 +32,10 @@ export const copied = (value: unknown): unknown => {
     case 'array':
       return v.value.map((item) => copied(item));
     case 'object':
-      return Object.fromEntries(Object.entries(v.value).map(([name, part]) => [name, copied(part)]));
+      return copiedFields(v.value);
     case 'map':
       if (v.value instanceof BytesMap) return v.value.copy();
+      if (v.value instanceof SharedOrderedMap) return new SharedOrderedMap(OrderedMap.of(copiedEntries(v.value)));
       if (v.value instanceof PersistentMap) return PersistentMap.mapValues(v.value, copied);
       return v.value instanceof OrderedMap
         ? OrderedMap.of(copiedEntries(v.value as OrderedMap<unknown>))

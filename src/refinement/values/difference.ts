@@ -1,8 +1,8 @@
 /** Locates differences between protocol values for error messages, and checks that both sides made the same change. */
-import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { isPlainObject, kindOf, type PlainObject } from '../../protocol/values/kind.js';
 import { equalValues } from './equality.js';
+import { areShared } from './share.js';
 
 /** A difference between two values: its key path, and each side's value there (`undefined` if absent). */
 export interface Difference {
@@ -119,7 +119,7 @@ const equalReplacements = (aBefore: unknown, a: unknown, bBefore: unknown, b: un
 
 const equalChangesOfMaps = (aBefore: Table, a: Table, bBefore: Table, b: Table): boolean => {
   if (a.size !== b.size) return false;
-  if (a instanceof BytesMap && a.isSharedWith(b)) return true;
+  if (areShared(a, b)) return true;
   const isEqualAt = (key: string | number): boolean => {
     const value = a.get(key);
     if (!hasParts(value)) return equalValues(value, b.get(key));

@@ -3,6 +3,7 @@ import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { isPlainObject, kindOf, type PlainObject } from '../../protocol/values/kind.js';
 import { type Difference, firstDifference } from './difference.js';
+import { areShared } from './share.js';
 
 /** The keys that lead to a part of a value. */
 export type Place = readonly (string | number)[];
@@ -57,11 +58,11 @@ const roomBeside = (value: unknown, room: number): number => {
 export const isSmall = (value: unknown): boolean => roomBeside(value, smallPartsMax) >= 0;
 
 /**
- * Yields the path of each part of `value`, and recurses into parts that are not small. Skips a `BytesMap` that `other`
+ * Yields the path of each part of `value`, and recurses into parts that are not small. Skips a map that `other`
  * shares. Keeps both values alive until the iteration ends.
  */
 export function* placesIn(value: unknown, place: Place = [], other?: unknown): Generator<Place> {
-  if (value instanceof BytesMap && value.isSharedWith(other)) return;
+  if (areShared(value, other)) return;
   for (const [key, part] of entriesOf(value)) {
     const inner = [...place, key];
     yield inner;

@@ -219,3 +219,18 @@ export const insert = <V>(root: Node<V>, key: string, value: V, edit: Maybe): No
 
 /** The tree without `key`; the same node if it is not there. */
 export const remove = <V>(root: Node<V>, key: string, edit: Maybe): Node<V> => update(root, key, () => undefined, edit);
+
+/** Builds the tree of strictly ascending `keys`. It takes ownership of both arrays. */
+export const ofAscending = <V>(keys: string[], values: V[]): Node<V> => {
+  const top: Node<V>[] = [new Leaf(undefined, keys, values)];
+  const unsplit = [top];
+  for (let nodes = unsplit.pop(); nodes !== undefined; nodes = unsplit.pop()) {
+    for (const [i, leaf] of (nodes as Leaf<V>[]).entries()) {
+      if (leaf.keys.length <= leafKeysMax) continue;
+      const branch = cut(leaf, undefined);
+      nodes[i] = branch;
+      unsplit.push(branch.children);
+    }
+  }
+  return top[0] as Node<V>;
+};

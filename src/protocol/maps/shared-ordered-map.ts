@@ -1,0 +1,119 @@
+/**
+ * An ordered map of which a deployed host and its judge keep one copy (docs/reduction.md, "What host and judge share").
+ * Both then hold the same values, and the judge cannot see one change in place. Use it only in built-in applications.
+ */
+import { beforeDeepComparison } from './map-value.js';
+import { type OrderedDraft, OrderedMap } from './ordered-map.js';
+import { hashOf } from './persistent-map/hash.js';
+
+/** Bounds the list of writes that a lookup scans. */
+const deferredMax = 512;
+
+/** A write that is not in the tree yet, linked to the earlier ones. */
+class Write<V> {
+  readonly key: string;
+  readonly value: V;
+  readonly earlier: Write<V> | undefined;
+  readonly count: number;
+  /** Computed by the first lookup. Keys often have long common prefixes, which make them slow to compare. */
+  hash: number | undefined;
+
+  constructor(key: string, value: V, earlier: Write<V> | undefined) {
+    this.key = key;
+    this.value = value;
+    this.earlier = earlier;
+    this.count = (earlier?.count ?? 0) + 1;
+  }
+}
+
+/**
+ * An `OrderedMap` that defers each `set` until an operation other than `get` or `has` needs the tree. The judge
+ * compares the host's deferred writes with its own, so only one of them has to update a tree.
+ */
+export class SharedOrderedMap<V> extends OrderedMap<V> {
+  /** Replaces the inherited tree, which stays empty. */
+  private base: OrderedMap<V>;
+  private deferred: Write<V> | undefined;
+
+  static {
+    beforeDeepComparison(SharedOrderedMap.prototype, (map) => map.settled());
+  }
+
+  /** `base` must be a plain `OrderedMap`. */
+  constructor(base: OrderedMap<V> = OrderedMap.empty(), deferred?: Write<V>) {
+    super();
+    this.base = base;
+    this.deferred = deferred;
+  }
+
+  /**
+   * Whether `other` has equal entries. If so, this map drops its own memory and uses that of `other`. The cost follows
+   * the writes since the two last shared their memory.
+   */
+  adoptIfEqual(other: SharedOrderedMap<V>, equal: (a: V, b: V) => boolean): boolean {
+    if (this.isSharedWith(other)) return true;
+    if (!this.hasSameWrites(other, equal) && !this.equals(other, equal)) return false;
+    this.base = other.settled();
+    this.deferred = undefined;
+    return true;
+  }
+
+  /** Whether both use the same memory, and are therefore equal. */
+  isSharedWith(other: unknown): boolean {
+    return other instanceof SharedOrderedMap && other.base === this.base && other.deferred === this.deferred;
+  }
+
+  override get(key: string): V | undefined {
+    const hash = this.deferred && hashOf(key);
+    for (let write = this.deferred; write !== undefined; write = write.earlier) {
+      write.hash ??= hashOf(write.key);
+      if (write.hash === hash && write.key === key) return write.value;
+    }
+    return this.base.get(key);
+  }
+
+  /** Returns a new map even if nothing changes. */
+  override set(key: string, value: V): SharedOrderedMap<V> {
+    if (value === undefined) throw new TypeError(`the value at ${key} is undefined`);
+    if (this.deferred?.count === deferredMax) this.settled();
+    return new SharedOrderedMap(this.base, new Write(key, value, this.deferred));
+  }
+
+  override delete(key: string): SharedOrderedMap<V> {
+    return this.withBase(this.settled().delete(key));
+  }
+
+  override update(key: string, change: (value: V | undefined) => V | undefined): SharedOrderedMap<V> {
+    return this.withBase(this.settled().update(key, change));
+  }
+
+  override withMutations(change: (draft: OrderedDraft<V>) => void): SharedOrderedMap<V> {
+    return this.withBase(this.settled().withMutations(change));
+  }
+
+  protected override settled(): OrderedMap<V> {
+    if (this.deferred === undefined) return this.base;
+    const writes: Write<V>[] = [];
+    for (let write: Write<V> | undefined = this.deferred; write; write = write.earlier) writes.push(write);
+    this.base = this.base.withMutations((draft) => {
+      for (const { key, value } of writes.reverse()) draft.set(key, value);
+    });
+    this.deferred = undefined;
+    return this.base;
+  }
+
+  private withBase(base: OrderedMap<V>): SharedOrderedMap<V> {
+    return base === this.base ? this : new SharedOrderedMap(base);
+  }
+
+  private hasSameWrites(other: SharedOrderedMap<V>, equal: (a: V, b: V) => boolean): boolean {
+    if (this.base !== other.base) return false;
+    let own = this.deferred;
+    let theirs = other.deferred;
+    while (own && theirs && own.key === theirs.key && (own.value === theirs.value || equal(own.value, theirs.value))) {
+      own = own.earlier;
+      theirs = theirs.earlier;
+    }
+    return own === theirs;
+  }
+}
