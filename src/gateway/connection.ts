@@ -181,6 +181,13 @@ export class RespConnection {
     return input + waiting + this.#store.heldBytes + unsent;
   }
 
+  /** Whether the client has sent a command before the previous one was answered, or has a transaction open. */
+  get hasBacklog(): boolean {
+    if (this.#slots.length > 1 || this.#state.transaction.heldBytes > 0) return true;
+    const { readableLength, writableNeedDrain } = this.#parts.socket;
+    return (this.#slots.length === 1 || writableNeedDrain) && (readableLength > 0 || this.#parser.unread);
+  }
+
   /** Answers the commands that have already arrived, and then closes the connection. */
   drain(): void {
     this.#draining = true;

@@ -76,6 +76,21 @@ it('a stalled connection is closed before a larger one that makes progress', asy
   expect(closed).toEqual([22]);
 });
 
+it.for([
+  { pipelines: [20, 21, 22], single: [40], first: 22 },
+  { pipelines: [5], single: [30, 31, 40], first: 40 },
+])(
+  'of pipelines with $pipelines bytes and single requests with $single, the one with $first is closed',
+  async (row) => {
+    const memory = new ClientMemory(100);
+    const closed: number[] = [];
+    for (const bytes of row.pipelines) memory.tell({ evict: () => closed.push(bytes), hasBacklog: true }, bytes);
+    for (const bytes of row.single) memory.tell({ evict: () => closed.push(bytes) }, bytes);
+    await turn();
+    expect(closed).toEqual([row.first]);
+  },
+);
+
 it("IronKV's small values keep only a bounded number of slabs alive", () => {
   limitSlabs(MiB);
   onTestFinished(() => limitSlabs(Infinity));

@@ -7,11 +7,26 @@ export interface Holder {
   evict(): void;
   /** Since when, by `performance.now()`, it has waited for its client to read or send; `undefined` if it does not. */
   readonly stalledSinceMs?: number | undefined;
+  /** Whether it holds more than one request, as in a pipeline or a transaction. */
+  readonly hasBacklog?: boolean;
+}
+
+interface Candidate {
+  readonly holder: Holder;
+  readonly bytes: number;
+  readonly score: number;
 }
 
 /** Without this weight, many stalled clients with small replies would get a prompt reader of a large one closed. */
 const weightOf = ({ stalledSinceMs }: Holder, nowMs: number): number =>
   1 + Math.min(63, Math.floor((nowMs - (stalledSinceMs ?? nowMs)) / 50));
+
+/** A client that keeps its connection waiting for longer than this is not reading or sending promptly. */
+const promptMsMax = 1000;
+
+/** Whether the client could hold less, by reading sooner or by sending less ahead. */
+const couldHoldLess = ({ hasBacklog = false, stalledSinceMs }: Holder, nowMs: number): boolean =>
+  hasBacklog || nowMs - (stalledSinceMs ?? nowMs) > promptMsMax;
 
 /**
  * A client waits at a gate for memory that the node will free by itself. Memory that only the client can free is
@@ -65,16 +80,28 @@ export class ClientMemory {
     this.#evicting = false;
     const nowMs = performance.now();
     while (this.#sum > this.bytesMax) {
-      let worst: { holder: Holder; bytes: number; score: number } | undefined;
-      for (const [holder, bytes] of this.#held) {
-        // A connection with half of the memory has caused the pressure, however fast it took it.
-        const score = 2 * bytes > this.#sum ? Infinity : bytes * weightOf(holder, nowMs);
-        if (score > (worst?.score ?? 0)) worst = { holder, bytes, score };
-      }
+      const worst = this.#worst(nowMs);
       if (worst === undefined) return;
       worst.holder.evict();
       this.tell(worst.holder, 0);
       this.#onEvicted?.(worst.bytes);
     }
   };
+
+  /** The connection to close. A prompt client with one request is spared while other kinds hold a quarter or more. */
+  #worst(nowMs: number): Candidate | undefined {
+    let ofAll: Candidate | undefined;
+    let ofAvoidable: Candidate | undefined;
+    let avoidableBytes = 0;
+    for (const [holder, bytes] of this.#held) {
+      const score = bytes * weightOf(holder, nowMs);
+      // A connection with half of the memory has caused the pressure, however fast it took it.
+      if (2 * bytes > this.#sum) return { holder, bytes, score };
+      if (score > (ofAll?.score ?? 0)) ofAll = { holder, bytes, score };
+      if (!couldHoldLess(holder, nowMs)) continue;
+      avoidableBytes += bytes;
+      if (score > (ofAvoidable?.score ?? 0)) ofAvoidable = { holder, bytes, score };
+    }
+    return 4 * avoidableBytes >= this.#sum ? ofAvoidable : ofAll;
+  }
 }
