@@ -188,6 +188,7 @@ export {
   simulationOf,
 } from './simulator/campaign/campaign.js';
 export type { Conduct, PassedStep } from './simulator/conduct.js';
+export type { DecisionRule, Decisions, TemporaryMode } from './simulator/decisions.js';
 export type { Detours, Fork, Leg } from './simulator/detours.js';
 export { type DrivenClient, DrivenClients } from './simulator/driven-clients.js';
 export type { CheckExceptions } from './simulator/exceptions.js';

@@ -94,6 +94,7 @@ export type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, 'd
       | 'withoutRight'
       | 'scheduledClients'
       | 'conduct'
+      | 'decisions'
       | 'detours'
       | 'exceptions'
       | 'workloadVersion'

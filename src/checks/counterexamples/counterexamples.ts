@@ -1,7 +1,9 @@
 /** Creates, shrinks, replays and displays a system's counterexamples. */
+
 import { moduleStepRefused } from '../../refinement/cluster/proved-module.js';
 import { clusterIn } from '../../refinement/definition.js';
 import { E } from '../../spec/prelude.js';
+import { decisionCodes } from '../simulator/decisions.js';
 import type { RunOptions } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
@@ -163,8 +165,9 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     return E.right({ ...shownIn(this.#system, cluster, steps), window: undefined, found });
   }
 
-  /** The system, with its proved modules if the violation is theirs. */
+  /** The system, with its proved modules or its decision rules if the violation is theirs. */
   async #systemFor(code: string): Promise<ScheduledSystem<T>> {
+    if (decisionCodes.includes(code)) return { ...this.#system, checksDecisions: true };
     const loadedProofs = code === moduleStepRefused ? await this.#system.proofs?.() : undefined;
     return loadedProofs === undefined ? this.#system : { ...this.#system, loadedProofs };
   }

@@ -12,6 +12,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { blamed, tookWithoutRight } from '../simulator/blame.js';
+import { DecisionJudge } from '../simulator/decisions.js';
 import { endless } from '../simulator/endless.js';
 import { stranger } from '../simulator/environment.js';
 import type { ScheduledClients, SimulatedSystem } from '../simulator/simulated-system.js';
@@ -98,6 +99,8 @@ export interface ExecutionOptions<T extends SystemTypes> {
 /** A schedule runs synchronously, so it is checked only against proved modules that are loaded already. */
 export type ScheduledSystem<T extends SystemTypes> = SimulatedSystem<T> & {
   readonly loadedProofs?: readonly SystemProof<T>[];
+  /** Off by default, so that a schedule which was saved with another violation still reaches it. */
+  readonly checksDecisions?: boolean;
 };
 
 /** Protocol steps between two judgements of everything from scratch; everything is judged once more at the end. */
@@ -128,6 +131,7 @@ class Run<T extends SystemTypes> {
   readonly #options: ExecutionOptions<T>;
   /** Absent if the cluster-wide checks are off. */
   readonly #judge: ClusterJudge<T> | undefined;
+  readonly #decisions: DecisionJudge<T> | undefined;
   readonly #nodes: Map<EndPoint, ScheduledNode<T>>;
   readonly #nodeOf: (me: EndPoint, state?: T['state'], byProtocol?: boolean) => ScheduledNode<T>;
   readonly #packets: PacketsOfRun<T['message']>;
@@ -162,6 +166,8 @@ class Run<T extends SystemTypes> {
     this.#clients = options.clients === true ? system.scheduledClients?.(constants) : undefined;
     const cluster = new ClusterJudge(system.model(constants), protocol, constants, hosts, codec.encode);
     this.#judge = judged === 'changes of hosts' ? undefined : cluster;
+    const { decisions, checksDecisions } = this.#system;
+    this.#decisions = decisions && checksDecisions ? new DecisionJudge(decisions) : undefined;
     const parts = {
       definition,
       constants,
@@ -272,6 +278,7 @@ class Run<T extends SystemTypes> {
     const state = returning?.from(refinement.protocol.init(this.#constants, me), life);
     const node = this.#nodeOf(me, state);
     if (state !== undefined) this.#judge?.returns(me, state);
+    this.#decisions?.returns(me);
     this.#nodes.set(me, node);
     this.#check(me, node.init());
     return node;
@@ -351,6 +358,8 @@ class Run<T extends SystemTypes> {
     if (this.#judge === undefined) return holds;
     const check = this.#judge.observe(transition);
     if (E.isLeft(check)) return check;
+    const decided = this.#decisions?.observe(transition) ?? holds;
+    if (E.isLeft(decided)) return decided;
     this.#judged++;
     return this.#judged % fullJudgementPeriod === 0 ? this.#judge.full() : check;
   }

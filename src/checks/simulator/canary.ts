@@ -8,6 +8,7 @@ import type { SystemTypes } from '../../refinement/system-types.js';
 import { endPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type Canary, canariesOf } from './canary/canaries.js';
+import { decisionCanariesOf } from './canary/decision-checks.js';
 import { Occasions } from './canary/occasions.js';
 import { optionalCanariesOf, withoutLiveness } from './canary/optional-checks.js';
 import { sureOfTheEnd } from './endless.js';
@@ -53,7 +54,7 @@ const tryTier = async <T extends SystemTypes>(
   tier: Tier,
 ): Promise<CanaryReport> => {
   // These could report a planted bug before the check that it is meant for.
-  const plain: SimulatedSystem<T> = { ...whole, conduct: undefined, detours: undefined };
+  const plain: SimulatedSystem<T> = { ...whole, conduct: undefined, detours: undefined, decisions: undefined };
   const tally = new Tally(tier === 'light' ? 'in light runs, ' : '');
   for (let i = 0; i < seedsMax && !tally.complete; i++) {
     const occasions = new Occasions();
@@ -63,7 +64,8 @@ const tryTier = async <T extends SystemTypes>(
     if (unchanged.found !== undefined)
       return { silent: [], untried: [], violating: { options: run, result: unchanged } };
     const optional = optionalCanariesOf(system, whole.detours, occasions, unchanged);
-    for (const canary of [...canariesOf(system, occasions, unchanged), ...optional]) {
+    const ofDecisions = decisionCanariesOf(system, whole.decisions, occasions);
+    for (const canary of [...canariesOf(system, occasions, unchanged), ...optional, ...ofDecisions]) {
       if (!tally.wants(canary)) continue;
       const { found } = await simulate(canary.changed, { ...run, ...canary.options, ...patience });
       tally.add(canary, found?.code);

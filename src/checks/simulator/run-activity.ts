@@ -32,9 +32,11 @@ export class RunActivity<T extends SystemTypes> {
   readonly #cluster: SimulatedCluster<T>;
   readonly #nodes: ReadonlySet<EndPoint>;
   readonly #lastActions = new Map<EndPoint, { readonly step: T['step']; readonly atMs: number }>();
+  readonly #furtherChecks: RunResult['checked'];
   #replies = 0;
 
-  constructor(system: SimulatedSystem<T>, cluster: SimulatedCluster<T>) {
+  constructor(system: SimulatedSystem<T>, cluster: SimulatedCluster<T>, furtherChecks?: RunResult['checked']) {
+    this.#furtherChecks = furtherChecks;
     this.#system = system;
     this.#cluster = cluster;
     this.#nodes = new Set([...cluster.hosts, ...(cluster.libraries ?? [])]);
@@ -71,6 +73,7 @@ export class RunActivity<T extends SystemTypes> {
         'spec refinement': refinement.service.unspecified !== true,
         linearizability: history !== undefined && history.model !== uncheckedModel.name,
         liveness: this.checksLiveness,
+        ...this.#furtherChecks,
       },
       ...(this.#cluster.clients.length > 0 &&
         this.history?.answer !== 'unknown' && { completed: history?.completed ?? { reply: this.#replies } }),

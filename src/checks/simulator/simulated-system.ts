@@ -16,6 +16,7 @@ import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
 import type { ClockBound } from './clock-bound.js';
 import type { Conduct } from './conduct.js';
+import type { Decisions } from './decisions.js';
 import type { Detours } from './detours.js';
 import type { CheckExceptions } from './exceptions.js';
 import type { FaultName } from './faults/faults.js';
@@ -198,6 +199,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly proofs?: (() => Promise<readonly SystemProof<T>[]>) | undefined;
   /** The host's obligations beyond refinement, such as waking in time. */
   readonly conduct?: Conduct<T> | undefined;
+  /** The rules for a node's decisions, and the bounds on its temporary modes. */
+  readonly decisions?: Decisions<T> | undefined;
   /** Differential tests, which compare host and protocol on packets that no correct peer sends. */
   readonly detours?: Detours<T> | undefined;
   /** The default checks that do not apply to this system, each with its reason. */

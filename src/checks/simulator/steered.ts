@@ -52,6 +52,8 @@ export const steered = <T extends SystemTypes>(
       }),
     model: (constants) => withoutInvariants<T>(system.model(constants), invariants),
     proofs: steering.provedModules === true ? system.proofs : undefined,
+    // Invariants are left out to test a later check, which a decision rule would preempt just as they do.
+    decisions: invariants.length > 0 ? undefined : system.decisions,
     conduct: withoutChecks.includes('conduct') ? undefined : system.conduct,
     detours: withoutChecks.includes('detours') ? undefined : system.detours,
   };

@@ -30,7 +30,7 @@ export interface Steering<P = Record<string, number>, O = SystemOptions> extends
   readonly triggers?: readonly Trigger[];
   /** The size of a simulated datagram; 1400 by default. */
   readonly datagramBytesMax?: number;
-  /** Names of cluster invariants that are not checked. */
+  /** Names of cluster invariants that are not checked. Naming any also turns the system's `decisions` off. */
   readonly withoutInvariants?: readonly string[];
   /**
    * Checks every run against the system's proved modules, and reports a refusal instead of any other violation. Without

@@ -107,7 +107,7 @@ const shell: readonly RsmPlant[] = [
         file: hostFile,
         find: 'this.#unfinished = !this.#scheduler.run();',
         replace: `for (const [i, packet] of io.receiveAll(64).entries()) {
-            io.record(this.#received.at(packets.length + i));
+            io.record(this.#received(packets.length + i));
             this.#process(packet.source, packet.message);
           }
           this.#drain();
