@@ -3,12 +3,12 @@ import { getHeapStatistics } from 'node:v8';
 import { memoryBudget } from '../memory-limit.js';
 
 /**
- * What one node may hold. Without `--max-memory`, this process stands for the node. An old quota above the default was
- * either set with that flag, which the new nodes will have too, or is from a larger machine, and then does not count.
+ * What one node may hold. Without `--max-memory`, this process stands for the node. An old quota above the default may
+ * come from that flag, which the new nodes will have too. It counts up to half of this process's memory.
  */
 export const restoreLimit = (memoryBytesMax: number | undefined, oldQuotaBytes: number): number => {
   const processBytes = Math.min(getHeapStatistics().heap_size_limit, process.constrainedMemory() || Infinity);
-  return memoryBytesMax ?? Math.max(memoryBudget().storeBytes, 2 * oldQuotaBytes <= processBytes ? oldQuotaBytes : 0);
+  return memoryBytesMax ?? Math.max(memoryBudget().storeBytes, Math.min(oldQuotaBytes, Math.floor(processBytes / 2)));
 };
 
 const shown = (bytes: number): string => `${bytes} bytes (${(bytes / 2 ** 20).toFixed(1)} MiB)`;
