@@ -128,7 +128,7 @@ export default service({ name: 'deep', init: 0, requests: {
       expect(outcome).toMatch(/^ok$|overflowed the call stack/);
       [low, high, succeeded] = outcome === 'ok' ? [n, high, succeeded + 1] : [low, n, succeeded];
     }
-    expect(low).toBeGreaterThan(6000);
+    expect(low).toBeGreaterThan(9000);
   }
   expect(
     Object.values(cluster.nodes)

@@ -37,6 +37,29 @@ export const isRecursion = ({ stack = '' }: Error): boolean => {
   return new Set(frames).size < frames.length;
 };
 
+let isUnoptimized = false;
+
+/**
+ * Calls `run` without optimized code, so that its frames have the same size in every process. V8 discards that code,
+ * and makes none, while it counts calls. The process is slower for some seconds afterwards. Returns `undefined` if the
+ * inspector is not available.
+ */
+export const unoptimized = <A>(run: () => A): { readonly result: A } | undefined => {
+  if (!process.features.inspector || 'permission' in process) return undefined;
+  const session = new (process.getBuiltinModule('node:inspector').Session)();
+  session.connect();
+  session.post('Profiler.enable');
+  session.post('Profiler.startPreciseCoverage', { callCount: true });
+  isUnoptimized = true;
+  try {
+    return { result: run() };
+  } finally {
+    isUnoptimized = false;
+    session.post('Profiler.stopPreciseCoverage');
+    session.disconnect();
+  }
+};
+
 const attemptsMax = { quick: 32, patient: 200 } as const;
 const pauseMs = 5;
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
@@ -44,15 +67,19 @@ const sleeper = new Int32Array(new SharedArrayBuffer(4));
 /**
  * Calls `run`, and repeats a recursion that overflows. Compiled code has smaller frames, so a process that has just
  * started would otherwise fail on a request that the others executed. With `isPatient`, it waits up to a second for
- * the compiler's thread.
+ * the compiler's thread, and last tries unoptimized code, whose frames are smaller for some functions.
  */
 export const warmedUp = <A>(run: () => A, isPatient = false): A => {
   for (let attempt = 1; ; attempt++) {
     try {
       return run();
     } catch (error) {
-      const isLast = attempt === attemptsMax[isPatient ? 'patient' : 'quick'];
-      if (isLast || !isStackOverflow(error) || !isRecursion(error)) throw error;
+      if (isUnoptimized || !isStackOverflow(error) || !isRecursion(error)) throw error;
+      if (attempt === attemptsMax[isPatient ? 'patient' : 'quick']) {
+        const last = isPatient ? unoptimized(run) : undefined;
+        if (last === undefined) throw error;
+        return last.result;
+      }
       if (isPatient) Atomics.wait(sleeper, 0, 0, pauseMs);
     }
   }

@@ -1,6 +1,6 @@
 /** The commands by which the leader's node controls a service through the log. */
 
-import { isRecursion, isStackOverflow, withLessStack } from '../../protocol/purity/call-stack.js';
+import { isRecursion, isStackOverflow, unoptimized, withLessStack } from '../../protocol/purity/call-stack.js';
 import { E } from '../../spec/prelude.js';
 import { type Definition, execute, overflowFailure } from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
@@ -55,8 +55,23 @@ const overflowsIn = (
   });
 };
 
-/** The share of the stack that a recursion must leave free. V8 compiles one function to frames of different sizes. */
-const recursionMargin = 1 / 3;
+/** The share of the stack that optimized code must leave free. V8 compiles a function to frames of different sizes. */
+const optimizedMargin = 1 / 3;
+
+/** V8 needs 40 KiB of stack to compile a function at its first call. The caller's margin covers the rest of that. */
+const compilerSlots = 2048;
+
+/** The operations that may overflow in some process. A recursion near the limit passes if it fits unoptimized. */
+const possibleOverflows = (attempt: () => readonly Overflow[], stackSlots: number): readonly Overflow[] => {
+  const tight = withLessStack(Math.floor(stackSlots * optimizedMargin), attempt);
+  if (tight.length === 0) return tight;
+  const certain = attempt();
+  const doubtful = tight.filter(
+    ({ digest, thrown }) => isRecursion(thrown) && certain.every((one) => one.digest !== digest),
+  );
+  if (doubtful.length === 0) return certain;
+  return unoptimized(() => withLessStack(compilerSlots, attempt))?.result ?? [...doubtful, ...certain];
+};
 
 /**
  * Tries `operations` on the remaining `stackSlots` words of stack, and discards their effects. Returns the command that
@@ -70,10 +85,7 @@ export const overflowCommand = (
   stackSlots: number,
 ): ServiceCommand | undefined => {
   const service = activeDefinition(latest, app);
-  const attempt = (): readonly Overflow[] => overflowsIn(service, app.state, operations, nowMs);
-  const tight = withLessStack(Math.floor(stackSlots * recursionMargin), attempt);
-  const recursions = tight.filter(({ thrown }) => isRecursion(thrown));
-  const found = recursions.length === tight.length ? tight : [...recursions, ...attempt()];
+  const found = possibleOverflows(() => overflowsIn(service, app.state, operations, nowMs), stackSlots);
   for (const { tag, thrown } of found) reportFailure(service.name, tag, { reply: overflowFailure(tag), thrown });
   const overflows = new Set(found.map(({ digest }) => digest));
   if ([...overflows].some((digest) => !app.overflows.includes(digest)))
