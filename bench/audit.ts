@@ -1,7 +1,7 @@
 /**
  * How fast an audit is, and how its memory follows the length of the journals: three replicas under load write journals
  * of two lengths, the leader is killed in the middle of each, and the command judges them. Run by
- * `npm run bench:audit -- --requests 50000 --clients 64`.
+ * `npm run bench -- audit --requests 50000 --clients 64`.
  */
 
 import { execFileSync } from 'node:child_process';

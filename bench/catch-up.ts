@@ -2,7 +2,7 @@
  * What it costs to catch up: three replicas under load, of which a follower stands still (SIGSTOP) while so many
  * requests are executed, and then goes on, under the same load. Twice: where the others' logs no longer hold what it
  * missed, so that it gets a state, and where they do. Memory is read from /proc, so this runs on Linux only.
- * `npm run bench:catch-up -- --behind 500000`.
+ * `npm run bench -- catch-up --behind 500000`.
  */
 
 import { readFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * How fast the explorer is: `npm run bench:explorer -- [MODEL:SIZE[:BOUND] ...] [--workers N] [--naive]`; MODEL:SIZE is
+ * How fast the explorer is: `npm run bench -- explorer [MODEL:SIZE[:BOUND] ...] [--workers N] [--naive]`; MODEL:SIZE is
  * `two-phase-commit:7` or `paxos:3`. `--naive` adds the search that anybody writes first, over the same model.
  */
 import { loadavg } from 'node:os';

@@ -1,7 +1,7 @@
 /**
  * Hostile datagrams against a cluster that has keys: random, mutated, replayed, reflected and forged ones, from the
  * address of a client that really spoke to it. Nothing may change, no node may end, and no more bytes may come back
- * than were sent. Run by `npm run campaign:flood -- --datagrams 10000000`; exits with 1 where something was wrong.
+ * than were sent. Run by `npm run bench -- flood --datagrams 10000000`; exits with 1 where something was wrong.
  *
  * Attackers on the same cores take half of them, wherever they send to. With `--apart` (Linux, `taskset`) they have the
  * last core to themselves, as if they were another machine, and the cluster and its clients the others, in peace too.

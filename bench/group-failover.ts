@@ -1,4 +1,4 @@
-/** Kills the leaders of two groups during a move, and reports the longest pause: `npm run bench:group-failover`. */
+/** Kills the leaders of two groups during a move, and reports the longest pause: `npm run bench -- group-failover`. */
 import { parseArgs } from 'node:util';
 import { groupFailover } from './group-failover/scenario.js';
 

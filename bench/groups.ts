@@ -1,6 +1,6 @@
 /**
  * What replication costs IronKV: one group beside IronRSM, and the nodes' CPU time per request as groups are added.
- * The runs of a round alternate, so that a busy machine disturbs all alike. `npm run bench:groups -- --rounds 3`.
+ * The runs of a round alternate, so that a busy machine disturbs all alike. `npm run bench -- groups --rounds 3`.
  */
 import { parseArgs } from 'node:util';
 import { benchedSystem, runBenchmark } from '../src/cli/commands/bench/run-bench.js';

@@ -1,7 +1,7 @@
 /**
  * What keys cost: the load of `bench rsm` on a cluster without them and on one with. Both run all the time, and are
  * loaded in turns of a second: the speed of a shared machine changes more from one run to the next than keys change it.
- * `npm run bench:keys -- --rounds 3 --seconds 20 --clients 64`; each round has new clusters.
+ * `npm run bench -- keys --rounds 3 --seconds 20 --clients 64`; each round has new clusters.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';

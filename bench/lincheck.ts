@@ -1,6 +1,6 @@
 /**
  * The time that checking a history takes: key-value histories of many clients, good and bad, and other objects.
- * `npm run bench:lincheck`, with `-- --seed N` for other histories.
+ * `npm run bench -- lincheck`, with `-- --seed N` for other histories.
  */
 import {
   type Call,

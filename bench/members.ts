@@ -1,7 +1,7 @@
 /**
  * Members that change under load: from three replicas to five and back, one of them killed in the middle of each change
  * and started again; then one that lost its machine is replaced. In the end no answered increment may be lost, and the
- * history must be linearizable; exit code 1 where it is not. `npm run campaign:members -- --rounds 10`. With
+ * history must be linearizable; exit code 1 where it is not. `npm run bench -- members --rounds 10`. With
  * `--system ironkv` hosts join and leave; nobody takes the place of one that is lost, and no address is used twice.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -3,7 +3,7 @@
  * all its keys over to the second. Of the move it tells the time, the bytes that the first host sent against those of
  * the keys and values, what its transport did not send beside an equal message or for want of room, processor time, and
  * peak memory of both (Linux only). Ends with exit code 1 where a key is not where it belongs, or a host did not end
- * well. `npm run bench:move-large -- --values 40 --bytes 16777216`.
+ * well. `npm run bench -- move-large --values 40 --bytes 16777216`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';

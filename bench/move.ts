@@ -3,7 +3,7 @@
  * range over to the second while both answer for keys that stay with them, under the same load before and during the
  * move. The loads run in processes of their own, those on keys that stay apart from those on keys that move; a
  * request's time begins when it is sent. Ends with exit code 1 where anything was answered wrongly.
- * `npm run bench:move -- --keys 1000000`.
+ * `npm run bench -- move --keys 1000000`.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';

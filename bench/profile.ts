@@ -1,5 +1,5 @@
 /**
- * Where the time went, by the parts of Ironkeel: `npm run bench:profile -- FOLDER… --from 12` sums the CPU profiles in
+ * Splits CPU time by the parts of Ironkeel: `npm run bench -- profile FOLDER… --from 12` sums the CPU profiles in
  * each folder, without their first 12 seconds, or whole. `ironkeel bench … --profile FOLDER` writes those of nodes;
  * for that of the clients, run it by `node --cpu-prof --cpu-prof-dir FOLDER bin/ironkeel.js`.
  */

@@ -1,6 +1,6 @@
 /**
  * What a Get costs through the log and without it: two loads in turn on one cluster, so that a busy machine is as busy
- * for both. `npm run bench:reads -- --value-bytes 1000000 --clients 1 --keys 1`.
+ * for both. `npm run bench -- reads --value-bytes 1000000 --clients 1 --keys 1`.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

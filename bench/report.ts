@@ -1,13 +1,13 @@
 /**
- * Measures Ironkeel beside its peers, and writes the tables of docs/performance.md: `npm run bench:report`.
- * It needs Linux, Redis and etcd, and about 10 minutes (docs/guides/benchmark.md).
+ * Measures Ironkeel beside its peers, and writes the tables of docs/performance.md: `npm run bench -- report`.
+ * It needs Linux, Redis and etcd, and about 20 minutes (docs/guides/benchmark.md).
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { assertRedisPrograms, redisPrograms } from '../src/cli/commands/bench/redis-programs.js';
 import { wholeFlag } from '../src/system/tools/outcome.js';
 import { buildEtcdLoad } from './peers/etcd.js';
-import { comparisons, type Report } from './report/comparisons.js';
+import { comparisons, headlineComparisons, type Report } from './report/comparisons.js';
 import { growthTable, measureSize, type Size } from './report/growth.js';
 import { comparisonTable, type Pair, type Row, rounded, withPart } from './report/table.js';
 
@@ -22,6 +22,8 @@ const { values: flags } = parseArgs({
     scale: { type: 'string', default: '1' },
     /** Names from `comparisons`, or `growth`, separated by commas. */
     only: { type: 'string' },
+    /** Measures only the rates that the README quotes. */
+    headline: { type: 'boolean', default: false },
   },
 });
 
@@ -29,11 +31,11 @@ const roundCount = wholeFlag('--rounds', 1)(flags.rounds);
 const scale = Number(flags.scale);
 if (!(scale > 0 && scale <= 10)) throw new Error(`--scale takes a number above 0 and up to 10, not "${flags.scale}"`);
 const names = [...Object.keys(comparisons), 'growth'];
-const chosen = flags.only?.split(',') ?? names;
+const chosen = flags.only?.split(',') ?? (flags.headline ? headlineComparisons : names);
 const unknown = chosen.find((name) => !names.includes(name));
 if (unknown !== undefined) throw new Error(`--only takes some of ${names.join(', ')}, not "${unknown}"`);
 
-// A missing program should end the run now, and not after ten minutes.
+// A missing program should end the run now, and not halfway through.
 if (flags.only === undefined) {
   await assertRedisPrograms([...redisPrograms, 'redis-cli']);
   buildEtcdLoad();
@@ -72,7 +74,7 @@ const measureGrowth = async (): Promise<void> => {
 save(`saving the results in ${savedPath}`);
 for (const name of chosen) {
   try {
-    await (comparisons[name] ?? measureGrowth)({ scale, add });
+    await (comparisons[name] ?? measureGrowth)({ scale, headlineOnly: flags.headline, add });
   } catch (error) {
     // The other comparisons are still worth their time.
     console.error(error);
@@ -83,7 +85,7 @@ for (const name of chosen) {
 }
 console.log(tables());
 
-if (flags.only === undefined && scale === 1 && failures.length === 0) {
+if (flags.only === undefined && !flags.headline && scale === 1 && failures.length === 0) {
   const page = withPart(readFileSync(pagePath, 'utf8'), 'comparisons', comparisonTable(rounds));
   writeFileSync(pagePath, withPart(page, 'growth', growthTable(sizes)));
 }

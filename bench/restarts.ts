@@ -1,7 +1,7 @@
 /**
  * Restarts of durable replicas under load: each in turn by SIGTERM, then by SIGKILL, then all at once. While one is
  * down the others, which came back before, must answer. In the end no answered increment may be lost, and the history
- * must be linearizable; exit code 1 where it is not. `npm run campaign:restarts -- --restarts 100 --operations 100000`.
+ * must be linearizable; exit code 1 where it is not. `npm run bench -- restarts --restarts 100 --operations 100000`.
  * With `--in-memory` the replicas forget, and are let in again by the others: never all at once. With
  * `--system ironkv` the counter is a key, which waits for its host while that is down.
  *

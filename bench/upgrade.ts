@@ -1,6 +1,6 @@
 /**
  * The campaign of a rolling upgrade under load. It exits with 1 if an acknowledged increment was lost, the history is
- * not linearizable, or a judge refused a step: `npm run campaign:upgrade -- --from COMMIT --system SYSTEM
+ * not linearizable, or a judge refused a step: `npm run bench -- upgrade --from COMMIT --system SYSTEM
  * --operations 20000`.
  */
 import { parseArgs } from 'node:util';

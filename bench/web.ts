@@ -1,6 +1,6 @@
 /**
- * The costs of the web pages. `npm run bench:web -- viewer` draws a generated trace in Chromium, or given files.
- * `npm run bench:web -- dashboard` compares a cluster's throughput with and without a dashboard.
+ * The costs of the web pages. `npm run bench -- web viewer` draws a generated trace in Chromium, or given files.
+ * `npm run bench -- web dashboard` compares a cluster's throughput with and without a dashboard.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

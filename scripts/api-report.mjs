@@ -18,7 +18,7 @@ import { acceptedIn, unaccepted } from './api/known-breaks.mjs';
 const root = process.cwd();
 const currentDirectory = 'api/current';
 const releasesDirectory = 'api/releases';
-const knownBreaksFile = 'api/known-breaks.txt';
+const knownBreaksFile = 'known-breaks.txt';
 const files = { declarations: 'exports.d.ts', commands: 'commands.json' };
 
 /** JSON with each flag, argument and list of words on one line. */
@@ -52,7 +52,9 @@ const breakProblems = (report) => {
     names[i],
     [...breaks, ...commandBreaksBetween(JSON.parse(releases[i].commands), JSON.parse(report.commands))],
   ]);
-  return unaccepted(new Map(found), acceptedIn(knownBreaksFile), knownBreaksFile);
+  const directories = ['api', ...names.map((name) => join(releasesDirectory, name))];
+  const lists = directories.map((directory) => join(directory, knownBreaksFile)).filter(existsSync);
+  return unaccepted(new Map(found), lists.flatMap(acceptedIn));
 };
 
 const staleProblems = (report) => {

@@ -1,4 +1,4 @@
-/** Compiles the checkout to a folder in .ironkeel and runs one benchmark: `npm run bench:NAME -- ARGS`. */
+/** Compiles the checkout to a directory in .ironkeel and runs one benchmark: `npm run bench -- NAME ARGS`. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,8 @@ const [name = '', ...args] = process.argv.slice(2);
 
 if (!existsSync(`${root}bench/${name}.ts`)) {
   const names = readdirSync(`${root}bench`).filter((file) => file.endsWith('.ts'));
-  console.error(`bench takes one of ${names.map((file) => file.slice(0, -3)).join(', ')}, and not "${name}".`);
+  if (name !== '') console.error(`There is no benchmark "${name}".`);
+  console.error(`Usage: npm run bench -- NAME [ARGS]\nNames: ${names.map((file) => file.slice(0, -3)).join(', ')}`);
   process.exit(2);
 }
 

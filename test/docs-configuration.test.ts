@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { parameterDescription } from '../src/cli/output/parameter-descriptions.js';
 import { loadSystem, systemNames } from '../src/cli/systems/systems.js';
-import { choicesOf, type ParameterTable } from '../src/spec/constants.js';
 import { E } from '../src/spec/prelude.js';
 import { parseConfig } from '../src/system/cluster-file/cluster-file.js';
 
@@ -21,15 +21,11 @@ const accepted = (text: string): boolean => {
   return system !== undefined && E.isRight(system.check(parsed.right));
 };
 
-/** The rows of the document's tables of parameters, as `name default min max`. */
-const parameters = document.slice(0, document.indexOf('## Network'));
-const rows = [...parameters.matchAll(/^\| `(\w+)` \| (\w+) \| (\w+) \| (\w+) \|/gm)].map((m) =>
-  m.slice(1, 5).join(' '),
-);
-
-const expected = (table: ParameterTable): readonly string[] =>
-  Object.entries(table).map(([name, parameter]) =>
-    [name, ...[0, 1, 2].map((at) => choicesOf(parameter)?.[parameter[at]] ?? parameter[at])].join(' '),
+const parameterTableOf = (system: string): string =>
+  Object.entries(systems.find(({ name }) => name === system)?.parameters ?? {}).reduce(
+    (text, [name, [value, min, max, meaning]]) =>
+      `${text}| \`${name}\` | ${value} | ${min}–${max} | ${parameterDescription(meaning)} |\n`,
+    '| Name | Default | Range | Meaning |\n|---|---|---|---|\n',
   );
 
 describe('docs/configuration.md', () => {
@@ -49,11 +45,11 @@ describe('docs/configuration.md', () => {
     }
   });
 
-  it('has the defaults and ranges of every parameter in its tables', () => {
-    const named = [...document.matchAll(/^## Parameters of ([\w-]+)$/gm)].map(([, name]) => name);
-    expect(named).toEqual(['ironrsm', 'ironkv']);
-    const tables = named.map((name) => systems.find((system) => system.name === name)?.parameters ?? {});
-    expect(rows).toEqual(tables.flatMap(expected));
+  it('has the current parameter tables (regenerate them with -u)', async () => {
+    const tables = /(?<=^## Parameters of ([\w-]+)\n\n)(?:\|.*\n)+/gm;
+    expect([...document.matchAll(tables)].map(([, name]) => name)).toEqual(['ironrsm', 'ironkv']);
+    const generated = document.replace(tables, (_, name: string) => parameterTableOf(name));
+    await expect(generated).toMatchFileSnapshot(`${root}docs/configuration.md`);
   });
 
   it('is held against the code: administrators are those of systems that take orders, and no nodes', () => {

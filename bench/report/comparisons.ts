@@ -17,6 +17,8 @@ import type { Figure, Pair, Row } from './table.js';
 export interface Report {
   /** Multiplies every duration and count. */
   readonly scale: number;
+  /** Skips the rows that the README does not quote. */
+  readonly headlineOnly: boolean;
   /** Calls `measure` once per round, or `rounds` times. */
   add(row: Row, measure: () => Promise<Pair>, rounds?: number): Promise<void>;
 }
@@ -27,8 +29,16 @@ type Measure = (load: Load) => Promise<Figure>;
 
 const warmUpSeconds = 14;
 
+const roundSeconds = 1.5;
+
+/** The rows that the README quotes run long enough to include checkpoints. */
+const headlineSeconds = 15;
+
+const titleOf = (title: string, seconds: number | undefined): string =>
+  seconds === headlineSeconds ? `${title}, ${seconds} s` : title;
+
 const loadOf = ({ scale }: Report, change: Partial<Load>): Load => {
-  const load: Load = { op: 'set', clients: 64, connections: 64, warmUpSeconds: 0.4, seconds: 1.5, ...change };
+  const load: Load = { op: 'set', clients: 64, connections: 64, warmUpSeconds: 0.4, seconds: roundSeconds, ...change };
   return { ...load, warmUpSeconds: scale * load.warmUpSeconds, seconds: scale * load.seconds };
 };
 
@@ -37,11 +47,12 @@ const besideEtcd = (report: Report, ours: Measure, etcd: EtcdServers) => {
   const add = (title: string, change: Partial<Load>, rounds?: number): Promise<void> => {
     const load = loadOf(report, change);
     const measure = async (): Promise<Pair> => ({ ours: await ours(load), peer: await etcdFigure(etcd, load) });
-    return report.add({ title, peer: 'etcd', unit: '/s' }, measure, rounds);
+    return report.add({ title: titleOf(title, change.seconds), peer: 'etcd', unit: '/s' }, measure, rounds);
   };
-  const addWarm = async (title: string, op: Load['op'], seconds: number): Promise<void> => {
-    for (const connections of [8, 64]) await ours(loadOf(report, { op, connections, seconds: seconds / 2 }));
-    for (const connections of [64, 8]) await add(`${title}, ${connections} connections`, { op, connections });
+  const addWarm = async (title: string, op: Load['op'], warmUp: number, seconds: number): Promise<void> => {
+    for (const connections of [8, 64]) await ours(loadOf(report, { op, connections, seconds: warmUp / 2 }));
+    await add(`${title}, 64 connections`, { op, seconds });
+    if (!report.headlineOnly) await add(`${title}, 8 connections`, { op, connections: 8 });
   };
   return { add, addWarm };
 };
@@ -57,14 +68,17 @@ const besideRedis = (
   title: string,
   port: number,
   pids: readonly (number | undefined)[],
+  headline?: string,
 ): Promise<void> =>
   using(redisServer(true), async (redis) => {
     for (const [name, { op, pipeline, requests }] of Object.entries(redisLoads)) {
+      if (report.headlineOnly && name !== headline) continue;
+      const seconds = name === headline ? headlineSeconds : 0;
       const load = { op, pipeline, requests: Math.ceil(report.scale * requests) };
       await measureCommands(port, pids, { ...load, requests: (name === 'SET' ? 3 : 1) * load.requests });
-      await report.add({ title: `${title}, ${name}`, peer: 'Redis', unit: '/s' }, async () => ({
-        ours: await measureCommands(port, pids, load),
-        peer: await measureCommands(redis.port(), [redis.pid()], load),
+      await report.add({ title: titleOf(`${title}, ${name}`, seconds), peer: 'Redis', unit: '/s' }, async () => ({
+        ours: await measureCommands(port, pids, load, report.scale * seconds),
+        peer: await measureCommands(redis.port(), [redis.pid()], load, report.scale * seconds),
       }));
     }
   });
@@ -76,9 +90,10 @@ const ironrsm: Comparison = (report) =>
     usingEngine('ironrsm', { resp: true }, async (measure, cluster) => {
       const { add, addWarm } = besideEtcd(report, measure, etcd);
       await add('IronRSM, writes in the first 5 s, 64 connections', { warmUpSeconds: 0, seconds: 5 }, 1);
-      await addWarm('IronRSM, writes', 'set', warmUpSeconds - 5);
-      await add('IronRSM, writes, one client', { clients: 1, connections: 1 });
-      await addWarm('IronRSM, reads', 'get', 3);
+      await addWarm('IronRSM, writes', 'set', warmUpSeconds - 5, headlineSeconds);
+      await add('IronRSM, writes, one client', { clients: 1, connections: 1, seconds: headlineSeconds });
+      if (report.headlineOnly) return;
+      await addWarm('IronRSM, reads', 'get', 3, roundSeconds);
       await besideRedis(report, 'IronRSM, Redis gateway', (await findLeader(cluster)).respPort ?? 0, pidsOf(cluster));
       await report.add({ title: '`ironkeel client get`', peer: '`node -e 0`', unit: 'ms' }, () =>
         measureClientGet(cluster),
@@ -90,15 +105,15 @@ const ironrsm: Comparison = (report) =>
     }),
   );
 
-const writesBesideEtcd = (report: Report, title: string, measure: Measure): Promise<void> =>
+const writesBesideEtcd = (report: Report, title: string, measure: Measure, seconds: number): Promise<void> =>
   EtcdCluster.using(true, (etcd) =>
-    besideEtcd(report, measure, etcd).addWarm(`${title}, writes`, 'set', warmUpSeconds),
+    besideEtcd(report, measure, etcd).addWarm(`${title}, writes`, 'set', warmUpSeconds, seconds),
   );
 
 const engine =
-  (title: string, system: string, check: CheckLevel = 'inline'): Comparison =>
+  (title: string, system: string, seconds = roundSeconds, check: CheckLevel = 'inline'): Comparison =>
   (report) =>
-    usingEngine(system, { check }, (measure) => writesBesideEtcd(report, title, measure));
+    usingEngine(system, { check }, (measure) => writesBesideEtcd(report, title, measure, seconds));
 
 const etcdGateway: Comparison = (report) => {
   const options = { name: 'report', system: 'ironrsm', application: 'etcd', nodes: 3, check: 'inline' } as const;
@@ -106,19 +121,24 @@ const etcdGateway: Comparison = (report) => {
   return usingCluster(starting, (cluster) => {
     const ports = cluster.nodes.map((node) => node.log().findLast(({ event }) => event === 'ready')?.etcd);
     const servers = { urls: ports.map((port) => `http://127.0.0.1:${port}`), pids: pidsOf(cluster) };
-    return writesBesideEtcd(report, 'IronRSM, etcd gateway', (load) => etcdFigure(servers, load));
+    return writesBesideEtcd(report, 'IronRSM, etcd gateway', (load) => etcdFigure(servers, load), headlineSeconds);
   });
 };
+
+/** The comparisons with a row that the README quotes. */
+export const headlineComparisons: readonly string[] = ['ironrsm', 'etcd', 'unjudged', 'raftkvs', 'ironkv'];
 
 /** By the name that `--only` takes. */
 export const comparisons: Readonly<Record<string, Comparison>> = {
   ironrsm,
   etcd: etcdGateway,
-  unjudged: engine('IronRSM, `--check off`', 'ironrsm', 'off'),
+  unjudged: engine('IronRSM, `--check off`', 'ironrsm', headlineSeconds, 'off'),
   raft: engine('Raft', 'raft'),
   wormpaxos: engine('WormPaxos', 'wormpaxos'),
   groups: engine('Replicated IronKV, one group', 'ironkv-replicated'),
-  raftkvs: engine('raftkvs', join(packageRoot, 'examples/mpcal/raftkvs/cluster.yaml')),
+  raftkvs: engine('raftkvs', join(packageRoot, 'examples/mpcal/raftkvs/cluster.yaml'), headlineSeconds),
   ironkv: (report) =>
-    using(ironkeelServer('ironkv', true), (host) => besideRedis(report, 'IronKV, one host', host.port(), [host.pid()])),
+    using(ironkeelServer('ironkv', true), (host) =>
+      besideRedis(report, 'IronKV, one host', host.port(), [host.pid()], 'SET'),
+    ),
 };

@@ -82,15 +82,26 @@ export const awaitReply = async (
   }
 };
 
-/** The rate of commands on 128-byte values from 50 connections, and the CPU time of the processes `pids` for each. */
+/**
+ * The rate of commands on 128-byte values from 50 connections, and the CPU time of the processes `pids` for each.
+ * redis-benchmark takes a count, so a run shorter than `secondsMin` is repeated with more requests.
+ */
 export const measureCommands = async (
   port: number,
   pids: readonly (number | undefined)[],
   load: Pick<RedisLoad, 'op' | 'pipeline' | 'requests'>,
+  secondsMin = 0,
 ): Promise<Figure> => {
   const cpuMs = (): number => pids.reduce<number>((sum, pid) => sum + cpuMsOf(pid), 0);
   const cpuBefore = cpuMs();
   const { requestsPerSecond, p99Ms } = await loadRedis({ ...load, port, connections: 50, valueBytes: 128 });
+  if (load.requests < secondsMin * requestsPerSecond)
+    return measureCommands(
+      port,
+      pids,
+      { ...load, requests: Math.ceil(1.3 * secondsMin * requestsPerSecond) },
+      secondsMin,
+    );
   return { value: requestsPerSecond, cpuMicros: (1000 * (cpuMs() - cpuBefore)) / load.requests, p99Ms };
 };
 

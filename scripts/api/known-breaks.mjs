@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 
-/** @returns {{ release: string, finding: string, line: number }[]} */
+/** @returns {{ release: string, finding: string, file: string, line: number }[]} */
 export const acceptedIn = (file) => {
   const accepted = [];
   let group;
@@ -16,7 +16,7 @@ export const acceptedIn = (file) => {
       else if (text.trim() !== '' && !text.startsWith('#')) {
         if (!group?.hasReason)
           throw new Error(`${file}:${i + 1}: put "since RELEASE" and a "# reason" above this finding.`);
-        accepted.push(...group.releases.map((release) => ({ release, finding: text.trim(), line: i + 1 })));
+        accepted.push(...group.releases.map((release) => ({ release, finding: text.trim(), file, line: i + 1 })));
       }
     });
   return accepted;
@@ -27,7 +27,7 @@ export const acceptedIn = (file) => {
  * change.
  * @param {ReadonlyMap<string, readonly string[]>} found the findings by release
  */
-export const unaccepted = (found, accepted, file) => {
+export const unaccepted = (found, accepted) => {
   const breaking = [...found].flatMap(([release, findings]) => {
     const known = new Set(accepted.filter((one) => one.release === release).map(({ finding }) => finding));
     const unknown = findings.filter((finding) => !known.has(finding));
@@ -38,7 +38,7 @@ export const unaccepted = (found, accepted, file) => {
   const stale = accepted
     .filter(({ release, finding }) => !found.get(release)?.includes(finding))
     .map(
-      ({ release, finding, line }) =>
+      ({ release, finding, file, line }) =>
         `${file}:${line}: "${finding}" is no difference from ${release}. Delete the line.`,
     );
   return [...breaking, ...advice, ...stale];

@@ -12,43 +12,53 @@ import { completeHelp } from './help/help.js';
 import { listenForInterrupts } from './output/interrupt.js';
 import { addSystems } from './systems/systems.js';
 
+type LoadCommand = () => Promise<(program: Command, argv?: readonly string[]) => void | Promise<void>>;
+
 /**
- * Every command, in the order of the help text. Each is loaded on demand, so that a node does not load unrelated code,
- * such as benchmarks or host code that it does not run.
+ * Every command, under its heading in the help text. Each is loaded on demand, so that a node does not load unrelated
+ * code, such as benchmarks or host code that it does not run.
  */
-const commands: Readonly<
-  Record<string, () => Promise<(program: Command, argv?: readonly string[]) => void | Promise<void>>>
-> = {
-  demo: async () => (await import('./commands/demo.js')).registerDemo,
-  serve: async () => (await import('./commands/serve.js')).registerServe,
-  client: async () => (await import('./commands/client.js')).registerClient,
-  status: async () => (await import('./commands/status.js')).registerStatus,
-  dashboard: async () => (await import('./commands/dashboard.js')).registerDashboard,
-  member: async () => (await import('./commands/member.js')).registerMember,
-  group: async () => (await import('./commands/group.js')).registerGroup,
-  parameter: async () => (await import('./commands/parameter.js')).registerParameter,
-  snapshot: async () => (await import('./commands/snapshot.js')).registerSnapshot,
-  check: async () => (await import('./commands/check.js')).registerCheck,
-  simulate: async () => (await import('./commands/simulate.js')).registerSimulate,
-  explore: async () => (await import('./commands/explore.js')).registerExplore,
-  prove: async () => (await import('./commands/prove.js')).registerProve,
-  compile: async () => (await import('./commands/compile.js')).registerCompile,
-  plants: async () => (await import('./commands/plants.js')).registerPlants,
-  campaign: async () => (await import('./commands/campaign.js')).registerCampaign,
-  replay: async () => (await import('./commands/replay.js')).registerReplay,
-  scenario: async () => (await import('./commands/scenario.js')).registerScenario,
-  view: async () => (await import('./commands/view.js')).registerView,
-  trace: async () => (await import('./commands/trace.js')).registerTrace,
-  inspect: async () => (await import('./commands/inspect.js')).registerInspect,
-  audit: async () => (await import('./commands/audit.js')).registerAudit,
-  lincheck: async () => (await import('./commands/lincheck.js')).registerLincheck,
-  bench: async () => (await import('./commands/bench.js')).registerBench,
-  config: async () => (await import('./commands/config.js')).registerConfig,
-  new: async () => (await import('./commands/new.js')).registerNew,
-  maelstrom: async () => (await import('./commands/maelstrom.js')).registerMaelstrom,
-  keys: async () => (await import('./commands/keys.js')).registerKeys,
-  completion: async () => (await import('./commands/completion.js')).registerCompletion,
+const commandGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = {
+  'Get started:': {
+    demo: async () => (await import('./commands/demo.js')).registerDemo,
+    new: async () => (await import('./commands/new.js')).registerNew,
+    completion: async () => (await import('./commands/completion.js')).registerCompletion,
+  },
+  'Operate a cluster:': {
+    serve: async () => (await import('./commands/serve.js')).registerServe,
+    client: async () => (await import('./commands/client.js')).registerClient,
+    status: async () => (await import('./commands/status.js')).registerStatus,
+    dashboard: async () => (await import('./commands/dashboard.js')).registerDashboard,
+    member: async () => (await import('./commands/member.js')).registerMember,
+    group: async () => (await import('./commands/group.js')).registerGroup,
+    parameter: async () => (await import('./commands/parameter.js')).registerParameter,
+    snapshot: async () => (await import('./commands/snapshot.js')).registerSnapshot,
+    config: async () => (await import('./commands/config.js')).registerConfig,
+    keys: async () => (await import('./commands/keys.js')).registerKeys,
+    bench: async () => (await import('./commands/bench.js')).registerBench,
+  },
+  'Check a system:': {
+    check: async () => (await import('./commands/check.js')).registerCheck,
+    simulate: async () => (await import('./commands/simulate.js')).registerSimulate,
+    explore: async () => (await import('./commands/explore.js')).registerExplore,
+    prove: async () => (await import('./commands/prove.js')).registerProve,
+    scenario: async () => (await import('./commands/scenario.js')).registerScenario,
+    plants: async () => (await import('./commands/plants.js')).registerPlants,
+    campaign: async () => (await import('./commands/campaign.js')).registerCampaign,
+    audit: async () => (await import('./commands/audit.js')).registerAudit,
+    lincheck: async () => (await import('./commands/lincheck.js')).registerLincheck,
+    maelstrom: async () => (await import('./commands/maelstrom.js')).registerMaelstrom,
+  },
+  'Debug:': {
+    replay: async () => (await import('./commands/replay.js')).registerReplay,
+    view: async () => (await import('./commands/view.js')).registerView,
+    trace: async () => (await import('./commands/trace.js')).registerTrace,
+    inspect: async () => (await import('./commands/inspect.js')).registerInspect,
+    compile: async () => (await import('./commands/compile.js')).registerCompile,
+  },
 };
+
+const commands = Object.fromEntries(Object.values(commandGroups).flatMap((group) => Object.entries(group)));
 
 /** Joins Commander's "Did you mean" suggestion to the line of its error. */
 const oneLine = (text: string): string => text.replace(/^error: /, '').replace('\n(', ' (');
@@ -70,9 +80,16 @@ const newProgram = async (argv: readonly string[]): Promise<Command> => {
   }
   const { registerCalledCommand, registerSystemCommands } = await import('./system-commands.js');
   if (!needsAll && (await registerCalledCommand(program, argv))) return program;
-  for (const load of Object.values(commands)) await (await load())(program);
-  await registerSystemCommands(program);
-  return program;
+  for (const [heading, group] of Object.entries(commandGroups)) {
+    program.commandsGroup(heading);
+    for (const load of Object.values(group)) await (await load())(program);
+  }
+  await registerSystemCommands(program.commandsGroup('Commands of particular systems:'));
+  // Without their arguments, the names leave room for the summaries. Subcommands keep their own help settings.
+  return program
+    .configureHelp({ subcommandTerm: (command) => command.name() })
+    .commandsGroup('Get started:')
+    .helpCommand('help [command]', "Show a command's arguments, options and examples");
 };
 
 /** Indented lines, such as an excerpt of a spec, stay lines. Any other line break is the user's, and is escaped. */

@@ -37,5 +37,5 @@ export const objectionToJoin = <T extends HostTypes>(
   options: JoinOptions,
 ): string | undefined =>
   options.join === true && !canReturn(definition, config, options)
-    ? '--join applies only to nodes marked "joined", and to ironrsm clusters of three or more replicas. If the cluster has grown, list all its members in the configuration'
+    ? '--join applies only to nodes marked "joined", and to a cluster or group of three or more replicas whose system can rejoin (docs/capabilities.md). If the cluster has grown, list all its members in the configuration'
     : undefined;

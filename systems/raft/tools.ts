@@ -39,7 +39,8 @@ const leadershipIn = async ({ config, socket }: ToolContext): Promise<Leadership
 };
 
 const transferLeadership = defineCommand({
-  description: 'make another voting member the leader, without waiting for an election timeout',
+  description:
+    'Move the leadership of a Raft cluster to another member. This does not wait for an election timeout. For IronKV with groups, use "group transfer-leadership".',
   examples: ['ironkeel transfer-leadership --config cluster.yaml --to b'],
   flags: {
     to: {

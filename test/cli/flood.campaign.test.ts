@@ -1,4 +1,4 @@
-/** A small flood of hostile datagrams against processes; `npm run campaign:flood` has a large one. */
+/** A small flood of hostile datagrams against processes; `npm run bench -- flood` has a large one. */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 

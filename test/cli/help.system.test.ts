@@ -72,6 +72,12 @@ describe('--help', () => {
     expect(commands.find((command) => command.name() === 'status')?.summary()).toBe("Show each node's status");
   });
 
+  it('groups the commands by purpose', () => {
+    const help = commands[0]?.helpInformation();
+    expect(help).toMatch(/Operate a cluster:\n +serve .+Check a system:\n +check .+Debug:\n +replay /s);
+    expect(help).not.toContain('\nCommands:');
+  });
+
   it.each([
     ['ironkeel demo --second 5', /unknown option/],
     ['ironkeel demo --seconds 99', /--seconds takes/],

@@ -1,4 +1,4 @@
-/** Replicas come and go under load, and one is killed in the middle of each change; `npm run campaign:members`. */
+/** Replicas come and go under load, and one is killed in the middle of each change; `npm run bench -- members`. */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { lastJson } from './command-line.js';

@@ -1,4 +1,4 @@
-/** Durable nodes end and come back under load, in turn and all at once; `npm run campaign:restarts` does more. */
+/** Durable nodes end and come back under load, in turn and all at once; `npm run bench -- restarts` does more. */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { lastJson } from './command-line.js';

@@ -1,4 +1,4 @@
-/** Two replicated groups of real processes under Redis load. `npm run bench:group-failover` reports the pause. */
+/** Two replicated groups of real processes under Redis load. `npm run bench -- group-failover` reports the pause. */
 import { expect, it } from 'vitest';
 import { groupFailover } from '../../bench/group-failover/scenario.js';
 import { sized } from '../campaign-size.js';

@@ -139,7 +139,9 @@ describe('a system that a cluster configuration names by its module', () => {
 
 describe('the command line of the project', () => {
   it('lists the subcommand in its help', async () => {
-    expect((await ownCommandLine('--help')).stdout).toMatch(/verify \[options\] +take tickets/);
+    expect((await ownCommandLine('--help')).stdout).toMatch(
+      /Commands of particular systems:[\s\S]+ verify +take tickets/,
+    );
   });
 
   it('runs the tools of a system that a configuration names by its name', async () => {

@@ -1,8 +1,10 @@
 /** `ironkeel config parameters`: the settings that a system takes under `parameters`. */
+
 import type { Command } from 'commander';
 import { choicesOf } from '../../spec/constants.js';
 import { conclude, exitCodes } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
+import { parameterDescription } from '../output/parameter-descriptions.js';
 import { systemArgumentHelp, systemNamed } from '../systems/systems.js';
 
 const listParameters = async (system: string, { json = false }: { readonly json?: boolean }): Promise<void> => {
@@ -17,7 +19,7 @@ const listParameters = async (system: string, { json = false }: { readonly json?
     String(one.default),
     one.choices?.join(', ') ?? `${one.min} to ${one.max}`,
     one.scope,
-    one.meaning,
+    parameterDescription(one.meaning),
   ]);
   const text =
     rows.length === 0 ? `${system} has no parameters.` : table(['name', 'default', 'values', 'scope', 'meaning'], rows);

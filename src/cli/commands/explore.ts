@@ -16,6 +16,7 @@ import type { ExplorationEntry, ModelNumber } from '../../system/exploration-ent
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
 import { withJunit } from '../output/junit.js';
+import { goalLabel, modelLabel } from '../output/labels.js';
 import { ProgressLine } from '../output/progress.js';
 import type { Showing } from '../output/traces/model-lines.js';
 import { explorationPlantNamed } from '../plants/plants.js';
@@ -124,7 +125,7 @@ const tell = (result: Exploration, replay: string, model: Showing): void => {
   const { generated, distinct, depth, seconds, cut, collisionProbability: chance } = result;
   const bounds = cut === 0 ? '' : ` within bounds, ${cut} cut off beyond them`;
   say(
-    `${result.model}: ${generated} states generated, ${distinct} distinct${bounds}, depth ${depth}, ${seconds.toFixed(1)} s`,
+    `${modelLabel(result.model)}: ${generated} states generated, ${distinct} distinct${bounds}, depth ${depth}, ${seconds.toFixed(1)} s`,
   );
   say(
     table(
@@ -134,7 +135,7 @@ const tell = (result: Exploration, replay: string, model: Showing): void => {
   );
   for (const [name, count] of Object.entries(result.reached)) {
     const steps = (result.witnesses[name]?.length ?? 1) - 1;
-    say(`reached: ${name}: in ${count} states${count === 0 ? '' : `, first after ${steps} steps`}`);
+    say(`reached: ${goalLabel(name)}: in ${count} states${count === 0 ? '' : `, first after ${steps} steps`}`);
   }
   say(
     chance === 0
@@ -342,7 +343,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
       '--inductive',
       'check that the invariants are inductive: take one step from every state of a small domain that satisfies them',
     )
-    .option('--hosts', 'explore real host code in small clusters instead of the protocol (lock, ironrsm, ironkv)')
+    .option('--hosts', 'explore real host code in small clusters instead of the protocol')
     .addOption(
       new Option(
         '--network <name>',

@@ -114,7 +114,7 @@ const runMaelstrom = async (name: string): Promise<void> => {
 export const registerMaelstrom = (program: Command): void => {
   program
     .command('maelstrom')
-    .argument('<system>', 'ironrsm, ironkv, or a module path')
+    .argument('<system>', 'a system with a key-value store, by name or module path')
     .description(
       'Run one node under Maelstrom. Supports the lin-kv workload, for systems with a key-value store. Maelstrom starts this command and talks to it over standard input and output.',
     )

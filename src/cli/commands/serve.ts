@@ -548,7 +548,7 @@ export const registerServe = (program: Command): void => {
     .option('--trust-network', 'allow unauthenticated access on non-loopback addresses')
     .option('--in-memory', 'keep the state in memory only; it is lost when the process exits')
     .option('--forget', 'with --in-memory: discard the record of an earlier run, to bootstrap a new, empty cluster')
-    .option('--join', 'join a running cluster as a new node, or rejoin after losing the data directory (ironrsm)')
+    .option('--join', 'join a running cluster as a new node, or rejoin after losing the data directory')
     .option(
       '--hold-version <n>',
       'keep the cluster from switching to a protocol version above this one, so that you can still roll back',

@@ -1,4 +1,5 @@
 /** `ironkeel simulate`: runs real host code in seeded, simulated clusters, and checks every step. */
+
 import type { Command } from 'commander';
 import {
   CampaignFailure,
@@ -15,6 +16,7 @@ import { checkName } from '../../refinement/check-kind.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { cacheDirectory } from '../cache-directory.js';
 import { withJunit } from '../output/junit.js';
+import { goalLabel } from '../output/labels.js';
 import { violationWords } from '../output/violation-words.js';
 import { plantNamed, steeringOf } from '../plants/plants.js';
 import { subjectNamed } from '../systems/subject.js';
@@ -79,9 +81,9 @@ export const exitCodeOf = (result: CampaignResult, runs: number): ExitCode => {
   return runs > 1 && result.unreached.length > 0 ? exitCodes.inconclusive : exitCodes.ok;
 };
 
-const counts = (record: Readonly<Record<string, number>>): string =>
+const counts = (record: Readonly<Record<string, number>>, label = (name: string): string => name): string =>
   Object.entries(record)
-    .map(([name, count]) => `${name} ${count}`)
+    .map(([name, count]) => `${label(name)} ${count}`)
     .join(', ');
 
 /** The reasons why a campaign without a violation is inconclusive, with advice. */
@@ -94,7 +96,7 @@ const doubts = ({ undecided, untried, complete, givenUpIn, runs, unreached }: Ca
         `inconclusive: out of time${givenUpIn.length === 0 ? '' : ` in ${givenUpIn.join('; in ')}`}; raise --time-limit, or lower --runs`,
       ]),
   ...(runs > 1 && unreached.length > 0
-    ? [`inconclusive: never reached ${unreached.join(', ')}; raise --runs or --steps`]
+    ? [`inconclusive: never reached ${unreached.map(goalLabel).join(', ')}; raise --runs or --steps`]
     : []),
 ];
 
@@ -119,7 +121,7 @@ export const tell = (
   say(`faults: ${counts(result.faultsFired)}`);
   for (const line of checksLine(result)) say(line);
   if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}${found ? '' : ', all recoverable'}`);
-  say(`reached: ${counts(result.reached)}`);
+  say(`reached: ${counts(result.reached, goalLabel)}`);
   for (const line of coverageLines(result)) say(line);
   if (found === undefined && result.checked?.liveness !== 0)
     say(

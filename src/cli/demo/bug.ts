@@ -29,6 +29,15 @@ const rateOver = async (ledger: Ledger, ms: number): Promise<number> => {
   return Math.round(((ledger.acknowledged - answered) * 1000) / (performance.now() - begunMs));
 };
 
+type ViolationLine = LogLine & Partial<Readonly<Record<'node' | 'step' | 'rule' | 'code', unknown>>>;
+
+/** Summarizes a `violation` log event. Its evidence holds encoded values, which would mean little to a newcomer. */
+const violationLines = ({ node, step, rule, code }: ViolationLine): readonly string[] => [
+  `where:        step ${step} of replica ${node}`,
+  `broken rule:  ${rule} (${code})`,
+  'effect:       the step sends nothing, and the protocol takes over from the host code',
+];
+
 /** Triggers the bug under load, and measures the throughput for `ms` before and after. */
 export const strikeBug = async (
   cluster: ProcessCluster,
@@ -46,7 +55,7 @@ export const strikeBug = async (
     await sleep(100);
   const lines = told();
   say('The client received the correct reply. Each replica caught the bug and logged it:');
-  say(`  ${lines[0]?.message ?? 'none'}`);
+  for (const line of lines.slice(0, 1).flatMap(violationLines)) say(`  ${line}`);
   const requestsPerSecondAfter = await rateOver(ledger, ms);
   say(`Requests per second: ${requestsPerSecondBefore} before the bug, ${requestsPerSecondAfter} after.`);
   return { understudies: lines.length, requestsPerSecondBefore, requestsPerSecondAfter };

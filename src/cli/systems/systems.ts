@@ -175,7 +175,7 @@ export const simulationNamed = async (
     return system.simulation(runner, application, steering);
   if (!system.applicationFiles || !isModulePath(application))
     throw new UsageError(
-      '--application applies only to a replication engine, and takes a module path such as ./application.ts.',
+      '--application applies only to a replication engine, and takes etcd (IronRSM and Raft) or a module path such as ./application.ts.',
     );
   return system.simulation(runner, placeFrom(process.cwd(), application), steering);
 };

@@ -1,5 +1,5 @@
 /**
- * Resources: what stands behind a `ref` parameter on a node (docs/pluscal-deployment.md). Each has an imperative host side, and
+ * Resources: what backs a `ref` parameter on a node (docs/pluscal-resources.md). Each has an imperative host side, and
  * a pure model that the judge runs. The judge also checks the model's values against the parameter's mapping macro.
  */
 import type { Mapping } from '../../tla/pluscal/program/program.js';

@@ -62,7 +62,10 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
     owed,
     ...(sessionsMissed !== undefined && { sessionsMissed }),
     figures: {
-      configuration: [configurationOf(view), 'Configuration number: 1 plus the number of membership changes'],
+      configuration: [
+        configurationOf(view),
+        'Configuration number, which rises with each change of members or parameters',
+      ],
       view: [seqno, "The replica's current view, which changes with the leader"],
       log_batches: [opsComplete - logStart, 'Executed batches that are kept for lagging replicas'],
       log_undecided_batches: [

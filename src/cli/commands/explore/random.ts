@@ -1,7 +1,9 @@
 /** `ironkeel explore MODEL --random N`: random behaviors of a model that is too large to explore. */
+
 import { type ActionValue, ModelFault, randomWalks, type StateModel } from '../../../checks/explorer/index.js';
 import { conclude, exitCodes } from '../../../system/tools/outcome.js';
 import { onInterrupt } from '../../output/interrupt.js';
+import { goalLabel } from '../../output/labels.js';
 import { scopeLines } from './scope-lines.js';
 import { plainTrace, tellViolations, writeTraces } from './traces.js';
 
@@ -33,7 +35,7 @@ export const runRandom = async (
   try {
     const walked = await randomWalks(model, { ...options, seed, signal: interrupted.signal });
     say(`${model.name}: ${walked.walks} random behaviors, ${walked.steps} steps, from seed ${seed}`);
-    for (const [name, count] of Object.entries(walked.reached)) say(`reached: ${name}: ${count} times`);
+    for (const [name, count] of Object.entries(walked.reached)) say(`reached: ${goalLabel(name)}: ${count} times`);
     tellViolations(walked.found, replay, model);
     const { found, ...counts } = walked;
     if (traces !== undefined) await writeTraces(system, { model: model.name, found, witnesses: {} }, traces);

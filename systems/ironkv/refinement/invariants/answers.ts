@@ -39,7 +39,7 @@ function* answersOf<T extends 'refused' | 'redirect' | 'reply'>({ consumed, send
 
 export const refusalsAreTrue: Invariant = invariant(
   'RefusalsAreTrue',
-  'README.md, "request": whoever is refused is told why',
+  'README.md, "request": a refusal states its reason',
   () => [],
   function* (_, change): Iterable<Evidence> {
     for (const [request, { reason, time }] of answersOf(change, 'refused'))
@@ -52,7 +52,7 @@ const misfits = ['KEY_TOO_LONG', 'VALUE_TOO_LARGE', 'OUT_OF_WINDOW'] as const;
 
 export const answeredRequestsFit: Invariant = invariant(
   'AnsweredRequestsFit',
-  'README.md, "request": what makes a request unfit; a scan tells no more keys than were asked for',
+  'README.md, "request": invalid requests, and the limit of a scan',
   () => [],
   function* (_, change): Iterable<Evidence> {
     for (const [request, { outcome, time }] of answersOf(change, 'reply')) {

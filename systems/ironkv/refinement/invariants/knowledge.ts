@@ -169,7 +169,7 @@ export const recordsAreTrue: Invariant = ofAllKnowledge(
 
 export const floorsWereAsked: Invariant = ofAllKnowledge(
   'FloorsWereAsked',
-  'README.md, "What clients add": the client alone says what is settled',
+  'README.md, "What clients add": only the client settles a request',
   floorDefect,
 );
 

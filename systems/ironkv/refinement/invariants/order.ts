@@ -8,7 +8,7 @@ import { ofAllKnowledge } from './knowledge.js';
 
 export const nextIsTrue: Invariant = ofAllKnowledge(
   'NextIsTrue',
-  'README.md, "Order within a session": who has `next` was told that the one before it was executed',
+  'README.md, "Order within a session": `next` implies that the previous request executed',
   ({ history }, { session, next }) => {
     const highest = history.orders.get(textOfSession(session))?.highest ?? -1;
     return next <= highest + 1 ? undefined : { session, next, highest };

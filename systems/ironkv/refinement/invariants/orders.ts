@@ -106,7 +106,7 @@ const wrongChange = ({ consumed, before, after, sends }: HostChange): Evidence =
 
 export const ordersAreAnsweredTruly: Invariant = invariant(
   'AdminRepliesAreTrue',
-  'README.md, "shard" and "member": whoever gives an order is told what came of it',
+  'README.md, "shard" and "member": an admin command gets its true result',
   () => [],
   function* (_, change) {
     yield wrongOrder(change);
@@ -138,7 +138,7 @@ const wrongLoad = ({ table }: HostState, range: Range, { requests, keys, bytes, 
 
 export const loadsAreOfTheKeys: Invariant = invariant(
   'LoadReportsMatchKeys',
-  'README.md, "statusRequest": what a host says of its ranges, by which others are to move them',
+  'README.md, "statusRequest": a host reports its true ranges, which rebalancing relies on',
   () => [],
   function* (_, { sends, before }) {
     for (const { message } of sends) {

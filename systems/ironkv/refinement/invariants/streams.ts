@@ -144,7 +144,7 @@ const decreased = (was: object, is: object, names: readonly string[]): string | 
 
 export const knowledgeGrows: Invariant = everyStep<HostState, KvMessage, KvHistory>(
   'KnowledgeGrows',
-  'README.md, "Why this is safe": what a host knows it knows for ever',
+  'README.md, "Why this is safe": the knowledge of a host only grows',
   (before, after) => {
     const count = decreased(before.counts, after.counts, ['stamp', 'opened']);
     if (count !== undefined) return { decreased: count };
