@@ -2,12 +2,14 @@
 import { equalValues } from '../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
-import { eventTypes, type KeyValue, type WatchResponse } from '../api/messages.js';
-import { type EtcdSpec, eventsDue, init, keysAt, mayCancel, next, type SpecEvent, type SpecWatch } from '../spec.js';
-import type { EtcdState } from '../store/state.js';
-import { origins, specPut } from './traced.js';
-
-const putOf = (kv: KeyValue): SpecEvent => ({ ...specPut(kv), revision: kv.modRevision });
+import type { KeyValue, WatchResponse } from '../api/messages.js';
+import { type EtcdSpec, eventsDue, keysAt, mayCancel, next, type SpecStep, type SpecWatch } from '../spec.js';
+import { commandKinds, commandReply } from '../store/commands.js';
+import { alarms, type EtcdState } from '../store/state.js';
+import { CallChecker } from './call-checker.js';
+import { expectedOf, isExpected, mismatchOf } from './model/calls.js';
+import { emptyModel, type Model, usedBytesOf, withBackground } from './model/space.js';
+import { type Origin, origins } from './traced.js';
 
 /** What a campaign must reach. */
 export const etcdGoals = [
@@ -19,17 +21,37 @@ export const etcdGoals = [
   'lease revoked',
 ] as const;
 
+const summaryOfStore = ({ revision, compacted, live, leases, usedBytes, alarm }: EtcdState): object => ({
+  ...{ revision, compacted, usedBytes, alarm },
+  keys: [...live.values()],
+  leases: [...leases.keys()],
+});
+
+const summaryOfModel = (model: Model): object => {
+  const { revision, compacted, leases } = model.spec;
+  return {
+    ...{ revision, compacted, usedBytes: usedBytesOf(model), alarm: alarms[model.alarm] },
+    keys: keysAt(model.spec, revision),
+    leases: leases.map(({ id }) => id).sort(),
+  };
+};
+
 /** Keeps the first violation. */
 export class EtcdMonitor {
-  spec: EtcdSpec = init;
+  readonly calls: CallChecker = new CallChecker((rule, evidence) => this.fail('NOT_AS_SPECIFIED', rule, evidence));
   /** The highest revision that any client has seen. */
   seen = 1;
   readonly counts: Record<string, number> = {};
   #verdict: Check = holds;
   #sequence = 0;
+  #model = emptyModel;
   /** By lease, in simulated time. */
   readonly #promisedMs = new Map<string, number>();
   readonly #expiredMs = new Map<string, number>();
+
+  get spec(): EtcdSpec {
+    return this.#model.spec;
+  }
 
   get hasFailed(): boolean {
     return E.isLeft(this.#verdict);
@@ -44,43 +66,55 @@ export class EtcdMonitor {
     if (state.sequence <= this.#sequence) return;
     const origin = origins.get(state);
     if (origin === undefined) {
-      this.#fail('SPEC_MISMATCH', 'a replica installs only a state that another has committed', {
+      this.fail('SPEC_MISMATCH', 'a replica installs only a state that another has committed', {
         sequence: state.sequence,
       });
       return;
     }
-    const { before, steps, timeMs } = origin;
-    this.committed(before, nowMs);
+    this.committed(origin.before, nowMs);
     this.#sequence = state.sequence;
-    for (const step of steps) {
-      const after = next(this.spec, step, timeMs);
-      if (after === undefined)
-        this.#fail('SPEC_STEP_REFUSED', "etcd's spec allows each step of the store", {
-          step,
-          timeMs,
-          leases: this.spec.leases,
-        });
-      this.spec = after ?? this.spec;
-      if (step.tag === 'revoke') this.count('lease revoked');
-      if (step.tag !== 'expire') continue;
-      this.count('lease expired');
-      this.#expiredMs.set(step.id, nowMs);
+    const steps = this.#follow(origin, state);
+    for (const step of steps) this.#take(step, origin.timeMs, nowMs);
+    this.#compare(state, steps);
+    this.calls.committed(this.#model, state, origin.executed?.command);
+  }
+
+  /** Checks a command's reply, and updates the parts of the model outside the spec. Returns the spec's steps. */
+  #follow({ before, executed }: Origin, state: EtcdState): readonly SpecStep[] {
+    const kind = commandKinds[executed?.command[0] ?? -1];
+    if (executed === undefined || kind === undefined) {
+      this.#model = withBackground(this.#model, state);
+      return [...before.deadlines.values()].filter((id) => !state.leases.has(id)).map((id) => ({ tag: 'expire', id }));
     }
-    const { revision, leases } = this.spec;
-    const store = {
-      revision: state.revision,
-      keys: [...state.live.values()].map(putOf),
-      leases: [...state.leases.keys()],
-    };
-    const spec = { revision, keys: keysAt(this.spec, revision), leases: leases.map(({ id }) => id).sort() };
+    const [request, reply] = [executed.command.subarray(1), commandReply.decode(executed.reply)];
+    const expected = expectedOf(this.#model, kind, request);
+    if (!isExpected(kind, reply, expected))
+      this.fail('SPEC_MISMATCH', "a command has the reply of etcd's model", mismatchOf(kind, request, reply, expected));
+    this.#model = { ...this.#model, alarm: expected.alarm ?? this.#model.alarm };
+    return expected.step ? [expected.step] : [];
+  }
+
+  #take(step: SpecStep, timeMs: number, nowMs: number): void {
+    const { leases } = this.spec;
+    const spec = next(this.spec, step, timeMs);
+    if (spec) this.#model = { ...this.#model, spec };
+    else this.fail('SPEC_STEP_REFUSED', "etcd's spec allows each step of the store", { step, timeMs, leases });
+    if (step.tag === 'revoke') this.count('lease revoked');
+    if (step.tag !== 'expire') return;
+    this.count('lease expired');
+    this.#expiredMs.set(step.id, nowMs);
+  }
+
+  #compare(state: EtcdState, steps: readonly SpecStep[]): void {
+    const [store, spec] = [summaryOfStore(state), summaryOfModel(this.#model)];
     if (!equalValues(store, spec))
-      this.#fail('SPEC_MISMATCH', "the store has the revision, keys and leases of etcd's spec", { steps, store, spec });
+      this.fail('SPEC_MISMATCH', "the store has the revision, keys and leases of etcd's spec", { steps, store, spec });
   }
 
   /** A call that began when clients had seen the revision `seen` was answered with `revision`. */
   answered(seen: number, revision: number): void {
     if (revision < seen)
-      this.#fail('NOT_AS_SPECIFIED', 'a call sees every revision that a client saw before it began', {
+      this.fail('NOT_AS_SPECIFIED', 'a call sees every revision that a client saw before it began', {
         seen,
         revision,
       });
@@ -88,10 +122,10 @@ export class EtcdMonitor {
   }
 
   /** A client has read all keys at `revision`. */
-  read(revision: number, kvs: readonly KeyValue[]): void {
-    const [found, expected] = [kvs.map(putOf), keysAt(this.spec, revision)];
+  read(revision: number, found: readonly KeyValue[]): void {
+    const expected = keysAt(this.spec, revision);
     if (!equalValues(found, expected))
-      this.#fail('NOT_AS_SPECIFIED', 'a read returns the keys of its revision', { revision, found, expected });
+      this.fail('NOT_AS_SPECIFIED', 'a read returns the keys of its revision', { revision, found, expected });
   }
 
   /** A watch has received events, a progress notification or its cancellation. */
@@ -100,22 +134,23 @@ export class EtcdMonitor {
     if (canceled) {
       this.count('watch compacted');
       if (!mayCancel(this.spec, watch, compactRevision))
-        this.#fail('NOT_AS_SPECIFIED', 'a watch ends only if its next revision is compacted', {
+        this.fail('NOT_AS_SPECIFIED', 'a watch ends only if its next revision is compacted', {
           watch,
           compactRevision,
         });
       return;
     }
     this.count(events.length > 0 ? 'watch event' : 'watch progress');
-    const found = events.map(
-      ({ type, kv }) => kv && { ...putOf(kv), ...(type === eventTypes.delete && { value: null }) },
-    );
-    const expected = eventsDue(this.spec, watch, revision) ?? 'no response with this revision';
-    if (!equalValues(found, expected))
-      this.#fail('NOT_AS_SPECIFIED', 'a watch receives each event once, in order, before any later revision', {
+    // A compaction may have removed the previous versions of its own revision's events.
+    const expected =
+      eventsDue(this.spec, watch, revision)?.map((event, i) =>
+        event.kv.modRevision <= this.spec.compacted && !events[i]?.prevKv ? { ...event, prevKv: undefined } : event,
+      ) ?? 'no response with this revision';
+    if (!equalValues(events, expected))
+      this.fail('NOT_AS_SPECIFIED', 'a watch receives each event once, in order, before any later revision', {
         watch,
         revision,
-        found,
+        found: events,
         expected,
       });
   }
@@ -130,7 +165,7 @@ export class EtcdMonitor {
     for (const [lease, expiredMs] of this.#expiredMs) {
       const promisedMs = this.#promisedMs.get(lease) ?? 0;
       if (expiredMs + slackMs < promisedMs)
-        this.#fail('TTL_WRONG', 'no lease expires before its TTL has passed in real time', {
+        this.fail('TTL_WRONG', 'no lease expires before its TTL has passed in real time', {
           lease,
           expiredMs,
           promisedMs,
@@ -140,7 +175,7 @@ export class EtcdMonitor {
     return this.#verdict;
   }
 
-  #fail(...violation: Parameters<typeof violated>): void {
+  fail(...violation: Parameters<typeof violated>): void {
     if (!this.hasFailed) this.#verdict = violated(...violation);
   }
 }

@@ -13,6 +13,7 @@ import type { Packet } from '../../spec/packet.js';
 import { Gateway } from '../gateway/gateway.js';
 import { timeoutMs } from '../gateway/replica.js';
 import { type EtcdState, initialState } from '../store/state.js';
+import { startApiClients } from './api-clients.js';
 import { Caller, Watcher, type World } from './clients.js';
 import { EtcdMonitor } from './monitor.js';
 import { speedUp } from './traced.js';
@@ -28,6 +29,8 @@ class Gateways implements ClientProgram<ServiceMessage> {
   /** Set when the faults heal. */
   running: readonly EndPoint[] | undefined;
   readonly #cluster: Cluster;
+  /** False in a saved run of the simulator's first version. */
+  readonly #usesWholeApi: boolean;
   readonly #states = new Map<EndPoint, EtcdState>();
   readonly #onStep = new Map<EndPoint, () => void>();
   #driven: DrivenClients<ServiceMessage> | undefined;
@@ -36,14 +39,15 @@ class Gateways implements ClientProgram<ServiceMessage> {
   #measuresTime = false;
   #nowMs = (): number => 0;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, usesWholeApi: boolean) {
+    this.#usesWholeApi = usesWholeApi;
     this.#cluster = cluster;
   }
 
   start(io: ClientIo<ServiceMessage>): void {
     const { random, nowMs, after } = io;
     const { hosts } = this.#cluster;
-    const request = this.#openSession(io);
+    const request = this.monitor.calls.observing(this.#openSession(io));
     const gateways = hosts.map(
       (host) =>
         new Gateway(
@@ -70,6 +74,7 @@ class Gateways implements ClientProgram<ServiceMessage> {
     this.#nowMs = nowMs;
     this.#watchers = Array.from({ length: 3 }, () => new Watcher(world));
     new Caller(world).start();
+    if (this.#usesWholeApi) startApiClients({ ...world, random: random.fork() });
   }
 
   receive(packet: Packet<ServiceMessage>): void {
@@ -123,8 +128,8 @@ class Gateways implements ClientProgram<ServiceMessage> {
 }
 
 /** `cluster` with gateways. After the heal, every lease must expire, and every watch must reach the last revision. */
-export const withGateways = (cluster: Cluster): Cluster => {
-  const gateways = new Gateways(cluster);
+export const withGateways = (cluster: Cluster, usesWholeApi: boolean): Cluster => {
+  const gateways = new Gateways(cluster, usesWholeApi);
   const settled = () =>
     answersTo([], { reached: () => gateways.waitingFor().length === 0, waitingFor: () => gateways.waitingFor() });
   return {
@@ -135,7 +140,7 @@ export const withGateways = (cluster: Cluster): Cluster => {
         cluster.tally?.observe(transition, isPartitioned);
         gateways.stepped(transition.host, transition.after);
       },
-      counts: () => ({ ...cluster.tally?.counts(), ...gateways.monitor.counts }),
+      counts: () => ({ ...cluster.tally?.counts(), ...gateways.monitor.counts, ...gateways.monitor.calls.counts }),
     },
     judgeTiming: (clockGainMs) => gateways.monitor.judge(clockGainMs),
     progress: (healed) => {

@@ -8,6 +8,7 @@ import { drawsQuotas } from '../../../checks/simulator/quota-offers.js';
 import type { Random } from '../../../checks/simulator/random.js';
 import type { DrawOptions, SimulatedCluster, SimulatedSystem } from '../../../checks/simulator/simulated-system.js';
 import type { Resting } from '../../../checks/simulator/simulated-users.js';
+import { hasProductionSettings } from '../../../checks/simulator/simulator-version.js';
 import { drawNumbers } from '../../../checks/simulator/steering.js';
 import { systemOptionsOf } from '../../../checks/simulator/system-options.js';
 import { quotaVersion } from '../../../key-value/quota.js';
@@ -341,7 +342,13 @@ const etcdSimulation = async <T extends EngineTypes>(engine: SimulatedEngine<T>)
   });
   const simulation: ServiceSimulation<ServiceTypes> = {
     ...base,
-    draw: (random, options) => withGateways(base.draw(random, { ...options, requests: options.requests ?? 3 })),
+    draw: (random, options) => {
+      const few = { ...options, requests: options.requests ?? 3 };
+      if (!hasProductionSettings(options)) return withGateways(base.draw(random, few), false);
+      // Nested transactions need more than the small limits that other runs draw.
+      const cluster = base.draw(random, { ...few, parameters: { requestBytesMax: 8000, ...options.parameters } });
+      return withGateways({ ...cluster, hasQuotas: drawsQuotas(random, options, quotaVersion) }, true);
+    },
     plain: servicePlain(engine.defaultParameters, { place: etcdApplication, application }),
   };
   return simulation as unknown as ServiceSimulation<T>;
