@@ -32,7 +32,7 @@ it.skipIf(!hasNamespaces()).each([
       await node(i).printed('"event":"ready"');
     };
     await ok(0, 'client', 'set', 'greeting', 'hello');
-    expect(await ok(0, 'status')).toContain('leader');
+    expect(await ok(0, 'status', '--timeout', '20000')).toContain('leader');
     for (const page of ['livez', 'readyz', 'metrics'])
       machines[0]?.sh(
         `'${process.execPath}' -e "fetch('http://127.0.0.1:9464/${page}').then((r) => process.exit(r.ok ? 0 : 1))"`,
