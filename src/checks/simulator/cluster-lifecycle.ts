@@ -1,0 +1,207 @@
+/** Crashes, restarts and replaces the nodes of a simulated cluster. */
+
+import { letsForgottenIn } from '../../refinement/definition.js';
+import type { Transition } from '../../refinement/host/transition.js';
+import type { SystemTypes } from '../../refinement/system-types.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { Births, type LivingNode } from './births.js';
+import { boundedRate } from './clock-bound.js';
+import type { FaultParts } from './faults/faults.js';
+import { controlOf } from './host-gate.js';
+import type { Healed } from './progress.js';
+import type { Random } from './random.js';
+import { RoleBudget } from './role-budget.js';
+import type { RunSetup } from './run-setup.js';
+import type { SimulatedNode } from './simulated-node.js';
+import type { DiskFault } from './storage/simulated-disk.js';
+import { StorageLosses } from './storage/storage-losses.js';
+import type { Upgrades } from './upgrades.js';
+
+/** The parts of a run that the lifecycle needs. */
+export interface LifecycleParts<T extends SystemTypes> {
+  readonly setup: RunSetup<T>;
+  /** The current process of each participant. A restart replaces its entry. */
+  readonly nodes: Map<EndPoint, SimulatedNode<T>>;
+  readonly random: Random;
+  readonly upgrades: Upgrades | undefined;
+  /** A host's state after its last durable step. */
+  readonly stateOf: (host: EndPoint) => T['state'];
+}
+
+/** Refuses every fault that would exceed the failures which the system claims to tolerate. */
+export class ClusterLifecycle<T extends SystemTypes> {
+  readonly births: Births;
+  /** Absent unless disks lose durable data in this run. */
+  readonly storageLosses: StorageLosses<T> | undefined;
+  readonly #setup: RunSetup<T>;
+  readonly #nodes: Map<EndPoint, SimulatedNode<T>>;
+  readonly #upgrades: Upgrades | undefined;
+  readonly #stateOf: (host: EndPoint) => T['state'];
+  readonly #roles: RoleBudget;
+  /** Steps that passed the judges of processes that have ended. */
+  #endedSteps = 0;
+
+  constructor({ setup, nodes, random, upgrades, stateOf }: LifecycleParts<T>) {
+    this.#setup = setup;
+    this.#nodes = nodes;
+    this.#upgrades = upgrades;
+    this.#stateOf = stateOf;
+    this.#roles = new RoleBudget(setup.cluster.roles);
+    const livingAt = (host: EndPoint): LivingNode | undefined => {
+      const node = this.#nodes.get(host);
+      return node && { life: node.life, crashed: node.isGone, begun: node.begun };
+    };
+    this.births = new Births(setup.cluster.hosts, livingAt, letsForgottenIn(setup.system.definition));
+    this.storageLosses = this.#storageLossesOfRun(random);
+  }
+
+  /** The operations through which faults act on hosts. */
+  get control(): FaultParts['control'] {
+    return {
+      ...controlOf(this.#nodes),
+      setClockRate: (host, rate) =>
+        this.#nodes.get(host)?.clock.setRate(boundedRate(rate, this.#setup.system.claims.clocks)),
+      crash: (host) => this.#crash(host),
+      forget: (host) => this.#forget(host),
+      restart: (host, losesPower, isClean) => this.#restart(host, losesPower, isClean),
+      spoil: (host, fault) => this.#spoil(host, fault),
+      damage: (host) => this.#damage(host),
+      copyDisk: (host) => this.storageLosses?.copyDisk(host),
+      truncateWal: (host) => this.storageLosses?.truncateWal(host),
+    };
+  }
+
+  /** The steps that the judges of all processes have passed. */
+  get stepsChecked(): number {
+    return [...this.#nodes.values()].reduce((sum, node) => sum + node.stepsChecked, this.#endedSteps);
+  }
+
+  get running(): Healed<T['state']> {
+    const running = this.#setup.participants.filter((host) => {
+      const node = this.#nodes.get(host);
+      return node?.gate.crashed === false && node.begun;
+    });
+    // For a running node, include unsynced steps: a client may already have their replies.
+    const stateOf = (host: EndPoint): T['state'] =>
+      (running.includes(host) ? this.#nodes.get(host)?.state : undefined) ?? this.#stateOf(host);
+    return { running, stateOf };
+  }
+
+  /** Notices when a node that lost its state is a voting member again. */
+  observe(transition: Transition<T>): void {
+    if (
+      this.births.returned(transition.host) &&
+      this.#setup.system.definition.returning?.isIn(transition.after) === true
+    ) {
+      this.births.letsIn(transition.host);
+      this.#roles.regain(transition.host);
+    }
+  }
+
+  /** In a full start, no state is lost before the bootstrap is complete: an operator would start it over. */
+  get #isBootstrapping(): boolean {
+    return this.#setup.start === 'full' && !this.births.isComplete;
+  }
+
+  #storageLossesOfRun(random: Random): StorageLosses<T> | undefined {
+    const { rollback, truncate } = this.#setup.strengths;
+    if (!this.#setup.isDurable || (rollback === 0 && truncate === 0)) return undefined;
+    return new StorageLosses({
+      definition: this.#setup.system.definition,
+      nodes: this.#nodes,
+      groups: this.#setup.cluster.groups,
+      random: random.fork(),
+      stateOf: this.#stateOf,
+      canEnd: (host) => !this.#isBootstrapping && this.#endable(host) !== undefined,
+      canLose: (host) => this.#canStayDown(host),
+      onLost: (host) => this.#lose(host),
+      restart: (host) => {
+        this.#upgrades?.losesDisk(host);
+        return this.#restart(host, false);
+      },
+    });
+  }
+
+  #crash(host: EndPoint): boolean {
+    // A crash before bootstrap would keep the cluster from ever forming.
+    const isBorn = this.#setup.start === 'at once' || (this.births.served && this.births.canSpare(host));
+    if (!isBorn || !this.#canSpare(host)) return false;
+    this.#nodes.get(host)?.gate.crash();
+    this.#lose(host);
+    return true;
+  }
+
+  #lose(host: EndPoint): void {
+    this.#setup.cluster.losses?.lose(host);
+    this.#roles.lose(host);
+  }
+
+  #canSpare(host: EndPoint): boolean {
+    if (this.#isBootstrapping || !this.#roles.canLose(host)) return false;
+    if (this.storageLosses?.hasIntactMajorityWithout(host) === false) return false;
+    return this.#setup.cluster.losses?.canSpare(host, this.#stateOf) ?? true;
+  }
+
+  #forget(host: EndPoint): (() => void) | undefined {
+    const node = this.#endable(host);
+    if (node === undefined || !this.births.canSpare(host) || !this.#roles.canLose(host)) return undefined;
+    if (this.#isBootstrapping) return undefined;
+    this.#upgrades?.losesDisk(host);
+    this.births.forgets(host);
+    this.#roles.lose(host);
+    return this.#replaced(node, node.forgotten());
+  }
+
+  #restart(host: EndPoint, losesPower: boolean, isClean = false): (() => void) | undefined {
+    const node = this.#endable(host);
+    if (isClean && node?.store !== undefined) node.shutDown();
+    const next = node?.restarted(losesPower);
+    if (node === undefined || next === undefined) return undefined;
+    this.births.restarts(host);
+    return this.#replaced(node, next);
+  }
+
+  #spoil(host: EndPoint, fault: DiskFault): (() => void) | undefined {
+    const store = this.#endable(host)?.store;
+    if (store === undefined) return undefined;
+    store.fault = fault;
+    return () => {
+      store.fault = undefined;
+      if (this.#nodes.get(host)?.diskFailed === true) this.#restart(host, false)?.();
+    };
+  }
+
+  /** Whether the cluster can tolerate losing `host` permanently to disk damage. */
+  #canStayDown(host: EndPoint): boolean {
+    const canSpare =
+      this.#setup.strengths.crash === 0 && this.#setup.cluster.hosts.length > 2 && this.births.canSpare(host);
+    const isOnly = [...this.#nodes.values()].every(({ store }) => store?.isSpoiled !== true);
+    return canSpare && !this.#setup.crashesByTrigger && isOnly && this.#canSpare(host);
+  }
+
+  #damage(host: EndPoint): boolean {
+    const store = this.#endable(host)?.store;
+    if (this.#setup.start === 'full' && store?.hasBegun !== true) return false;
+    if (!this.#canStayDown(host) || store?.damage() !== true) return false;
+    this.#upgrades?.losesDisk(host);
+    this.#lose(host);
+    return true;
+  }
+
+  /** Returns the node if it may be killed. A node with in-process clients may not, as they would die with it. */
+  #endable(host: EndPoint): SimulatedNode<T> | undefined {
+    const node = this.#nodes.get(host);
+    const hasClients = this.#setup.cluster.clients.some(({ beside }) => beside === host);
+    const isOver = node?.gate.crashed === true && !node.diskFailed;
+    return isOver || hasClients ? undefined : node;
+  }
+
+  /** Puts `next` in the place of `node`, which has ended; the result starts it, unless another fault ended it too. */
+  #replaced(node: SimulatedNode<T>, next: SimulatedNode<T>): () => void {
+    this.#endedSteps += node.stepsChecked;
+    this.#nodes.set(node.me, next);
+    return () => {
+      if (!next.gate.crashed) next.start();
+    };
+  }
+}

@@ -1,0 +1,84 @@
+/** The choices that a run makes before its first step: faults, cluster, storage and how the nodes start. */
+
+import { letsForgottenIn } from '../../refinement/definition.js';
+import type { SystemTypes } from '../../refinement/system-types.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { checksOf, type ExpensiveCheck } from './drawn-checks.js';
+import type { PerFault } from './faults/faults.js';
+import { drawStrengths, selectedFaults, steerStrengths, storageFaults } from './faults/faults.js';
+import { needDisks, type Trigger, triggersOf } from './faults/triggers.js';
+import { drawLightCluster, drawLightStrengths } from './light/light-run.js';
+import type { Random } from './random.js';
+import type { RunOptions } from './run-result.js';
+import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
+import type { Steering } from './steering.js';
+import { withoutCompetingLosses } from './storage/storage-losses.js';
+
+/** The settings of one run. They do not change while it runs. */
+export interface RunSetup<T extends SystemTypes> {
+  readonly system: SimulatedSystem<T>;
+  readonly options: RunOptions;
+  readonly steering: Steering;
+  readonly isLight: boolean;
+  readonly checks: readonly ExpensiveCheck[];
+  readonly strengths: PerFault;
+  readonly triggers: readonly Trigger[];
+  readonly crashesByTrigger: boolean;
+  readonly cluster: SimulatedCluster<T>;
+  /** Everything that runs the system's protocol: members and libraries. */
+  readonly participants: readonly EndPoint[];
+  readonly hasMembershipChanges: boolean;
+  /** Whether a node can continue from a stored state. */
+  readonly canRestore: boolean;
+  /** Nodes get disks only if a fault or trigger needs them, because writing a WAL slows the run. */
+  readonly isDurable: boolean;
+  /** How the members start. Only runs with reboots pay for the whole start of a real node. */
+  readonly start: 'full' | 'bootstrap' | 'at once';
+}
+
+/** Draws the setup from the run's root random stream. */
+export const drawSetup = <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  options: RunOptions,
+  random: Random,
+): RunSetup<T> => {
+  const { definition, steering = {} } = system;
+  const isLight = options.tier === 'light';
+  const ofCluster = random.fork();
+  const allowed = selectedFaults(options);
+  const drawn = (isLight ? drawLightStrengths : drawStrengths)(random.fork(), allowed);
+  const wanted = { ...steerStrengths(drawn, allowed, steering), ...options.strengths };
+  const triggers = triggersOf(isLight ? {} : system, options);
+  const crashesByTrigger = triggers.some(({ fault }) => fault === 'crash');
+  // Two sources of crashes could together stop a majority.
+  if (crashesByTrigger) wanted.crash = 0;
+  const cluster = isLight
+    ? drawLightCluster(system, ofCluster, options)
+    : system.draw(ofCluster, {
+        ...options,
+        forgets: wanted.forget > 0,
+        wrongDates: wanted.date > 0 || wanted.reboot > 0,
+      });
+  const hasMembershipChanges = letsForgottenIn(definition) && cluster.losses !== undefined;
+  const strengths = withoutCompetingLosses(wanted, hasMembershipChanges);
+  const canRestore = (definition.restore ?? definition.understudy) !== undefined;
+  const needsDisks = storageFaults.some((name) => strengths[name] > 0) || needDisks(triggers);
+  const isDurable = !isLight && needsDisks && canRestore;
+  const shortStart = strengths.forget > 0 ? 'bootstrap' : 'at once';
+  return {
+    system,
+    options,
+    steering,
+    isLight,
+    checks: checksOf(options),
+    strengths,
+    triggers,
+    crashesByTrigger,
+    cluster,
+    participants: [...cluster.hosts, ...(cluster.libraries ?? [])],
+    hasMembershipChanges,
+    canRestore,
+    isDurable,
+    start: isDurable && strengths.reboot > 0 ? 'full' : shortStart,
+  };
+};
