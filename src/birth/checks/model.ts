@@ -1,6 +1,6 @@
 /**
  * A model of cluster bootstrap in which members can lose their state at any time. The real protocol takes every step.
- * docs/exploration.md explains which steps are merged or omitted, and why that loses no behavior.
+ * ../README.md explains which steps are merged or omitted, and why that loses no behavior.
  */
 
 import type { ActionModel } from '../../checks/explorer/index.js';

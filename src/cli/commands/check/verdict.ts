@@ -1,5 +1,7 @@
 /** Combines the phases of `ironkeel check` into one verdict, which is the first line of the report. */
+
 import { type ExitCode, exitCodes } from '../../../system/tools/outcome.js';
+import { coverageLabel } from '../../output/labels.js';
 import { listed, type Phase } from './phase.js';
 
 /** The report, for people and for programs. */
@@ -60,7 +62,7 @@ export const verdictOf = (system: string, phases: readonly Phase[], skipped: rea
       ...(phase.notCovered ?? []),
     ]),
   ];
-  const gaps = notCovered.length === 0 ? [] : ['not covered:', ...notCovered.map(indented)];
+  const gaps = notCovered.length === 0 ? [] : ['not covered:', ...notCovered.map(coverageLabel).map(indented)];
   const coverage = ['', ...phases.flatMap(coverageLines), ...gaps];
   const [doubt, ...others] = doubts;
   if (doubt !== undefined)

@@ -1,7 +1,7 @@
 /**
  * A bounded model of IronRSM: two proposers, a few acceptors, one learner and executor, and a few ballots and
- * operations. Each model step consists of real protocol steps over the set of sent packets. docs/exploration.md,
- * "Bounded IronRSM", explains the reductions and why they are sound.
+ * operations. Each model step consists of real protocol steps over the set of sent packets. README.md,
+ * "Models", explains the reductions and why they are sound.
  */
 import type { SuccessorModel } from '../../../../../src/checks/explorer/index.js';
 import { type BoundedState, boundedClaims } from './claims.js';

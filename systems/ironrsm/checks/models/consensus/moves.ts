@@ -1,4 +1,4 @@
-/** The bounded model's steps, which combine protocol steps as described in docs/exploration.md, "Bounded IronRSM". */
+/** The bounded model's steps, which combine protocol steps as described in README.md, "Models". */
 import { type EndPoint, endPoint } from '../../../../../src/spec/endpoint.js';
 import { quorumSize, type ReplicaStep } from '../../../protocol/protocol.js';
 import type { Ballot, RsmMessage } from '../../../shared/messages.js';

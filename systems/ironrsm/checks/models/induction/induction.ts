@@ -2,7 +2,7 @@
  * Checks that the invariants of IronRSM's acceptors and ballots are inductive, for one operation. They imply that at
  * most one batch is chosen (Lamport, Paxos Made Simple; the induction over ballots in IronFleet's RSL). The check takes
  * one protocol step from every state of a small domain that satisfies them, reachable or not. A proposer is represented
- * by its sent messages, and collects promises and proposes in one step (docs/exploration.md, "Bounded IronRSM").
+ * by its sent messages, and collects promises and proposes in one step (README.md, "Models").
  */
 import { type InductionResult, judgeInduction } from '../../../../../src/checks/explorer/index.js';
 import { conjuncts, viewOf } from './conjuncts.js';
