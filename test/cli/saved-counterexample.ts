@@ -69,8 +69,6 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
       const ended = await bench.run('trace', 'export', '--format', format, saved, '--out', out);
       expect(ended).toMatchObject({ code: 0, stderr: '' });
       expect(readFileSync(out, 'utf8').length).toBeGreaterThan(200);
-      // Where it goes does not depend on the format.
-      if (format !== 'itf') return;
       expect((await bench.run('trace', 'export', '--format', format, saved)).stdout).toBe(readFileSync(out, 'utf8'));
     });
 

@@ -9,6 +9,7 @@ import { freePorts } from '../../src/harness/processes/free-ports.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
 import { E } from '../../src/spec/prelude.js';
 import { command } from '../../src/vitest/contract/command.js';
+import { campaignOnly } from '../campaign-size.js';
 
 const patience = { timeout: 60_000 };
 
@@ -36,13 +37,8 @@ const start = async (options: Pick<ProcessClusterOptions, 'system' | 'nodes'> & 
 
 const onBoth = (text: string): readonly unknown[] => [expect.stringContaining(text), expect.stringContaining(text)];
 
-test.each([
-  ['ironrsm', { system: 'ironrsm', application: 'kv' }],
-  ['raft', { system: 'raft', application: 'kv' }],
-  ['wormpaxos', { system: 'wormpaxos', application: 'kv' }],
-  ['ironkv', { system: 'ironkv' }],
-  ['a group', { system: 'ironkv', groups: ['g1', 'g1'] }],
-])('%s revokes the keys of a client, an administrator and a removed node', async (_, options) => {
+/** Replaces the administrator, adds and removes a client, and expects their open sessions to stop working. */
+const expectKeysRevoked = async (options: Pick<ProcessClusterOptions, 'system' | 'application' | 'groups'>) => {
   const { cluster, config, reload, administrators, pathOf } = await start({
     ...options,
     nodes: 2,
@@ -73,8 +69,19 @@ test.each([
   const [clientWrites, nodeWrites] = [await session('web'), await session('r2')];
   await reload({ administrators, keys: { administrators: { ops }, clients: {} } });
   expect(await Promise.all([clientWrites(), oldAdministratorWrites()])).toEqual([false, false]);
+  return { cluster, run, nodeWrites, pathOf };
+};
 
-  if (system.capabilities?.membership !== true) return;
+test('wormpaxos, whose members are fixed, revokes the keys of a client and an administrator', async () => {
+  await expectKeysRevoked({ system: 'wormpaxos', application: 'kv' });
+});
+
+test.each([
+  ['ironrsm', { system: 'ironrsm', application: 'kv' }],
+  ['a group', { system: 'ironkv', groups: ['g1', 'g1'] }],
+  ...campaignOnly(['raft', { system: 'raft', application: 'kv' }], ['ironkv', { system: 'ironkv' }]),
+])('%s revokes the keys of a client, an administrator and a removed node', async (_, options) => {
+  const { cluster, run, nodeWrites, pathOf } = await expectKeysRevoked(options);
   await run('ops', 'member', 'remove', 'r2');
   expect((await cluster.node('r2').exited).code).toBe(0);
   await vi.waitUntil(async () => !(await nodeWrites()), patience);

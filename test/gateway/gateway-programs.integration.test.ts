@@ -334,9 +334,7 @@ describe.each(systems)('before %s', (system, extra) => {
     });
   });
 
-  if (system !== 'ironrsm') return;
-
-  it('clients of surviving replicas go on when the leader is killed', async () => {
+  it.runIf(system === 'ironrsm')('clients of surviving replicas go on when the leader is killed', async () => {
     const replicas = nodes.map(({ stderr }) =>
       endPoint(String(logLines(stderr).find(({ event }) => event === 'ready')?.address)),
     );

@@ -113,5 +113,5 @@ describe('while the leader is killed', () => {
     for (const client of [sessions, found]) client.destroy();
   });
 
-  it.skipIf(hasRedisPy)('redis-py (not installed)', () => undefined);
+  if (!hasRedisPy) it.skip('redis-py (not installed)', () => undefined);
 });

@@ -56,9 +56,7 @@ describe.each(theorems)('%s', async (name, system, mutations) => {
     expect(result, text).toBe('counterexample');
   });
 
-  if (claims.liveness === undefined) return;
-
-  it('needs every fairness condition of its spec', async () => {
+  it.runIf(claims.liveness !== undefined)('needs every fairness condition of its spec', async () => {
     const [spec] = source.match(/^LiveSpec ==.*?\n\n/ms) as RegExpMatchArray;
     for (const condition of spec.match(/[WS]F_\w+\(([^()]|\([^()]*\))*\)/g) as RegExpMatchArray) {
       const { reason } = await proveTla(path, { ...claims, text: source.replace(condition, 'TRUE') });

@@ -26,31 +26,39 @@ const startCluster = async (bench: Bench): Promise<readonly NatsServer[]> => {
   return servers;
 };
 
-describeWithNats('three NATS servers', () => {
-  it('replicate the queue, so that a campaign survives the loss of one', { timeout: 600_000 }, async () => {
-    const bench = new Bench();
-    onTestFinished(() => bench.clean());
-    const servers = await startCluster(bench);
-    const urls = servers.map(({ url }) => url);
-    const words = (line: string): string[] => ['campaign', ...line.split(' '), '--server', urls.join()];
-    const nats = await connect({ servers: urls });
-    onTestFinished(() => nats.close());
-    const { streams } = await jetstreamManager(nats, { checkAPI: false, timeout: 2000 });
-    await expect.poll(() => streams.add({ name: 'probe', num_replicas: 3 }), patient).toBeDefined();
+/** Submits a campaign whose seed 5 waits for the file `killed`, and expects three replicas of each stream. */
+const expectReplicatedCampaign = async () => {
+  const bench = new Bench();
+  onTestFinished(() => bench.clean());
+  const servers = await startCluster(bench);
+  const urls = servers.map(({ url }) => url);
+  const words = (line: string): string[] => ['campaign', ...line.split(' '), '--server', urls.join()];
+  const nats = await connect({ servers: urls });
+  onTestFinished(() => nats.close());
+  const { streams } = await jetstreamManager(nats, { checkAPI: false, timeout: 2000 });
+  await expect.poll(() => streams.add({ name: 'probe', num_replicas: 3 }), patient).toBeDefined();
 
-    const [reached, killed] = [join(bench.folder, 'reached'), join(bench.folder, 'killed')];
-    const module = wrappedLock(bench, 'lock.mjs', {
-      beforeRun: `if (seed === 5) fs.writeFileSync('${reached}', '');
+  const [reached, killed] = [join(bench.folder, 'reached'), join(bench.folder, 'killed')];
+  const module = wrappedLock(bench, 'lock.mjs', {
+    beforeRun: `if (seed === 5) fs.writeFileSync('${reached}', '');
       while (seed === 5 && !fs.existsSync('${killed}')) await new Promise((go) => setTimeout(go, 100))`,
-    });
-    const submit = `submit simulate ${module} --seed 1 --runs 10 --steps 50 --faults loss --name c --ack-wait 4`;
-    expect(await bench.run(...words(submit))).toMatchObject({ code: 0 });
-    const replicas = async (): Promise<number[]> =>
-      (await streams.list().next()).map(({ config }) => config.num_replicas);
-    await expect.poll(replicas, patient).toEqual([3, 3, 3, 3, 3]);
-    // The elections after a kill take tens of seconds.
-    if (!isCampaign) return;
+  });
+  const submit = `submit simulate ${module} --seed 1 --runs 10 --steps 50 --faults loss --name c --ack-wait 4`;
+  expect(await bench.run(...words(submit))).toMatchObject({ code: 0 });
+  const replicas = async (): Promise<number[]> =>
+    (await streams.list().next()).map(({ config }) => config.num_replicas);
+  await expect.poll(replicas, patient).toEqual([3, 3, 3, 3, 3]);
+  return { bench, servers, streams, words, module, reached };
+};
 
+describeWithNats('three NATS servers', () => {
+  it('replicate the queue', { timeout: 600_000 }, async () => {
+    await expectReplicatedCampaign();
+  });
+
+  // The elections after a kill take tens of seconds.
+  it.runIf(isCampaign)('finish a campaign after the loss of one', { timeout: 600_000 }, async () => {
+    const { bench, servers, streams, words, module, reached } = await expectReplicatedCampaign();
     const worker = bench.start(...words(`work c --module ${module} --jobs 1`));
     const watcher = bench.start(...words(`watch c --json --out ${bench.folder}`));
     await expect.poll(() => existsSync(reached), patient).toBe(true);
