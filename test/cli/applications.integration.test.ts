@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RsmClient } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { Bench, logLines } from './command-line.js';
 
 let bench: Bench;
@@ -139,7 +139,8 @@ describe('an application of the user under simulation', () => {
 
   it('is caught, saved and replayed where it keeps something beside its state', async () => {
     const file = join(bench.folder, 'found.json');
-    const { code, stdout } = await simulate(bench.file('beside.ts', counting('++calls')), '--out', file);
+    const flags = ['--out', file, '--shrink-limit', sized('1', '30')];
+    const { code, stdout } = await simulate(bench.file('beside.ts', counting('++calls')), ...flags);
     expect(stdout).toMatch(/VIOLATION \(host failure\) .*apply is not deterministic/);
     expect(code).toBe(1);
     expect(await bench.run('replay', file)).toMatchObject({ code: 1, stdout: expect.stringContaining('reproduced') });

@@ -28,6 +28,9 @@ const loadProgram = async (): Promise<Command> => {
   return program;
 };
 
+/** Commander resets a command's options each time that it parses. */
+const parser = await loadProgram();
+
 const wordsOf = (line: string): readonly string[] => line.replace(/ &$/, '').match(/"[^"]*"|\S+/g) ?? [];
 
 /** Rejects if the command line refuses `line`, or if `line` names a missing file of the package. */
@@ -36,7 +39,7 @@ const parse = async (line: string): Promise<void> => {
   expect(executable).toBe('ironkeel');
   for (const path of words.filter((word) => /^(examples|systems)\//.test(word)))
     expect(existsSync(new URL(`../../${path}`, import.meta.url)), `${path} exists`).toBe(true);
-  await (await loadProgram()).parseAsync(words, { from: 'user' }).catch((error: unknown) => {
+  await parser.parseAsync(words, { from: 'user' }).catch((error: unknown) => {
     if (!(error instanceof CommanderError && error.exitCode === 0)) throw error;
   });
 };

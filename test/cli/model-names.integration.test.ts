@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { packageRoot } from '../../src/harness/package-root.js';
+import { campaignOnly } from '../campaign-size.js';
 import { Bench, type Ended, lastJson, Running } from './command-line.js';
 
 const bench = new Bench();
@@ -42,7 +43,7 @@ const explore = (...args: readonly string[]): Promise<Ended> =>
 
 describe('ironkeel explore', () => {
   it.each([
-    [['one/sessions'], 3],
+    ...campaignOnly([['one/sessions'], 3]),
     [['unique'], 3],
     [['two/shared', '--workers', '2'], 5],
     [['two/shared', '--plant', 'X1'], 15],

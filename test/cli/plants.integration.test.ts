@@ -1,6 +1,10 @@
 /** The verdicts of `ironkeel plants` for bugs, controls and check faults. */
 import { spawnSync } from 'node:child_process';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { packageRoot } from '../../src/harness/package-root.js';
+import { isCampaign } from '../campaign-size.js';
 import { changedPackage } from './changed-package.js';
 import { Bench, lastJson } from './command-line.js';
 
@@ -27,7 +31,15 @@ describe('ironkeel plants', () => {
   });
 
   it('shows a control that stays green', async () => {
-    const { code, stdout } = await bench.run('plants', 'lock', '--only', 'LC3', '--json');
+    const shortControl = (): string => {
+      cpSync(join(packageRoot, 'templates/project'), bench.folder, { recursive: true });
+      const patches = [{ file: 'host.ts', find: 'this.highest++', replace: 'this.highest += 1' }];
+      const control = { id: 'LC3', title: 'an equivalent increment', seenIn: '', planted: 'host', checks: [], patches };
+      const plants = [{ ...control, hunt: { runs: 2, steps: 100 } }];
+      bench.file('plants.ts', `export const plants = ${JSON.stringify(plants)};`);
+      return join(bench.folder, 'system.ts');
+    };
+    const { code, stdout } = await bench.run('plants', isCampaign ? 'lock' : shortControl(), '--only', 'LC3', '--json');
     expect(code).toBe(0);
     expect(lastJson(stdout)).toMatchObject({ ok: true, planted: 0, controls: 1, falseAlarms: 0 });
   });

@@ -33,7 +33,7 @@ describe('simulate', () => {
   it('claims liveness and recovery only if it found no violation', async () => {
     const args = ['simulate', 'lock', '--seed', '5', '--runs', '1', '--thorough'];
     expect((await bench.run(...args)).stdout).toMatch(/all recoverable.*liveness: met/s);
-    const { stdout } = await bench.run(...args, '--plant', 'L3');
+    const { stdout } = await bench.run(...args, '--plant', 'L3', '--no-shrink');
     expect(stdout).toMatch(/crash points: \d+\n.*VIOLATION \(liveness\)/s);
     expect(stdout).not.toContain('liveness: met');
   });

@@ -77,9 +77,9 @@ test('wormpaxos, whose members are fixed, revokes the keys of a client and an ad
 });
 
 test.each([
-  ['ironrsm', { system: 'ironrsm', application: 'kv' }],
+  ['raft', { system: 'raft', application: 'kv' }],
   ['a group', { system: 'ironkv', groups: ['g1', 'g1'] }],
-  ...campaignOnly(['raft', { system: 'raft', application: 'kv' }], ['ironkv', { system: 'ironkv' }]),
+  ...campaignOnly(['ironrsm', { system: 'ironrsm', application: 'kv' }], ['ironkv', { system: 'ironkv' }]),
 ])('%s revokes the keys of a client, an administrator and a removed node', async (_, options) => {
   const { cluster, run, nodeWrites, pathOf } = await expectKeysRevoked(options);
   await run('ops', 'member', 'remove', 'r2');

@@ -1,7 +1,8 @@
 /** Every registered system and compiled example meets the contract on real processes. */
-import { describe, expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { systemNames } from '../../src/cli/systems/systems.js';
 import { type ContractOptions, contractSuite } from '../../src/vitest/index.js';
+import { isCampaign } from '../campaign-size.js';
 import { exampleFile } from '../mpcal/examples/models.js';
 
 /** A workload for a number that `raise` increases and `read` returns. */
@@ -71,18 +72,17 @@ const options: Readonly<Record<string, ContractOptions>> = {
 /** These take the steps of their spec in client libraries, which write no journals, or need no client at all. */
 const withoutSpecSteps = /^(wormspace|wormlog|lockserv)/;
 
-const suites = [
-  ...systemNames().map(
-    (name) => () => contractSuite(name, { specStepsMin: withoutSpecSteps.test(name) ? 0 : 1, ...options[name] }),
-  ),
-  ...(['locksvc', 'dqueue', 'pbkvs', 'raftkvs'] as const).map(
-    (name) => () => contractSuite(exampleFile(name, 'cluster.yaml'), options[name]),
-  ),
-];
+/** Variants of a system that CI tests here, and systems that other tests run on real processes. */
+const leftToCampaigns = /^(lockserv-.*|raft|wormpaxos|wormlog|wormtx|locksvc|dqueue|pbkvs)$/;
 
-// A suite often waits for an election or a timeout, so two run at a time. The halves take about equally long.
-const middle = systemNames().indexOf('raft');
-for (const [name, half] of Object.entries({ first: suites.slice(0, middle), second: suites.slice(middle) }))
-  describe.concurrent(`in the ${name} half,`, async () => {
-    for (const declare of half) await declare();
-  });
+const examples = ['locksvc', 'dqueue', 'pbkvs', 'raftkvs'];
+
+const declare = (name: string): Promise<void> =>
+  examples.includes(name)
+    ? contractSuite(exampleFile(name, 'cluster.yaml'), options[name])
+    : contractSuite(name, { specStepsMin: withoutSpecSteps.test(name) ? 0 : 1, ...options[name] });
+
+for (const name of [...systemNames(), ...examples]) {
+  if (isCampaign || !leftToCampaigns.test(name)) await declare(name);
+  else it(`${name} on real processes`, ({ skip }) => skip('Only campaigns run it.'));
+}

@@ -112,7 +112,7 @@ const compare = async (port: number, seeds: number, includes: (words: Words) => 
 describe.skipIf(redisServerVersion !== 7.0 || process.arch !== 'x64').each(Object.entries(systems))(
   '%s',
   (_, start) => {
-    const seeds = sized(24, 400);
+    const seeds = sized(12, 400);
 
     it(`replies to ${seeds * commandsPerSeed} random commands as Redis 7.0 does`, async () => {
       const seen = await compare(await start(2), seeds, () => true);

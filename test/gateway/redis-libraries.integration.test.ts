@@ -113,5 +113,5 @@ describe('while the leader is killed', () => {
     for (const client of [sessions, found]) client.destroy();
   });
 
-  if (!hasRedisPy) it.skip('redis-py (not installed)', () => undefined);
+  if (!hasRedisPy) it('redis-py goes on too', ({ skip }) => skip('redis-py is not installed'));
 });

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { isCampaign } from '../campaign-size.js';
 import { isInstalled } from '../etcd/processes.js';
 import { type Step, stepsIn } from './page-steps.js';
 import { follow } from './reader-shell.js';
@@ -51,12 +52,17 @@ it.skipIf(!isInstalled('etcdctl'))('the manual has working commands for etcdctl 
 });
 
 describe.skipIf(missing.length > 0)(`the manual${missing.map((program) => ` (no ${program})`).join('')}`, () => {
-  it.each(Object.entries(sessions))('has working commands for %s', { timeout: 300_000 }, async (_, stepsOf) => {
-    const steps = stepsOf();
-    expect(steps.some(({ output }) => output !== undefined)).toBe(true);
-    const problems = await follow(steps);
-    expect(problems, problems.join('\n\n')).toHaveLength(0);
-  });
+  it.for(Object.entries(sessions))(
+    'has working commands for %s',
+    { timeout: 300_000 },
+    async ([name, stepsOf], { skip }) => {
+      skip(!isCampaign && name === 'evolving a service', 'CI runs the same rollout in test/service/job-queue.');
+      const steps = stepsOf();
+      expect(steps.some(({ output }) => output !== undefined)).toBe(true);
+      const problems = await follow(steps);
+      expect(problems, problems.join('\n\n')).toHaveLength(0);
+    },
+  );
 });
 
 describe('following a page', () => {

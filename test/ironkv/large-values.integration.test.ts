@@ -34,7 +34,7 @@ describe('hosts of IronKV', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  it('move keys of 4 KB, and with them a value of 16 MB', async () => {
+  it.runIf(isCampaign)('move keys of 4 KB, and with them a value of 16 MB', async () => {
     cluster = await LoopbackCluster.start(2);
     const client = await cluster.client();
     const lengths = [0, 1, keyBytes, valueBytesMax, ...Array.from({ length: 20 }, (_, n) => 1000 + n)];

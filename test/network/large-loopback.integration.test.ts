@@ -5,6 +5,7 @@ import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../src/checks/simulator/random.js';
 import { openTransport, type Transport, type TransportOptions } from '../../src/network/transport.js';
 import { E } from '../../src/spec/prelude.js';
+import { sized } from '../campaign-size.js';
 import { type Blob, blobCodec, sendBlob } from './lossy-network.js';
 
 const megabyte = 1_000_000;
@@ -43,16 +44,18 @@ const losing = (loss: number): typeof dgram => {
   return { ...dgram, createSocket: createSocket as typeof dgram.createSocket };
 };
 
-test('64 MB arrive over loopback UDP at a receiver that loses one datagram in ten', async () => {
+const megabytes = sized(8, 64);
+
+test(`${megabytes} MB arrive over loopback UDP at a receiver that loses one datagram in ten`, async () => {
   const from = await opened({});
   const to = await opened({ dgram: losing(0.1) });
-  const message = new Uint8Array(64 * megabyte).map((_, i) => i * 31 + (i >> 12));
+  const message = new Uint8Array(megabytes * megabyte).map((_, i) => i * 31 + (i >> 12));
   const arrived = new Promise<void>((done) => to.onMessages(done));
   sendBlob(from, to.me, message);
   await arrived;
   const blob = to.inbox.shift()?.packet.message.bytes ?? new Uint8Array(0);
   expect([blob.length, crc32(blob)]).toEqual([message.length, crc32(message)]);
-  expect(from.counters.chunksSentAgain).toBeGreaterThan(4_000);
+  expect(from.counters.chunksSentAgain).toBeGreaterThan((4_000 * megabytes) / 64);
   expect(to.heldBytes).toBe(0);
 });
 

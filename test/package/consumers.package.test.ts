@@ -2,8 +2,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { packageRoot } from '../../src/harness/package-root.js';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
-import { sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { command, RawClient } from '../gateway/raw-client.js';
 import { addressOf, chromiumPath, Pages } from '../web/browser.js';
@@ -106,13 +107,15 @@ it('TypeScript: every program in the documents type-checks, and one is compiled 
   const [crossing = ''] = programsIn('docs/exploration.md');
   file('crossing.ts', `${crossing}\nconsole.log(complete, found.length);\n`);
   const strict = '--strict --exactOptionalPropertyTypes --module nodenext --target es2023 --types node';
-  expect(await outside.run(`npx tsc ${strict} *.ts`, 'mine')).toEqual({ code: 0, said: '' });
+  // TypeScript 7 checks all of the package's declarations several times faster than the installed version 6.
+  const tsc = sized(`node '${join(packageRoot, 'node_modules/typescript-7/bin/tsc')}'`, 'npx tsc');
+  expect(await outside.run(`${tsc} ${strict} *.ts`, 'mine')).toEqual({ code: 0, said: '' });
   expect(await outside.run('node crossing.js', 'mine')).toEqual({ code: 0, said: 'true 0\n' });
   const explored = await outside.run('npx ironkeel explore ./petersons-lock.ts', 'mine');
   expect(explored).toMatchObject({ code: 0, said: expect.stringContaining('0 violations; complete') });
 });
 
-it('an application of 30 lines: on three replicas, and simulated with every fault', async () => {
+it.runIf(isCampaign)('an application of 30 lines: on three replicas, and simulated with every fault', async () => {
   file('bank.ts', installed('examples/bank.ts'));
   file(
     'bank.yaml',
@@ -129,7 +132,7 @@ it('an application of 30 lines: on three replicas, and simulated with every faul
     },
   );
   const simulated = await outside.run(
-    `npx ironkeel simulate ironrsm --application ./bank.ts --seed 1 ${sized('--runs 1 --jobs 1', '--runs 30')}`,
+    'npx ironkeel simulate ironrsm --application ./bank.ts --seed 1 --runs 30',
     'mine',
   );
   expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('\n0 violations') });

@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { packageRoot } from '../../src/harness/package-root.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, type Ended, lastJson, Running } from '../cli/command-line.js';
 import { applyDiff, blocksIn } from './read-document.js';
 
@@ -144,7 +145,7 @@ describe('the command line of the project', () => {
     );
   });
 
-  it('runs the tools of a system that a configuration names by its name', async () => {
+  it.runIf(isCampaign)('runs the tools of a system that a configuration names by its name', async () => {
     const config = ['--config', configOf('named.yaml', 'tickets')];
     expect(await ownCommandLine('client', ...config, 'label', 'x', '3')).toMatchObject({
       code: 0,

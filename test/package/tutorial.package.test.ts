@@ -27,8 +27,8 @@ afterAll(() => {
 const shortened = (text: string): string =>
   isCampaign ? text : text.replace(/^npx ironkeel check .*/gm, '$& --seconds 3').replace('{ runs: 30,', '{ runs: 6,');
 
-/** Does what stands under a heading, from top to bottom; how its commands ended. */
-const follow = async (heading: string, then?: () => Promise<void>): Promise<readonly Ended[]> => {
+/** Writes and patches the files of a section, and returns its commands. */
+const write = (heading: string): readonly string[] => {
   const lines: string[] = [];
   for (const block of tutorial.filter((one) => one.heading === heading)) {
     const file = fileOf(block);
@@ -37,8 +37,11 @@ const follow = async (heading: string, then?: () => Promise<void>): Promise<read
     if (block.language === 'diff') undo = applyDiff(folder(), block.text);
     if (block.language === '') lines.push(...shortened(block.text).split('\n'));
   }
-  return outside.follow(lines, 'tickets', then);
+  return lines;
 };
+
+const follow = (heading: string, then?: () => Promise<void>): Promise<readonly Ended[]> =>
+  outside.follow(write(heading), 'tickets', then);
 
 const buying = (last: number) => async (): Promise<void> =>
   expect(await outside.run('node out/buy.js', 'tickets')).toEqual({ code: 0, said: `${last}\n` });
@@ -46,14 +49,20 @@ const buying = (last: number) => async (): Promise<void> =>
 const fine = { code: 0 };
 const passed = { code: 0, said: expect.stringMatching(/^PASSED/) };
 
+/** CI only writes the section's files, because the tutorial's last section simulates them too. */
+const addLayer = async (heading: string): Promise<void> => {
+  if (isCampaign) expect(await follow(heading)).toMatchObject([passed]);
+  else write(heading);
+};
+
 it('leads from an empty directory to a replicated service, and then to all three layers', async () => {
   for (const ended of await follow('Tutorial: write a system')) expect(ended).toMatchObject(fine);
   expect(await follow('Declare the service')).toEqual([]);
   expect(await follow('Replicate it')).toMatchObject([{ said: '2\n' }, fine, { code: 0, said: '5\n' }]);
-  expect(await follow('Write the protocol')).toMatchObject([passed]);
+  await addLayer('Write the protocol');
   expect(await follow('Find a bug')).toMatchObject([{ code: 1, said: expect.stringMatching(/^FAILED/) }]);
   undo();
-  expect(await follow('Write the host')).toMatchObject([passed]);
+  await addLayer('Write the host');
   expect(await follow('Run all three layers', buying(7))).toEqual([{ code: 0, said: '4\n' }]);
   for (const ended of await follow('Add tests')) expect(ended).toMatchObject(fine);
 });

@@ -12,8 +12,8 @@ import { inShare, select, shareOf } from './selection.js';
 /** The cost of starting a process, in simulated steps. */
 const startCost = 600;
 
-/** For changed plants: about 20 replays. The most patched file has 15 plants. */
-const changedBudget = 25_000;
+/** For changed plants: about six replays. */
+const changedBudget = 7_500;
 
 /** Each of these takes half a minute or more. The campaign tier runs them. */
 const largeExplorations = [

@@ -32,16 +32,16 @@ describe.each([
 });
 
 /** These plants are in the core that VarD shares with `raft`. Their recorded seeds are VarD's, so the test searches. */
-it.each([
-  ['a wrong commit rule', 'V1'],
-  ['a wrong vote rule', 'V6'],
-])('the link from raft to RaftCommit refuses %s', async (_, id) => {
-  const located = (await locatedPlants('vard'))?.find(({ plant }) => plant.id === id) as LocatedPlant;
-  const { registry, patches } = located;
-  const withoutInvariants = raftInvariants().map(({ name }) => name);
-  const hunt = { runs: 200, steps: 1000, mixed: true, provedModules: true, withoutInvariants };
-  const run = { seed: 1, runs: hunt.runs, drawChecks: true, selfTests: 'never' } as const;
-  expect(await tryInChild({ registry, system: 'raft', patches, hunt, steering: hunt, ...run })).toMatchObject({
-    found: { check: 'REF', rule: 'every protocol step is allowed by the proved module RaftCommit' },
-  });
-});
+it.each([['a wrong commit rule', 'V1'], ...campaignOnly(['a wrong vote rule', 'V6'])])(
+  'the link from raft to RaftCommit refuses %s',
+  async (_, id) => {
+    const located = (await locatedPlants('vard'))?.find(({ plant }) => plant.id === id) as LocatedPlant;
+    const { registry, patches } = located;
+    const withoutInvariants = raftInvariants().map(({ name }) => name);
+    const hunt = { runs: 200, steps: 1000, mixed: true, provedModules: true, withoutInvariants };
+    const run = { seed: 1, runs: hunt.runs, drawChecks: true, selfTests: 'never' } as const;
+    expect(await tryInChild({ registry, system: 'raft', patches, hunt, steering: hunt, ...run })).toMatchObject({
+      found: { check: 'REF', rule: 'every protocol step is allowed by the proved module RaftCommit' },
+    });
+  },
+);

@@ -2,32 +2,31 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { sized } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { clusterOf, patiently } from './forms.js';
 
-it.each([
-  ['raft', 1],
-  ['primaryBackup', 2],
-  ['handlers', 1],
-] as const)('%s fails a faulty request or a write above its quota, and recovers after that', async (form, size) => {
-  const { ids, serve, kill, ask, nodes } = await clusterOf(form, size);
-  await serve(ids, ['--max-memory', '1MiB']);
-  expect(await ask('wait')).toContain('returned a promise');
-  expect(await ask('fail')).toMatch(/internal error: .*no such page/);
-  await expect.poll(() => nodes.get('a')?.stderr, patiently).toMatch(/no such page.*pages\.mjs/);
-  await expect.poll(() => ask('add 400000'), patiently).toContain('OOM');
-  const pages = await ask('size');
-  // The search ends at the first length that overflows, where two executions are most likely to disagree.
-  let length = 0;
-  for (let step = 2 ** 16; step >= 1; step /= 2) if ((await ask(`max ${length + step}`)) === '1') length += step;
-  expect(length).toBeGreaterThan(50_000);
-  expect(await ask('max 200000')).toContain('overflowed the call stack');
-  for (const { stderr } of nodes.values()) expect(stderr).not.toContain('"event":"violation"');
-  await kill(ids);
-  await serve(ids, ['--max-memory', '1MiB']);
-  expect([await ask('size'), await ask('add 400000')]).toEqual([pages, expect.stringContaining('OOM')]);
-  expect([await ask('clear'), await ask('add 400000')]).toEqual(['ok', 'ok']);
-});
+it.each([['raft', 1], ...campaignOnly(['primaryBackup', 2], ['handlers', 1])] as const)(
+  '%s fails a faulty request or a write above its quota, and recovers after that',
+  async (form, size) => {
+    const { ids, serve, kill, ask, nodes } = await clusterOf(form, size);
+    await serve(ids, ['--max-memory', '1MiB']);
+    expect(await ask('wait')).toContain('returned a promise');
+    expect(await ask('fail')).toMatch(/internal error: .*no such page/);
+    await expect.poll(() => nodes.get('a')?.stderr, patiently).toMatch(/no such page.*pages\.mjs/);
+    await expect.poll(() => ask('add 400000'), patiently).toContain('OOM');
+    const pages = await ask('size');
+    // The search ends at the first length that overflows, where two executions are most likely to disagree.
+    let length = 0;
+    for (let step = 2 ** 16; step >= 1; step /= 2) if ((await ask(`max ${length + step}`)) === '1') length += step;
+    expect(length).toBeGreaterThan(50_000);
+    expect(await ask('max 200000')).toContain('overflowed the call stack');
+    for (const { stderr } of nodes.values()) expect(stderr).not.toContain('"event":"violation"');
+    await kill(ids);
+    await serve(ids, ['--max-memory', '1MiB']);
+    expect([await ask('size'), await ask('add 400000')]).toEqual([pages, expect.stringContaining('OOM')]);
+    expect([await ask('clear'), await ask('add 400000')]).toEqual(['ok', 'ok']);
+  },
+);
 
 it('raft(api) stops a replica that differs, refills it in pieces, and moves its data to an engine', async () => {
   const { bench, module, config, dataOf, serve, kill, ask, nodes } = await clusterOf(

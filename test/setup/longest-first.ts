@@ -1,4 +1,4 @@
-/** A clean checkout has no timings, and a long file that starts last would leave the other worker idle. */
+/** A clean checkout has no timings, and a long file that starts last would leave the other workers idle. */
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** From the list that .ci/run prints. */
@@ -18,7 +18,12 @@ const longest = [
   'package/new.package',
   'contract/refinement.smoke',
   'contract/refinement-examples.system',
-  'wormtx/wormtx.system',
+  'upgrade/saved-runs.system',
+  'upgrade/data-directories.system',
+  'proofs/modules.system',
+  'ironrsm/disk-losses.system',
+  'ironkv/goals.system',
+  'upgrade/formats.system',
 ];
 
 const rankOf = ({ moduleId }: TestSpecification): number => {

@@ -12,13 +12,14 @@ import { entriesOf } from '../../src/tla/values/functions.js';
 import { hashA, hashB } from '../../src/tla/values/hash.js';
 import { pack, unpack } from '../../src/tla/values/plain.js';
 import { Atom, itemsOf, SetValue, type Value } from '../../src/tla/values/value.js';
+import { sized } from '../campaign-size.js';
 import { interpret, NoValue, type Plain, textOf } from './interpreter.js';
 import { Expressions, types } from './random-expressions.js';
 import { specOf, termOf } from './specs.js';
 
 const header = 'EXTENDS Integers, Sequences, FiniteSets, TLC\nVARIABLES x, y';
 const states = [0, 1, 2].flatMap((x) => [0, 1, 2].map((y) => ({ x, y })));
-const seeds = Number(process.env.TLA_SEEDS ?? 600);
+const seeds = Number(process.env.TLA_SEEDS ?? sized(200, 600));
 
 const parsed = (text: string): Expression =>
   new ExpressionParser(

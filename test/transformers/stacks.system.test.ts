@@ -53,7 +53,7 @@ describe('a random stack of transformers', () => {
         const { found, inconclusive } = await simulate(system, runOf(seed, faults, { steps: 200 }));
         expect([found, inconclusive]).toEqual([undefined, undefined]);
       }),
-      { numRuns: sized(12, 400), endOnFailure: true },
+      { numRuns: sized(5, 400), endOnFailure: true },
     );
   });
 

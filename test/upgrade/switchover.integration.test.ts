@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson, logLines, type Running } from '../cli/command-line.js';
 
 const modules = {
@@ -105,7 +106,7 @@ const refusal = async (build: Build, id: string): Promise<string> => {
 const events = (node: Running): readonly unknown[] => logLines(node.stderr).map(({ event }) => event);
 
 describe('a rolling upgrade to a version with new semantics', () => {
-  it('switches only after the last member, and survives SIGKILL before and after', async () => {
+  it.runIf(isCampaign)('switches only after the last member, and survives SIGKILL before and after', async () => {
     await clusterOf(3);
     let [a, b, c] = await Promise.all([ready(start('v1', 'a')), ready(start('v1', 'b')), ready(start('v1', 'c'))]);
     expect(await add()).toBe(1);

@@ -8,7 +8,7 @@ import type { ActionTypes } from '../../src/refinement/definition.js';
 import type { SystemTypes } from '../../src/refinement/system-types.js';
 import { E } from '../../src/spec/prelude.js';
 import type { TypedSystem } from '../../src/system/define-system.js';
-import { isCampaign } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { axeViolations, screenshot } from './browser.js';
 import { traceIn } from './page-data.js';
 import type { Fixture } from './viewer-cases.js';
@@ -38,7 +38,8 @@ const counterexampleOf = async (name: string): Promise<ShownExecution> => {
 };
 
 export const systemCases = (fixture: Fixture): void => {
-  it.each(systemNames())('opens a counterexample of %s at its failing step', async (name) => {
+  const names = sized(['lock', 'ironkv-replicated', 'wormlog'], systemNames());
+  it.each(names)('opens a counterexample of %s at its failing step', async (name) => {
     const facts = { source: `${name}.json`, plant: undefined, seed: 1, traceHash: '0' };
     const html = htmlOf(await counterexampleOf(name), facts);
     // The judge accepted the earlier steps, so the viewer must find host and protocol equal there.

@@ -6,10 +6,11 @@ import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { judgeHistory, lostIncrements } from '../../src/harness/service.js';
 import { findLeader } from '../../src/replication/tools/leader.js';
 import { RsmLoad } from '../../src/replication/tools/mixed-load.js';
+import { campaignOnly } from '../campaign-size.js';
 
 it.each([
   ['sticky leadership on Paxos', { leadership: 'sticky', registers: 'paxos' }],
-  ['rotating leadership on a chain', { leadership: 'rotating', registers: 'chain' }],
+  ...campaignOnly(['rotating leadership on a chain', { leadership: 'rotating', registers: 'chain' }]),
 ])(
   'loses nothing and stays linearizable with %s',
   async (_, choices) => {

@@ -20,8 +20,8 @@ describe('WormTX', () => {
     expect(reached.returned).toBeGreaterThan(0);
   });
 
-  const models = campaignOnly('commit-a', 'commit-b', 'commit-c', 'commit-d', 'commit-f', 'commit-trim');
-  it.each(['wormtx', ...models])('has no violation in the model %s', async (model) => {
+  const models = campaignOnly('wormtx', 'commit-a', 'commit-b', 'commit-c', 'commit-d', 'commit-f');
+  it.each(['commit-trim', ...models])('has no violation in the model %s', async (model) => {
     const managers = model === 'commit-trim' ? 1 : 2;
     const { complete, found, reached } = await explored(wormtx, model, [managers]);
     expect({ complete, found }).toEqual({ complete: true, found: [] });

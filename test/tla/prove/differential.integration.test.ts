@@ -8,7 +8,7 @@ import { loadSpec } from '../../../src/tla/model/spec.js';
 import { Source } from '../../../src/tla/syntax/source.js';
 import { isSame } from '../../../src/tla/values/compare.js';
 import type { Value } from '../../../src/tla/values/value.js';
-import { sized } from '../../campaign-size.js';
+import { campaignOnly, sized } from '../../campaign-size.js';
 import { termOf } from '../specs.js';
 import { data, type Family, questions, quorums, randomModule } from './random-modules.js';
 
@@ -46,7 +46,7 @@ const options = { invariant: 'Inv', safety: 'Safety', refines: 'Abstract', effor
 it.each([
   ['data', 'proved', data, sized(2, 15)],
   ['data', 'counterexample', data, sized(1, 20)],
-  ['quorums', 'proved', quorums, sized(1, 10)],
+  ...campaignOnly(['quorums', 'proved', quorums, 10]),
   ['quorums', 'counterexample', quorums, sized(1, 15)],
 ])('random modules with %s give "%s" where the model checker does', async (_, truth, family, rounds) => {
   const random = new Random(1);
