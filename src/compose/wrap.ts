@@ -7,9 +7,10 @@ import { type InnerView, type ProjectedPart, type ProjectedParts, projectedParts
 import { projectedProof } from './proofs.js';
 
 /**
- * Two parts have no row. The result keeps `proofs` if the view has `transition`, and `userCode` if `constants` stay.
+ * Three parts have no row. The result keeps `proofs` if the view has `transition`, and `userCode` if `constants` stay.
+ * It never keeps `sendsEveryVote`, because a wrapper may delay packets.
  */
-type Part = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, 'proofs' | 'userCode'>;
+type Part = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, 'proofs' | 'userCode' | 'sendsEveryVote'>;
 
 /**
  * What becomes of each part of a wrapped system. `same`: it is copied. `projected`: it is restated for the wrapper's

@@ -31,7 +31,7 @@ import type { AuditJournal } from './audit-journal.js';
 import { DurableClock } from './durable-clock.js';
 import { type Environment, every, type NodeStorage, type Recovered } from './environment.js';
 import { hostGuard } from './host-guard.js';
-import type { JudgedSteps } from './judged-steps.js';
+import { CommitWait, type JudgedSteps } from './judged-steps.js';
 import { MemberWatch } from './member-watch.js';
 import { MemoryQuota, type QuotaStatus } from './memory-quota.js';
 import { diskFailure, type NodeListener } from './node-events.js';
@@ -89,6 +89,7 @@ export class Node<T extends HostTypes> {
   readonly #healthOfHost: () => NodeHealth | undefined;
   readonly #handsOver: () => boolean;
   readonly #stepListeners: (() => void)[] = [];
+  readonly #commitWait: CommitWait;
   #phase: Phase = 'recovering';
   #recovery: Recovery<T> | undefined;
   #kept: KeptNode<T> | undefined;
@@ -118,6 +119,7 @@ export class Node<T extends HostTypes> {
     this.#listener = listener;
     this.#contacts = cluster.nodes.map(({ address }) => address);
     this.#doors = new DooredTransport(transport, afterStep);
+    this.#commitWait = new CommitWait(afterStep);
     this.#lastSteps = new Journal(trace.stepsMax, trace.bytesMax);
     this.#witness = new Witness({ transport, contacts: this.#contacts, time: timers, periodMs: askPeriodMs });
     if (shortStart === undefined) this.#witness.members = () => this.members;
@@ -182,6 +184,11 @@ export class Node<T extends HostTypes> {
         if (this.isStopped) return;
         if (this.#kept === undefined) callback();
         else this.#kept.gate.hold(callback);
+      },
+      afterCommit: (callback) => {
+        if (this.isStopped) return;
+        if (this.#kept === undefined) callback();
+        else this.#commitWait.wait(this.#kept.gate, callback);
       },
     };
   }
@@ -653,6 +660,7 @@ export class Node<T extends HostTypes> {
         journal?.append(record);
         kept?.keep(record);
         this.#clock?.stepped();
+        this.#commitWait.stepped(judge.state !== undefined && definition.sendsEveryVote?.(judge.state) === true);
         for (const listener of this.#stepListeners) listener();
       },
       gate: kept && (journal?.marking(kept.gate, (error) => this.diskFailed(error)) ?? kept.gate),

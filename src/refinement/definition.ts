@@ -218,6 +218,11 @@ export interface NodeDefinition<T extends HostTypes> {
    */
   readonly toleratesClockLeap?: (state: T['state']) => boolean;
   /**
+   * Whether a node in this state sends each of its votes to another node, no later than it counts the vote. What the
+   * node has executed is then durable on a quorum once its packets have left, so its gateway needs no further sync.
+   */
+  readonly sendsEveryVote?: (state: T['state']) => boolean;
+  /**
    * Whether the byte strings of a recovered state may be views of shared buffers, which makes a large state faster to
    * load and smaller. Code that uses `bytes.buffer` must then respect `byteOffset` and `length`. The default is no.
    */
@@ -290,6 +295,7 @@ export interface SystemDefinition<T extends HostTypes> {
   readonly stateVersion?: NodeDefinition<T>['stateVersion'];
   readonly varying?: NodeDefinition<T>['varying'];
   readonly toleratesClockLeap?: NodeDefinition<T>['toleratesClockLeap'];
+  readonly sendsEveryVote?: NodeDefinition<T>['sendsEveryVote'];
   readonly acceptsByteViews?: NodeDefinition<T>['acceptsByteViews'];
   /** The health report: from the host while the host code is running, and otherwise from the protocol state. */
   readonly health?: { readonly host?: Hosted<T>['health']; readonly state?: NodeDefinition<T>['health'] };
@@ -326,6 +332,7 @@ export const hostedBy = <T extends ActionTypes>(
     stateVersion,
     varying,
     toleratesClockLeap,
+    sendsEveryVote,
     acceptsByteViews,
     health,
     answersFirst,
@@ -355,6 +362,7 @@ export const hostedBy = <T extends ActionTypes>(
     ...(stateVersion !== undefined && { stateVersion }),
     ...(varying && { varying }),
     ...(toleratesClockLeap && { toleratesClockLeap }),
+    ...(sendsEveryVote && { sendsEveryVote }),
     ...(acceptsByteViews && { acceptsByteViews }),
     health: { host: hostHealth, state: health },
     ...(handOver && { handOver }),

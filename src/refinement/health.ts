@@ -24,6 +24,11 @@ export interface NodeHealth {
   readonly quorum?: number;
   /** The node's current view, and that view's leader. */
   readonly leader?: { readonly view: string; readonly address: EndPoint | undefined };
+  /**
+   * Set if the node cannot serve while it does not reach `leader`. It then reports that it is not ready. Leave it out
+   * if only clients' requests cause an election, because an unready node gets none.
+   */
+  readonly needsLeader?: boolean;
   /** Such as `candidate` or `tail`. By default `leader` or `follower` if `leader` is given, and otherwise `member`. */
   readonly role?: string;
   /** How much of a replicated log the node has applied, such as 12 `entries`. Tools derive each node's lag from it. */

@@ -349,7 +349,7 @@ const skipped = (s: RsmSpec, { time, unmeasured }: RsmStep & { tag: 'skip' }): R
     : undefined;
 
 const ticked = (s: RsmSpec, c: Configuration): RsmSpec => {
-  const app = c.app.expiry?.sweep(s.app, timeOfApplication(s)) ?? s.app;
+  const app = c.app.expiry?.sweep(s.app, timeOfApplication(s), s.time - timeOfApplication(s)) ?? s.app;
   return { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
 };
 

@@ -64,6 +64,8 @@ export interface SnapshotParts<S> {
     was: WrittenCluster,
     lost: readonly string[],
   ) => E.Either<string, Beginning<S>>;
+  /** Skips `count` revisions of a restored node's first state. `undefined` if the state has no revisions. Pure. */
+  readonly bumpRevision?: (state: S, count: number) => S | undefined;
   /** For systems that implement one service, and restore each other's snapshots. */
   readonly portable?: PortableSnapshots<S>;
 }

@@ -38,7 +38,7 @@ export class SyncGate implements ReleaseGate {
   readonly #journal: Syncing;
   readonly #time: GateTime;
   readonly #onFailure: (error: Error) => void;
-  #held: (readonly [leave: () => void, bytes: number])[] = [];
+  #held: { readonly leave: () => void; readonly bytes: number; followers?: readonly (() => void)[] }[] = [];
   #heldBytes = 0;
   #isSyncing = false;
   /** The duration of the last sync. */
@@ -68,11 +68,19 @@ export class SyncGate implements ReleaseGate {
   }
 
   hold(leave: () => void, bytes = 0): void {
-    this.#held.push([leave, bytes]);
+    this.#held.push({ leave, bytes });
     this.#heldBytes += bytes;
     if (this.#isSyncing) return;
     this.#isSyncing = true;
     this.#time.afterStep(() => this.#sync());
+  }
+
+  /** Calls back once all packets that are held now have left. It starts no sync of its own. */
+  afterHeld(callback: () => void): void {
+    if (this.#isClosed) return;
+    const last = this.#held.at(-1);
+    if (last === undefined) callback();
+    else last.followers = [...(last.followers ?? []), callback];
   }
 
   onRoom(callback: () => void): void {
@@ -103,9 +111,10 @@ export class SyncGate implements ReleaseGate {
 
   #release(count: number): void {
     if (this.#isClosed) return;
-    for (const [leave, bytes] of this.#held.splice(0, count)) {
+    for (const { leave, bytes, followers } of this.#held.splice(0, count)) {
       this.#heldBytes -= bytes;
       leave();
+      if (followers !== undefined) for (const follower of followers) follower();
     }
     this.#isSyncing = this.#held.length > 0;
     if (this.#isSyncing) this.#sync();

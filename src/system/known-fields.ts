@@ -59,6 +59,7 @@ export const partNames = [
   'stepInvariants',
   'stored',
   'toleratesClockLeap',
+  'sendsEveryVote',
   'toleratesRetries',
   'tools',
   'userCode',

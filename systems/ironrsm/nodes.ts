@@ -67,4 +67,5 @@ export const ironrsmNodes: NodeDefinition<RsmTypes> = {
   stepInvariants,
   health: replicaHealth,
   answersFirst: votesFirst,
+  sendsEveryVote: ({ executor }) => executor.machine.membership.members.length > 1,
 };

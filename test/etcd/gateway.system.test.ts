@@ -50,9 +50,10 @@ test('an event waits for the disk, and an idle watch causes no work', () => {
   expect(client.responses).toEqual([]);
   store.settle();
   expect(client.revisions()).toEqual([2]);
+  const { requests } = store;
   store.install(store.state);
   store.gateway.replica.tick();
-  expect([store.settle(), store.requests]).toEqual([0, 0]);
+  expect([store.settle(), store.requests - requests]).toEqual([0, 0]);
 });
 
 test('a slow watch gets bounded responses, delays no other, and has its progress reported last', () => {

@@ -263,7 +263,7 @@ class NodeLife {
       dataDir,
       events: this.#owner.events,
       waitingFor: () => takingPart.waitingWords,
-      gatewayLoading: () => this.#port?.whyLoading,
+      gatewayLoading: () => this.#port?.whyLoading ?? this.#etcd?.whyUnready,
     });
     return this.#observer;
   }
@@ -579,6 +579,12 @@ export const registerServe = (program: Command): void => {
     .option('--etcd-cert <file>', 'require TLS on the etcd port, with this certificate chain (PEM)')
     .option('--etcd-key <file>', 'private key of --etcd-cert (PEM)')
     .option('--etcd-ca <file>', 'accept only etcd clients with a certificate from these authorities (PEM)')
+    .option('--etcd-advertise-client-urls <urls>', "comma-separated URLs of this node in etcd's member list")
+    .option('--etcd-auto-compaction-mode <mode>', 'periodic (the default) or revision')
+    .option(
+      '--etcd-auto-compaction-retention <amount>',
+      'history to keep, such as 30m, or a number of revisions (default: all)',
+    )
     .option('--metrics <port>', 'serve /livez, /readyz and /metrics on this loopback port, or on ADDRESS:PORT')
     .option('--journal <dir>', 'record every step in this directory, for ironkeel audit')
     .option('--trace-dir <dir>', 'directory for the traces of violations', '.')

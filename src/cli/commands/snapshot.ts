@@ -30,6 +30,7 @@ interface RestoreFlags extends Flags {
   readonly node: string;
   readonly maxMemory?: number;
   readonly placement?: Placement;
+  readonly bumpRevision?: number;
   readonly dataDir?: string;
   readonly lose: readonly string[];
   readonly system?: string;
@@ -157,6 +158,12 @@ const otherSource = async (
   return (await system?.snapshots?.())?.source;
 };
 
+/** Leaves room for thousands of restores below 2^53. */
+const bumpMax = 10 ** 12;
+
+const bumpWarning =
+  "the revision goes back to the snapshot's, so watchers that resume can miss events, and fencing tokens repeat. Restore every node with --bump-revision 1000000000, or restart all etcd clients";
+
 const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<void> => {
   const { config, system } = await loadCluster(flags.config);
   const node = nodeIn(config, flags.config, flags.node);
@@ -174,6 +181,7 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
       source,
       memoryBytesMax: flags.maxMemory,
       placement: flags.placement,
+      bumpRevision: flags.bumpRevision,
     }),
   );
   const json = flags.json === true;
@@ -186,6 +194,8 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
     process.stdout.write(
       'The ranges were divided by size (--placement spread), so keys that shared a host may now be apart.\n',
     );
+  if (config.application === 'etcd' && flags.bumpRevision === undefined)
+    process.stderr.write(`ironkeel: warning: ${bumpWarning}.\n`);
   const fields = {
     cluster: config.cluster,
     node: node.id,
@@ -243,6 +253,11 @@ export const registerSnapshot = (program: Command): void => {
     .option(
       '--data-dir <dir>',
       'data directory to create; it must be empty or absent (default: ironkeel-data/CLUSTER-NODE)',
+    )
+    .option(
+      '--bump-revision <count>',
+      "raise etcd's revision by this much and compact the history, so that watchers resynchronize",
+      wholeFlag('--bump-revision', 0, bumpMax),
     )
     .addOption(maxMemoryOption())
     .addOption(

@@ -6,6 +6,7 @@ import type { LocalService } from '../../client/local-service.js';
 import { codes } from '../api/errors.js';
 import { asBuffer } from '../api/protobuf.js';
 import { clockReading, commandKinds, commandReply } from '../store/commands.js';
+import { endWithGrace } from '../store/outages.js';
 import { type EtcdState, initialState } from '../store/state.js';
 import { type CallKind, type Expected, expectedOf, isExpected, mismatchOf, type Reply } from './model/calls.js';
 import { emptyModel, type Model } from './model/space.js';
@@ -28,7 +29,7 @@ interface Answered extends CheckedCall {
 
 interface Committed {
   readonly model: Model;
-  readonly leases: EtcdState['leases'];
+  readonly state: EtcdState;
   /** The command that led to this state. */
   readonly command: string | undefined;
 }
@@ -38,11 +39,16 @@ type Fail = (rule: string, evidence: Record<string, unknown>) => void;
 const nameOf = (kind: string | undefined, request: Uint8Array): string =>
   `${kind} ${asBuffer(request).toString('hex')}`;
 
+const endOfLease = (state: EtcdState, id: string): number => {
+  const lease = state.leases.get(id);
+  return lease === undefined ? 0 : endWithGrace(state, lease);
+};
+
 /** The calls of one run. */
 export class CallChecker {
   readonly #fail: Fail;
   /** Indexed by sequence number. */
-  readonly #states: Committed[] = [{ model: emptyModel, leases: initialState.leases, command: undefined }];
+  readonly #states: Committed[] = [{ model: emptyModel, state: initialState, command: undefined }];
   /** A reply can arrive before any replica has made its state durable. It waits here until one has. */
   readonly #unchecked: Answered[] = [];
   readonly #timesMs: number[] = [];
@@ -77,9 +83,9 @@ export class CallChecker {
   }
 
   /** Adds the next state. */
-  committed(model: Model, { leases }: EtcdState, command: Uint8Array | undefined): void {
+  committed(model: Model, state: EtcdState, command: Uint8Array | undefined): void {
     const name = command && nameOf(commandKinds[command[0] ?? -1], command.subarray(1));
-    this.#states.push({ model, leases, command: name });
+    this.#states.push({ model, state, command: name });
     if (name !== undefined && this.#balances.has(name)) this.#adjust(name, -1);
     this.#checkWaiting();
   }
@@ -112,11 +118,11 @@ export class CallChecker {
     const executed = access === 'write' && reply.code === 0 ? nameOf(kind, request) : undefined;
     let expected: Expected | undefined;
     for (let sequence = last; sequence >= first; sequence--) {
-      const { model, leases } = this.#states[sequence] as Committed;
+      const { model, state } = this.#states[sequence] as Committed;
       if (executed !== undefined && this.#states[sequence + 1]?.command !== executed) continue;
       if (executed === undefined && reply.code === 0 && model.spec.revision !== reply.revision) continue;
       for (const timeMs of timesMs) {
-        expected = expectedOf(model, kind, request, (id) => (leases.get(id)?.endsAtMs ?? 0) - timeMs);
+        expected = expectedOf(model, kind, request, (id) => endOfLease(state, id) - timeMs);
         if (isExpected(kind, reply, expected)) return;
       }
     }

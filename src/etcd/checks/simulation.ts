@@ -57,6 +57,7 @@ class Gateways implements ClientProgram<ServiceMessage> {
           { soon: (callback) => after(random.int(0, 2), callback), nowMs: () => nowMs() * speedUp },
         ),
     );
+    for (const { replica } of gateways) replica.hasCaughtUp = true;
     const tick = (): void => {
       for (const { replica } of gateways) replica.tick();
       after(1000 / speedUp, tick);

@@ -11,9 +11,11 @@ export const speedUp = 10;
 /** How a state came about. */
 export interface Origin {
   readonly before: EtcdState;
-  /** Absent for a tick, and for a change of the quota. */
+  /** Absent for a tick, and for a change of the quota or the protocol version. */
   readonly executed?: { readonly command: Uint8Array; readonly reply: Uint8Array };
   readonly timeMs: number;
+  /** Only for a tick: how long the application's clock has paused so far. */
+  readonly pausedMs?: number;
 }
 
 /** The origin of each state that a replica has computed. */
@@ -34,12 +36,15 @@ export const tracedEtcd: AnyApplication = {
     traced(applied.state, { before, executed: { command, reply: applied.reply }, timeMs });
     return applied;
   },
+  upgraded: (before: EtcdState, version) => traced(etcd.upgraded(before, version), { before, timeMs: 0 }),
   expiry: {
     isPending: etcd.expiry.isPending,
     hasBacklog: (state: EtcdState, logMs) => etcd.expiry.hasBacklog(state, logMs * speedUp),
-    sweep: (before: EtcdState, logMs) => {
+    nextTickMs: (state: EtcdState) => Math.ceil(etcd.expiry.nextTickMs(state) / speedUp),
+    sweep: (before: EtcdState, logMs, logPausedMs = 0) => {
       const timeMs = logMs * speedUp;
-      return traced(etcd.expiry.sweep(before, timeMs), { before, timeMs });
+      const pausedMs = logPausedMs * speedUp;
+      return traced(etcd.expiry.sweep(before, timeMs, pausedMs), { before, timeMs, pausedMs });
     },
   },
   quota: {

@@ -17,6 +17,7 @@ import { type CommandKind, clockReading } from '../store/commands.js';
 import { isPurged, isTight } from '../store/compaction.js';
 import { keysOf } from '../store/leases.js';
 import { execute } from '../store/operations.js';
+import { endWithGrace } from '../store/outages.js';
 import type { EtcdState } from '../store/state.js';
 import { Budget, type Work } from '../store/work.js';
 import { type Done, onSuccess, Replica } from './replica.js';
@@ -80,7 +81,7 @@ function* describeLease(state: EtcdState, id: string, withKeys: boolean, timeMs:
   const lease = state.leases.get(id);
   if (lease === undefined) return [leaseResponse.encode({ id, ttl: -1 })];
   // The state may have a renewal that is later than `timeMs`.
-  const ttl = Math.max(0, Math.min(lease.ttl, Math.floor((lease.endsAtMs - timeMs) / 1000)));
+  const ttl = Math.max(0, Math.min(lease.ttl, Math.floor((endWithGrace(state, lease) - timeMs) / 1000)));
   const attached = yield* encodeEach(withKeys ? keysOf(state, id) : [], (keys) => leaseResponse.encode({ keys }));
   return [leaseResponse.encode({ id, ttl, grantedTtl: lease.ttl }), ...attached];
 }

@@ -24,6 +24,12 @@ const failures: Readonly<Record<CommandFailure, EtcdError>> = {
   unavailable: errors.timeout,
 };
 
+/** After so many ticks without a new state, the replica asks the leader whether it has missed any. */
+const ticksUntilProbe = 2;
+
+/** After so many ticks with neither a new state nor that answer, it counts as cut off from the leader. */
+const ticksUntilCutOff = 9;
+
 interface Waiter {
   readonly isReady: (state: EtcdState) => boolean;
   readonly done: Done<EtcdState>;
@@ -32,12 +38,12 @@ interface Waiter {
 
 /** Follows the replica in this process. */
 export class Replica {
-  /** The latest state that is known to be judged and durable. It advances only on demand. */
+  /** The latest state that is known to be judged, and durable on a quorum. It advances only on demand. */
   state: EtcdState = initialState;
   /** While it is set, `state` follows every revision, and this is called after each advance. */
   onAdvance: (() => void) | undefined;
-  /** Without a quorum, commands fail at once. */
-  hasQuorum = true;
+  /** Whether `state` has every write that was acknowledged before this process started. */
+  hasCaughtUp = false;
   readonly #service: Omit<LocalService, 'close'>;
   readonly #steps: JudgedSteps;
   readonly #turns: Turns;
@@ -48,6 +54,11 @@ export class Replica {
   #acknowledged = 0;
   /** While a barrier is in flight, the reads that wait for the next one. */
   #nextBarrier: Done<EtcdState>[] | undefined;
+  #isCutOff = false;
+  #ticks = 0;
+  /** The last tick at which `state` advanced, or is known to have been current. */
+  #contactTick = 0;
+  #isProbing = false;
 
   constructor(service: Omit<LocalService, 'close'>, steps: JudgedSteps, turns: Turns) {
     this.#service = service;
@@ -60,6 +71,23 @@ export class Replica {
     });
   }
 
+  /** Without a leader, commands and linearizable reads fail at once. */
+  get hasLeader(): boolean {
+    return !this.#isCutOff && this.#ticks - this.#contactTick < ticksUntilCutOff;
+  }
+
+  /** Why the gateway cannot serve now; `undefined` if it can. */
+  get whyUnready(): string | undefined {
+    if (!this.hasLeader) return 'the replica receives nothing from a leader';
+    return this.hasCaughtUp ? undefined : 'the replica has not caught up since it started';
+  }
+
+  /** Reports whether the node has lost its quorum or its leader. The node often knows that before a probe does. */
+  setCutOff(isCutOff: boolean): void {
+    this.#isCutOff = isCutOff;
+    this.#contactTick = this.#ticks;
+  }
+
   /** The length of a key's value in the latest state, which may not be durable yet. */
   sizeOf(key: string): number {
     return this.#executed.live.get(key)?.value.length ?? 0;
@@ -67,10 +95,11 @@ export class Replica {
 
   /** Executes a command on the cluster. */
   command(kind: CommandKind, request: Uint8Array | undefined, done: Done<CommandReply>): void {
-    if (!this.hasQuorum) {
-      done(errors.noLeader);
-      return;
-    }
+    if (this.hasLeader) this.#send(kind, request, done);
+    else done(errors.noLeader);
+  }
+
+  #send(kind: CommandKind, request: Uint8Array | undefined, done: Done<CommandReply>): void {
     this.#service.request(commandOf(kind, request), kind === 'barrier', (outcome) => {
       if (typeof outcome === 'string') return done(failures[outcome]);
       const reply = commandReply.decode(outcome);
@@ -79,17 +108,19 @@ export class Replica {
     });
   }
 
-  /** Gets a state with all that this replica has executed and this gateway has acknowledged. It needs no quorum. */
+  /**
+   * Gets a state with all that this replica has executed and this gateway has acknowledged. It needs a leader only
+   * after a start, when the recovered state may be arbitrarily old.
+   */
   local(done: Done<EtcdState>): void {
     const needed = Math.max(this.#acknowledged, this.#executed.sequence);
-    this.when(({ sequence }) => sequence >= needed, done);
+    if (this.hasCaughtUp) this.when(({ sequence }) => sequence >= needed, done);
+    else this.linearizable(done);
   }
 
   /** Gets a state with every write that any client has seen. */
   linearizable(done: Done<EtcdState>): void {
-    // The barrier in flight may have been answered before a write that this read must see.
-    if (this.#nextBarrier !== undefined && this.hasQuorum) this.#nextBarrier.push(done);
-    else if (this.hasQuorum) this.#barrier([done]);
+    if (this.hasLeader) this.#afterBarrier(done);
     else done(errors.noLeader);
   }
 
@@ -113,10 +144,28 @@ export class Replica {
     this.#sync();
   }
 
+  /** Call it once a second. Without it, a replica that receives nothing could not tell that from an idle cluster. */
+  checkLeader(): void {
+    this.#ticks++;
+    this.#probe();
+  }
+
+  #probe(): void {
+    const tick = this.#ticks;
+    if (this.#isProbing || this.#isCutOff || (this.hasCaughtUp && tick - this.#contactTick < ticksUntilProbe)) return;
+    this.#isProbing = true;
+    this.#afterBarrier((result) => {
+      this.#isProbing = false;
+      if (result instanceof EtcdError) return;
+      this.#contactTick = Math.max(this.#contactTick, tick);
+      this.#probe();
+    });
+  }
+
   /** Lets `state` catch up, if anybody needs it. */
   follow(): void {
     const isWatched = this.onAdvance !== undefined && this.#executed.revision > this.#syncing.revision;
-    if (isWatched || this.#waiters.size > 0) this.#sync();
+    if (isWatched || this.#waiters.size > 0 || !this.hasLeader) this.#sync();
   }
 
   /** A replica may execute a batch on the strength of its own vote. A power loss before the sync would undo both. */
@@ -124,12 +173,15 @@ export class Replica {
     const state = this.#executed;
     if (state.sequence <= this.#syncing.sequence) return;
     this.#syncing = state;
-    this.#steps.afterSync(() => this.#turns.soon(() => this.#publish(state)));
+    const publish = (): void => this.#turns.soon(() => this.#publish(state));
+    if (this.#steps.afterCommit) this.#steps.afterCommit(publish);
+    else this.#steps.afterSync(publish);
   }
 
   #publish(state: EtcdState): void {
     if (state.sequence <= this.state.sequence) return;
     this.state = state;
+    this.#contactTick = this.#ticks;
     this.onAdvance?.();
     for (const waiter of this.#waiters) {
       if (!waiter.isReady(state)) continue;
@@ -138,15 +190,23 @@ export class Replica {
     }
   }
 
+  #afterBarrier(done: Done<EtcdState>): void {
+    // The barrier in flight may have been answered before a write that this read must see.
+    if (this.#nextBarrier === undefined) this.#barrier([done]);
+    else this.#nextBarrier.push(done);
+  }
+
   #barrier(reads: readonly Done<EtcdState>[]): void {
     const next: Done<EtcdState>[] = [];
     this.#nextBarrier = next;
     const answer: Done<EtcdState> = (result) => {
+      this.hasCaughtUp ||= !(result instanceof EtcdError);
       for (const done of reads) done(result);
     };
-    this.command('barrier', undefined, (reply) => {
+    this.#send('barrier', undefined, (reply) => {
       this.#nextBarrier = undefined;
-      if (next.length > 0) this.#barrier(next);
+      if (reply instanceof EtcdError && !this.hasLeader) for (const done of next) done(errors.noLeader);
+      else if (next.length > 0) this.#barrier(next);
       if (reply instanceof EtcdError) answer(reply);
       else this.when(({ sequence }) => sequence >= reply.sequence, answer);
     });

@@ -14,6 +14,7 @@ import type { NodeHealth } from '../../refinement/health.js';
 import { E } from '../../spec/prelude.js';
 import type { ServedNode } from '../../system/serve.js';
 import { EtcdError, errors } from '../api/errors.js';
+import { AutoCompaction, type Retention } from '../gateway/auto-compaction.js';
 import { Gateway } from '../gateway/gateway.js';
 import { timeoutMs } from '../gateway/replica.js';
 import { announcement } from '../store/commands.js';
@@ -28,6 +29,10 @@ export interface PortOptions extends Omit<NodeFacts, 'health'> {
   readonly memory: ClientMemory;
   /** The host in the URL that MemberList reports. */
   readonly advertisedHost: string;
+  /** Comma-separated URLs to report instead. */
+  readonly advertisedUrls?: string | undefined;
+  /** Turns on automatic compaction. */
+  readonly retention?: Retention | undefined;
   readonly onAnswered: (ms: number) => void;
 }
 
@@ -52,6 +57,7 @@ export class EtcdPort {
   #node: ServedNode | undefined;
   #service: LocalService | undefined;
   #gateway: Gateway | undefined;
+  #compaction: AutoCompaction | undefined;
   #timer: NodeJS.Timeout | undefined;
   #ticks = 0;
   #mustAnnounce = true;
@@ -95,11 +101,20 @@ export class EtcdPort {
     return E.right(undefined);
   }
 
-  /** Without a quorum, calls fail and the streams that require a leader end, so that their clients try another node. */
-  quorumChanged(hasQuorum: boolean): void {
-    if (this.#gateway !== undefined) this.#gateway.replica.hasQuorum = hasQuorum;
-    for (const [stream, requiresLeader] of this.#services.streams)
-      if (requiresLeader && !hasQuorum) stream.fail(errors.noLeader);
+  /** Why the gateway of a running node cannot serve now; `undefined` if it can. */
+  get whyUnready(): string | undefined {
+    return this.#gateway?.replica.whyUnready;
+  }
+
+  /** Reports whether the node has lost its quorum or its leader. */
+  setCutOff(isCutOff: boolean): void {
+    this.#gateway?.replica.setCutOff(isCutOff);
+    if (isCutOff) this.#endLeaderStreams();
+  }
+
+  /** Ends the streams that require a leader, so that their clients try another node. */
+  #endLeaderStreams(): void {
+    for (const [stream, requiresLeader] of this.#services.streams) if (requiresLeader) stream.fail(errors.noLeader);
   }
 
   /** Sends clients to other nodes, and resolves once the calls in flight are answered. */
@@ -127,6 +142,7 @@ export class EtcdPort {
     this.#service = service;
     this.#gateway = gateway;
     this.#services.gateway = gateway;
+    this.#compaction = this.#options.retention && new AutoCompaction(gateway.replica, this.#options.retention);
     this.#timer = setInterval(() => this.#tick(gateway), tickMs);
     this.#tick(gateway);
   }
@@ -141,13 +157,17 @@ export class EtcdPort {
 
   #tick({ replica }: Gateway): void {
     replica.tick();
+    replica.checkLeader();
+    this.#compaction?.tick(performance.now());
     this.#info.refresh();
-    if (++this.#ticks % ticksPerNotification === 0)
+    // Clients take a progress notification as a sign that their watch is healthy.
+    if (!replica.hasLeader) this.#endLeaderStreams();
+    else if (++this.#ticks % ticksPerNotification === 0)
       for (const { watches } of this.#services.streams.keys()) watches?.notify();
     if (!this.#mustAnnounce) return;
     this.#mustAnnounce = false;
-    const { me: address, handshake, advertisedHost } = this.#options;
-    const url = `${handshake ? 'https' : 'http'}://${advertisedHost}:${this.port}`;
+    const { me: address, handshake, advertisedHost, advertisedUrls } = this.#options;
+    const url = advertisedUrls ?? `${handshake ? 'https' : 'http'}://${advertisedHost}:${this.port}`;
     replica.command('announce', announcement.encode({ address, url }), (result) => {
       this.#mustAnnounce = result instanceof EtcdError;
     });

@@ -85,7 +85,7 @@ export class Services {
   #gatewayFor(metadata: Metadata): Gateway {
     const { gateway } = this;
     if (gateway instanceof EtcdError) throw gateway;
-    if (!gateway.replica.hasQuorum && requiresLeader(metadata)) throw errors.noLeader;
+    if (!gateway.replica.hasLeader && requiresLeader(metadata)) throw errors.noLeader;
     return gateway;
   }
 

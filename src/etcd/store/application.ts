@@ -13,9 +13,10 @@ import {
 import type { Chunks } from '../api/protobuf.js';
 import { operationIn } from '../api/validate.js';
 import { announcement, type CommandKind, clockReading, commandKinds, commandReply } from './commands.js';
-import { compact, isPurgeDue, isPurged, purge } from './compaction.js';
+import { bumpRevision, compact, isPurgeDue, isPurged, purge } from './compaction.js';
 import { expire, firstExpired, grant, renew, revoke } from './leases.js';
 import { execute } from './operations.js';
+import { nextTickMs, recordTick, upgraded } from './outages.js';
 import { alarms, type Draft, draftOf, type EtcdState, initialState, storeVersion } from './state.js';
 import { join, piece, sample } from './transfer.js';
 import { Budget, completed } from './work.js';
@@ -93,6 +94,8 @@ export const etcd = {
   apply,
   piece,
   join,
+  upgraded,
+  bumpRevision,
   comparedPart: sample,
   sizeOf: ({ live }: EtcdState) => ({ value: live.size, unit: 'keys' }),
   healthFigures: ({ revision, compacted, leases }: EtcdState) => ({
@@ -103,9 +106,11 @@ export const etcd = {
   expiry: {
     isPending: (state: EtcdState): boolean => state.leases.size > 0 || !isPurged(state, state.compacted),
     hasBacklog,
-    sweep: (state: EtcdState, timeMs: number): EtcdState => {
-      if (!hasBacklog(state, timeMs)) return state;
+    nextTickMs,
+    sweep: (state: EtcdState, timeMs: number, pausedMs = 0): EtcdState => {
+      if (nextTickMs(state) === Infinity && !hasBacklog(state, timeMs)) return state;
       const draft = draftOf(state);
+      recordTick(draft, timeMs, pausedMs);
       expire(draft, timeMs);
       purge(draft, timeMs);
       return draft;

@@ -3,6 +3,7 @@ import { errors } from '../api/errors.js';
 import { type KeyValue, noLease } from '../api/messages.js';
 import { Revision } from './history.js';
 import { checkSpace } from './operations.js';
+import { endWithGrace, expectTicks } from './outages.js';
 import { attachment, type Draft, type EtcdState, type Lease, leaseBytes, sortable } from './state.js';
 
 /** etcd's bounds with its default election timeout, in seconds. A shorter TTL is raised. */
@@ -14,10 +15,13 @@ const expiredPerTick = 1024;
 
 const deadlineOf = (id: string, { endsAtMs }: Lease): string => sortable(endsAtMs) + id;
 
-const start = (draft: Draft, id: string, ttl: number, timeMs: number): number => {
-  const lease = { ttl, endsAtMs: timeMs + ttl * 1000 };
+const schedule = (draft: Draft, id: string, lease: Lease): void => {
   draft.leases = draft.leases.set(id, lease);
   draft.deadlines = draft.deadlines.set(deadlineOf(id, lease), id);
+};
+
+const start = (draft: Draft, id: string, ttl: number, timeMs: number): number => {
+  schedule(draft, id, { ttl, endsAtMs: timeMs + ttl * 1000 });
   return ttl;
 };
 
@@ -28,6 +32,7 @@ export const grant = (draft: Draft, id: string, ttl: number, timeMs: number): nu
   if (draft.leases.has(id)) throw errors.leaseExists;
   draft.usedBytes += leaseBytes;
   checkSpace(draft);
+  expectTicks(draft, timeMs);
   return start(draft, id, Math.max(ttl, ttlMin), timeMs);
 };
 
@@ -65,12 +70,19 @@ export const firstExpired = ({ deadlines, leases }: EtcdState, timeMs: number): 
   return id !== undefined && (leases.get(id) as Lease).endsAtMs < timeMs ? id : undefined;
 };
 
-/** Revokes a bounded number of overdue leases. */
+/** Revokes a bounded number of overdue leases, or extends those that are in the grace period after an outage. */
 export const expire = (draft: Draft, timeMs: number): void => {
-  const sizeMin = draft.leases.size + draft.live.size - expiredPerTick;
+  let sizeMin = draft.leases.size + draft.live.size - expiredPerTick;
   while (draft.leases.size + draft.live.size > sizeMin) {
     const id = firstExpired(draft, timeMs);
     if (id === undefined) return;
-    revoke(draft, id);
+    const lease = draft.leases.get(id) as Lease;
+    const endsAtMs = endWithGrace(draft, lease);
+    if (endsAtMs < timeMs) revoke(draft, id);
+    else {
+      draft.deadlines = draft.deadlines.delete(deadlineOf(id, lease));
+      schedule(draft, id, { ttl: lease.ttl, endsAtMs, extensions: (lease.extensions ?? 0) + 1 });
+      sizeMin++;
+    }
   }
 };

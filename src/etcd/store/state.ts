@@ -3,13 +3,25 @@ import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { SharedOrderedMap } from '../../protocol/maps/shared-ordered-map.js';
 import type { KeyValue } from '../api/messages.js';
 
-/** Raise it with any change to the state, the commands or their results. A node refuses data of another version. */
+/** A node refuses data and peers of another version, so gate changes on the protocol version, as `outages` is. */
 export const storeVersion = 1;
 
 /** A lease. `ttl` is in seconds, and `endsAtMs` is on the application's clock. */
 export interface Lease {
   readonly ttl: number;
   readonly endsAtMs: number;
+  /** How often outages have moved `endsAtMs` since the last renewal. Absent if they have not. */
+  readonly extensions?: number;
+}
+
+/** What the log's ticks show of outages. The times are on the application's clock. */
+export interface Outages {
+  /** The last tick, and how long that clock had paused by then; -1 if that is unknown. */
+  readonly tickMs: number;
+  readonly pausedMs: number;
+  /** The first tick after the last outage. */
+  readonly resumedMs: number;
+  readonly graceEndsMs: number;
 }
 
 /** A put or a delete in the history. Its values are in `live` or `past`. */
@@ -54,6 +66,8 @@ export interface Draft {
   attached: OrderedMap<boolean>;
   /** The URL of each node's gateway, by the node's address. */
   gateways: OrderedMap<string>;
+  /** Absent before protocol version 4. */
+  outages?: Outages;
 }
 
 /** The state. Each value is in exactly one map, because a checkpoint does not preserve sharing. */

@@ -6,7 +6,7 @@ import { attempt, EtcdError, errors } from '../api/errors.js';
 import { type KeyValue, keyValue } from '../api/messages.js';
 import { bool, bytes, int, type Kind, key, list, message, text } from '../api/protobuf.js';
 import { stored } from './history.js';
-import { type EtcdState, storeVersion } from './state.js';
+import { type EtcdState, type Lease, storeVersion } from './state.js';
 
 const scalars = message({
   sequence: [1, int],
@@ -19,7 +19,21 @@ const scalars = message({
   usedBytes: [8, int],
   limitBytes: [9, int],
   alarm: [10, int],
+  outages: [11, message({ tickMs: [1, int], pausedMs: [2, int], resumedMs: [3, int], graceEndsMs: [4, int] })],
 });
+
+const leaseFields = message({ ttl: [1, int], endsAtMs: [2, int], extensions: [3, int] });
+
+/** Replicas compare their leases, so a field that the sender lacks must not arrive as 0. */
+const lease: Kind<unknown> = {
+  wireType: leaseFields.wireType,
+  absent: undefined,
+  write: leaseFields.write,
+  read: (input, wireType): Lease | undefined => {
+    const read = leaseFields.read(input, wireType, undefined);
+    return read?.extensions === 0 ? { ttl: read.ttl, endsAtMs: read.endsAtMs } : read;
+  },
+};
 
 const ownVersion: Kind<KeyValue | undefined> = {
   ...keyValue,
@@ -29,13 +43,13 @@ const ownVersion: Kind<KeyValue | undefined> = {
   },
 };
 
-type MapName = { [Name in keyof EtcdState]: EtcdState[Name] extends object ? Name : never }[keyof EtcdState];
+type MapName = { [Name in keyof EtcdState]-?: EtcdState[Name] extends object ? Name : never }[keyof EtcdState];
 
 const valueKinds: Readonly<Record<MapName, Kind<unknown>>> = {
   live: ownVersion,
   past: ownVersion,
   changes: message({ revision: [1, int], key: [2, key], isDelete: [3, bool] }),
-  leases: message({ ttl: [1, int], endsAtMs: [2, int] }),
+  leases: lease,
   deadlines: text,
   attached: bool,
   gateways: text,
@@ -84,7 +98,8 @@ const joined = (before: EtcdState, encoded: Uint8Array): E.Either<string, EtcdSt
   const { version, scalars: numbers, parts } = pieceMessage.decode(encoded);
   if (version !== storeVersion)
     return E.left(`the piece has format version ${version}, but this release reads ${storeVersion}`);
-  let state = { ...before, ...numbers };
+  const { outages, ...others } = { ...before, ...numbers };
+  let state: EtcdState = outages === undefined ? others : { ...others, outages };
   for (const part of parts) {
     const table = tables[part.table];
     if (table === undefined) throw errors.malformed;

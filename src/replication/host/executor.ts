@@ -249,7 +249,7 @@ export class Executor {
   #tick(): void {
     const { expiry } = this.#application;
     if (expiry === undefined) return;
-    this.app = expiry.sweep(this.app, this.applicationTime);
+    this.app = expiry.sweep(this.app, this.applicationTime, this.time - this.applicationTime);
     this.#scope.touch('executor.app');
   }
 

@@ -54,10 +54,16 @@ export class Ticker {
     return dueMs > this.#scope.now ? dueMs : Infinity;
   }
 
+  /** Like `timerWakeMs`, but only if the application needs regular ticks, and would take a late one for an outage. */
+  get regularWakeMs(): number {
+    return this.#application.expiry?.nextTickMs === undefined ? Infinity : this.timerWakeMs;
+  }
+
   /** The application's next due time on this replica's clock. While a tick is in flight, no other is due for it. */
   get #timerDueMs(): number {
     const { app, time, applicationTime } = this.#executor;
-    const dueMs = this.#application.expiry?.nextDueMs?.(app) ?? Infinity;
+    const { expiry } = this.#application;
+    const dueMs = expiry?.nextDueMs?.(app) ?? expiry?.nextTickMs?.(app) ?? Infinity;
     const earliestMs = this.#tickAtMs + (this.#isTickInFlight ? tickPeriodMs : timerGapMs);
     return Math.max(earliestMs, dueMs + (time - applicationTime) - this.#leadership.ahead);
   }

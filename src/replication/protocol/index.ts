@@ -30,7 +30,7 @@ export {
   type ServiceReplica,
   type Transfer,
 } from './state.js';
-export { awaitsTime } from './ticks.js';
+export { awaitsTime, isTickDue } from './ticks.js';
 export {
   askedToCatchUp,
   below,

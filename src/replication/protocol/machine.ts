@@ -154,7 +154,8 @@ class BatchRun {
   }
 
   tick(): void {
-    this.app = this.#application.expiry?.sweep(this.app, this.#applicationTime) ?? this.app;
+    const pausedMs = this.#time - this.#applicationTime;
+    this.app = this.#application.expiry?.sweep(this.app, this.#applicationTime, pausedMs) ?? this.app;
   }
 
   command(command: ServiceCommand): void {

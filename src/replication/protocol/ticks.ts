@@ -1,5 +1,5 @@
 /** Ticks keep the application's time moving while no client writes, and remove expired keys. */
-import { versionOf } from '../shared/messages.js';
+import { applicationTime, tickPeriodMs, versionOf } from '../shared/messages.js';
 import { isMember } from './members.js';
 import { membershipOf, type ServiceReplica } from './state.js';
 
@@ -8,4 +8,15 @@ export const awaitsTime = (s: ServiceReplica): boolean => {
   const { app } = s.constants.configuration;
   if (versionOf(membershipOf(s)) < 2 || !isMember(s)) return false;
   return app.expiry?.isPending(s.executor.machine.app) ?? app.takesTime === true;
+};
+
+/** Whether an idle leader without host code ticks, when the log's time is `stamp`. */
+export const isTickDue = ({ constants, executor: { machine } }: ServiceReplica, stamp: number): boolean => {
+  const { expiry } = constants.configuration.app;
+  const [timeMs, idleMs] = [applicationTime(machine), stamp - machine.time];
+  return (
+    idleMs >= tickPeriodMs ||
+    timeMs + idleMs >= (expiry?.nextTickMs?.(machine.app) ?? Infinity) ||
+    expiry?.hasBacklog(machine.app, timeMs) === true
+  );
 };

@@ -114,6 +114,11 @@ export const serviceSnapshots = <S extends ServiceReplica>(engine: EngineSnapsho
         ? carried
         : E.right({ ...carried.right, state: begunFrom(initial, carried.right.state) });
     },
+    bumpRevision: (s, count) => {
+      const { app, time } = s.executor.machine;
+      const bumped = s.constants.configuration.app.bumpRevision?.(app, count, time);
+      return bumped === undefined ? undefined : begunFrom(s, { app: bumped, time });
+    },
     portable: {
       service: 'replication',
       exported: (initial, then, was, lost) => carriedFrom(engine, initial, then, was, lost),

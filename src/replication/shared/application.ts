@@ -90,8 +90,13 @@ export interface Expiry<A> {
   hasBacklog(state: A, timeMs: number): boolean;
   /** The time from which `hasBacklog` holds, if the application knows it. The leader then wakes for it. */
   nextDueMs?(state: A): number;
-  /** Removes a bounded number of expired entries. Repeated calls reach all of them. It must be deterministic. */
-  sweep(state: A, timeMs: number): A;
+  /** For an application that needs regular ticks, even between other batches: the time of the next one. */
+  nextTickMs?(state: A): number;
+  /**
+   * Removes a bounded number of expired entries. Repeated calls reach all of them. It must be deterministic.
+   * `pausedMs` is the part of the log's time that has not counted toward `timeMs`.
+   */
+  sweep(state: A, timeMs: number, pausedMs?: number): A;
 }
 
 /** How the log sets the memory quota of a built-in application. */
@@ -122,6 +127,8 @@ export interface AnyApplication extends Application<unknown> {
   readonly expiry?: Expiry<unknown>;
   /** Built-in applications only. */
   readonly quota?: QuotaAccess<unknown>;
+  /** Built-in applications only: skips `count` revisions of a restored state, and compacts its history. */
+  bumpRevision?(state: unknown, count: number, timeMs: number): unknown;
   /** Services only: executes a command of the leader's node. */
   command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
   /** Built-in applications only: the bounded part of the state that replicas compare in a turn. */

@@ -27,6 +27,8 @@ export interface EventFields {
   internal: Described & { stack: string | undefined };
   key: Described & { what: string; source: EndPoint };
   leader: { leader: string | undefined; view: string };
+  leaderBack: Described;
+  leaderLost: Described;
   lifeNotKept: Described;
   logDropped: Described & { stream: string; lines: number };
   metrics: { port: number };

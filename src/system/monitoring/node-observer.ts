@@ -54,7 +54,7 @@ const directoryBytes = (directory: string): number | undefined => {
   }
 };
 
-const reportedHealth = ({ figures, ...health }: NodeHealth): ReportedState['health'] => ({
+const reportedHealth = ({ figures, needsLeader: _, ...health }: NodeHealth): ReportedState['health'] => ({
   ...health,
   figures: Object.fromEntries(Object.entries(figures).map(([name, [value]]) => [name, value])),
 });
@@ -131,8 +131,14 @@ export class NodeObserver {
     );
     if (running.length < quorum)
       return `no quorum: ${running.length} of ${members.length} members are reachable, and ${quorum} are needed`;
+    if (this.#watch?.hasLostLeader) return 'no leader: the node reaches a quorum, but not a leader';
     if (behind === undefined) return undefined;
     return `the node is catching up: it is ${behind} ${applied?.unit ?? 'batches'} behind`;
+  }
+
+  /** Like `unready`, but it also covers the node's gateway. */
+  unreadyForClients(): string | undefined {
+    return this.unready() ?? this.#parts.gatewayLoading();
   }
 
   readonly report: ReportSource = ({ run, after }, withUserData) => {

@@ -19,6 +19,9 @@ const looksPerQuestion = 5;
 /** Peers that finish a bootstrap a moment after this node get two more questions before they count as absent. */
 const looksUntilCutOff = 2 * looksPerQuestion + 1;
 
+/** Several elections fit into this time, so an ordinary failover disconnects no client. */
+const looksUntilLeaderLost = 5 * looksPerQuestion;
+
 /** Polls a node and logs the changes. */
 export class NodeWatch {
   readonly #node: ServedNode;
@@ -30,6 +33,7 @@ export class NodeWatch {
   readonly #stopFailures: () => void;
   #looks = 0;
   #looksWithoutQuorum = 0;
+  #looksWithoutLeader = 0;
   #last: NodeHealth | undefined;
   #versions: VersionStatus | undefined;
   #answering: ReadonlyMap<EndPoint, boolean> = new Map();
@@ -57,8 +61,14 @@ export class NodeWatch {
     if (service !== undefined) this.#compareService(service);
     this.#comparePeers(peers);
     if (health !== undefined) this.#compareQuorum(health, peers);
+    if (health?.needsLeader) this.#compareLeader(health, peers);
     if (health !== undefined && this.#last !== undefined) this.#compare(this.#last, health);
     this.#last = health ?? this.#last;
+  }
+
+  /** Whether the last of the events `leaderLost` and `leaderBack` was the former. */
+  get hasLostLeader(): boolean {
+    return this.#looksWithoutLeader >= looksUntilLeaderLost;
   }
 
   /** Stops polling. */
@@ -92,6 +102,19 @@ export class NodeWatch {
     if (this.#looksWithoutQuorum >= looksUntilCutOff)
       this.#log('info', 'quorumBack', { message: 'a quorum is reachable again' });
     this.#looksWithoutQuorum = 0;
+  }
+
+  /** If a link fails in one direction, the node may still know a leader that never hears it. */
+  #compareLeader({ leader }: NodeHealth, peers: readonly Peer[]): void {
+    const isSilent = peers.some(({ address, answers }) => address === leader?.address && !answers);
+    if (leader?.address !== undefined && !isSilent) {
+      if (this.hasLostLeader) this.#log('info', 'leaderBack', { message: 'a leader is reachable again' });
+      this.#looksWithoutLeader = 0;
+    } else if (this.#looksWithoutQuorum > 0) {
+      // The election after a lost quorum gets the full time.
+      if (!this.hasLostLeader) this.#looksWithoutLeader = 0;
+    } else if (++this.#looksWithoutLeader === looksUntilLeaderLost)
+      this.#log('warn', 'leaderLost', { message: "a quorum is reachable, but no leader: check this node's links" });
   }
 
   #comparePeers(peers: readonly Peer[]): void {

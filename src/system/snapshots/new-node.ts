@@ -55,6 +55,8 @@ export interface NewNode {
   readonly memoryBytesMax?: number | undefined;
   /** For a sharded store; by default the first one that fits. */
   readonly placement?: Placement | undefined;
+  /** For the application etcd: the number of revisions to skip. It must be the same on every node. */
+  readonly bumpRevision?: number | undefined;
 }
 
 /** Reads a system's snapshots for another system of the same service. */
@@ -173,10 +175,11 @@ const migratedAll = (
 };
 
 /** A combined digest that does not depend on the order of the snapshots. */
-const digestOf = (snapshots: readonly SnapshotFile[], revised = false, fingerprint?: string): string => {
+const digestOf = (snapshots: readonly SnapshotFile[], revised = false, fingerprint?: string, bump = 0): string => {
   const digests = snapshots.map(({ digest }) => digest).sort();
   if (revised) digests.push('revised');
   if (fingerprint !== undefined) digests.push(fingerprint);
+  if (bump > 0) digests.push(`bump ${bump}`);
   return createHash('sha256').update(digests.join()).digest('hex');
 };
 
@@ -289,7 +292,7 @@ export const makeNode = async <T extends HostTypes>(
   config: ClusterConfig,
   node: NewNode,
 ): Promise<E.Either<string, RestoreReport>> => {
-  const { directory, snapshots, lost, source } = node;
+  const { directory, snapshots, lost, source, bumpRevision = 0 } = node;
   const { id } = node.node;
   const [first] = snapshots as readonly [SnapshotFile];
   if (first.facts.system !== config.system && (source === undefined || source.service !== parts.portable?.service))
@@ -304,11 +307,13 @@ export const makeNode = async <T extends HostTypes>(
   const { trace } = definition.refinement;
   const beginning = await beginningOf(definition, parts, constants.right, config, node);
   if (E.isLeft(beginning)) return beginning;
-  const { state, revised, fingerprint, ...told } = beginning.right;
+  const { state: restored, revised, fingerprint, ...told } = beginning.right;
+  const state = bumpRevision === 0 ? restored : parts.bumpRevision?.(restored, bumpRevision);
+  if (state === undefined) return E.left('only the application etcd has revisions, so remove --bump-revision');
   const { system, cluster } = config;
   const identity = {
     ...{ system, cluster, node: id, life: drawNumber(), clockSinceMs: Date.now() },
-    terms: termsOf(config, shape, agreed, digestOf(snapshots, revised, fingerprint)),
+    terms: termsOf(config, shape, agreed, digestOf(snapshots, revised, fingerprint, bumpRevision)),
   };
   const version = writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
   const stored = reverted(definition, constants.right, trace.strip(state), version);

@@ -143,7 +143,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       const heartbeatMs = this.timers.nextHeartbeatMs + Math.max(0, quietHeartbeatPeriodMs - heartbeatPeriodMs);
       return Math.min(heartbeatMs, this.#ticker.dueMs);
     }
-    return Math.min(this.timers.nextHeartbeatMs, this.timers.nextProgressCheckMs, this.election.epochEndMs);
+    const timerMs = Math.min(this.timers.nextHeartbeatMs, this.timers.nextProgressCheckMs, this.election.epochEndMs);
+    return Math.min(timerMs, this.#ticker.regularWakeMs);
   }
 
   /**

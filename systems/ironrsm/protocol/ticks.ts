@@ -1,6 +1,6 @@
 /** Ticks keep the application's time moving, and remove expired keys (README.md, "tick"). */
-import { awaitsTime } from '../../../src/replication/protocol/ticks.js';
-import { applicationTime, type TickRequest, tickPeriodMs, tickSilenceMsMax, versionOf } from '../shared/messages.js';
+import { awaitsTime, isTickDue } from '../../../src/replication/protocol/ticks.js';
+import { type TickRequest, tickSilenceMsMax, versionOf } from '../shared/messages.js';
 import { estimated } from './acceptor.js';
 import { isMember } from './configurations.js';
 import { heldOrFull, keyOf } from './election.js';
@@ -22,8 +22,5 @@ export const tickPositions = (s: Replica, _: unknown, nowMs: number): readonly n
   const { machine, opsComplete } = s.executor;
   if (!isLeading(s)) return estimated(s.acceptor, nowMs) - machine.time >= tickSilenceMsMax ? [opsComplete] : [];
   if (s.proposer.nextOpn > opsComplete) return [];
-  const isDue =
-    nowMs + s.proposer.ahead - machine.time >= tickPeriodMs ||
-    s.constants.configuration.app.expiry?.hasBacklog(machine.app, applicationTime(machine)) === true;
-  return isDue ? [opsComplete] : [];
+  return isTickDue(s, nowMs + s.proposer.ahead) ? [opsComplete] : [];
 };

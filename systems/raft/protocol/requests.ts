@@ -10,6 +10,7 @@ import {
   fittingCount,
   indexIn,
   isMember,
+  isTickDue,
   itemsOf,
   membershipOf,
   nothing,
@@ -18,7 +19,6 @@ import {
 } from '../../../src/replication/protocol/index.js';
 import {
   type AdmittedMessage,
-  applicationTime,
   batchCodec,
   type ChangeRequest,
   isOfClient,
@@ -27,7 +27,6 @@ import {
   measuredVersion,
   measurementBytes,
   type Request,
-  tickPeriodMs,
   versionOf,
 } from '../../../src/replication/shared/index.js';
 import { changeOf } from '../shared/replica.js';
@@ -108,11 +107,7 @@ export const proposed = (s: Replica, nowMs: number, count: number): Effect | und
 export const tickPositions = (s: Replica, _: unknown, nowMs: number): readonly number[] => {
   const { raft: r, executor } = s;
   if (!isLeader(r) || r.applied < r.log.last || s.requests.queue.items.size > 0 || !awaitsTime(s)) return [];
-  const { machine, opsComplete } = executor;
-  const isDue =
-    stampAt(r, nowMs) - machine.time >= tickPeriodMs ||
-    s.constants.configuration.app.expiry?.hasBacklog(machine.app, applicationTime(machine)) === true;
-  return isDue ? [opsComplete] : [];
+  return isTickDue(s, stampAt(r, nowMs)) ? [executor.opsComplete] : [];
 };
 
 /** A tick moves the application's time while no client writes. */

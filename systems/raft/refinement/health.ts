@@ -32,6 +32,7 @@ export const coreHealth = (server: ServerView, { members }: Config): NodeHealth 
   members: members.voters.map(({ address }) => address),
   quorum: Math.floor(members.voters.length / 2) + 1,
   leader: { view: String(server.term), address: server.leader ?? undefined },
+  needsLeader: true,
   role: server.role === 'preCandidate' ? 'candidate' : server.role,
   applied: { value: server.applied, unit: 'entries' },
   ...(server.inbound !== null && { behind: server.inbound.index - server.applied }),

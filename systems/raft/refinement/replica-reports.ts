@@ -26,6 +26,7 @@ export const replicaHealth = (server: ServerView, leaderCommit: number, service:
   return {
     ...health,
     leader: { view: health.leader?.view ?? '', address: server.leader ?? undefined },
+    needsLeader: true,
     ...((server.role === 'preCandidate' || server.role === 'candidate') && { role: 'candidate' }),
     figures: { ...health.figures, ...coreFigures(server) },
   };

@@ -8,9 +8,16 @@ import { addressOf, type EndPoint } from '../../../spec/endpoint.js';
 import { memoryBudget } from '../../../system/memory-limit.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import { connectionBudget } from './connection-budget.js';
-import { checkRequirements, evictionLog, type GatewayPortParts, handshakeOf, throttled } from './gateway-port.js';
+import { checkClientUrls, retentionOf } from './etcd-settings.js';
+import {
+  checkRequirements,
+  evictionLog,
+  type GatewayPortParts,
+  handshakeOf,
+  onCutOffChange,
+  throttled,
+} from './gateway-port.js';
 import { listenAddress } from './host-names.js';
-import { nodeEvents } from './node-process.js';
 
 /** The flags that concern the etcd gateway. */
 export interface EtcdFlags {
@@ -18,6 +25,9 @@ export interface EtcdFlags {
   readonly etcdCert?: string;
   readonly etcdKey?: string;
   readonly etcdCa?: string;
+  readonly etcdAdvertiseClientUrls?: string;
+  readonly etcdAutoCompactionMode?: string;
+  readonly etcdAutoCompactionRetention?: string;
   readonly holdVersion?: number;
 }
 
@@ -28,9 +38,16 @@ const etcdAddress = (text: string): GatewayAddress => {
 };
 
 /** Throws a `UsageError` if the flags do not fit together. */
-export const checkEtcdFlags = ({ etcd, etcdCert, etcdKey, etcdCa }: EtcdFlags): void => {
+export const checkEtcdFlags = (flags: EtcdFlags): void => {
+  const { etcd, etcdCert, etcdKey, etcdCa, etcdAdvertiseClientUrls: urls } = flags;
+  const { etcdAutoCompactionMode: mode, etcdAutoCompactionRetention: retention } = flags;
   if (etcd !== undefined) etcdAddress(etcd);
+  if (urls !== undefined) checkClientUrls(urls);
+  retentionOf(mode, retention);
   checkRequirements([
+    ['--etcd-advertise-client-urls', urls, '--etcd', etcd],
+    ['--etcd-auto-compaction-retention', retention, '--etcd', etcd],
+    ['--etcd-auto-compaction-mode', mode, '--etcd-auto-compaction-retention', retention],
     ['--etcd-cert', etcdCert, '--etcd', etcd],
     ['--etcd-cert', etcdCert, '--etcd-key', etcdKey],
     ['--etcd-key', etcdKey, '--etcd-cert', etcdCert],
@@ -71,6 +88,8 @@ export const openEtcdPort = async (
     me,
     nameOf: (member) => config.nodes.find((node) => node.address === member)?.id ?? member,
     advertisedHost: host.includes(':') ? `[${host}]` : host,
+    advertisedUrls: flags.etcdAdvertiseClientUrls,
+    retention: retentionOf(flags.etcdAutoCompactionMode, flags.etcdAutoCompactionRetention),
     connectionsMax,
     memory: new ClientMemory(budget.clientBytes, evictionLog(log)),
     handshake,
@@ -85,8 +104,6 @@ export const openEtcdPort = async (
     .catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`The gateway cannot listen on ${flags.etcd} (${code}). Choose another address with --etcd.`);
     });
-  nodeEvents.subscribe(({ event }) => {
-    if (event === 'quorumLost' || event === 'quorumBack') port.quorumChanged(event === 'quorumBack');
-  });
+  onCutOffChange((isCutOff) => port.setCutOff(isCutOff));
   return port;
 };

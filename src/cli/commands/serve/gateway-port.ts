@@ -62,6 +62,15 @@ export const evictionLog = (log: Log): ((bytes: number) => void) => {
   return (bytes) => report(byteWords(bytes));
 };
 
+/** Calls back when the node loses its quorum or its leader, and when it has both again. */
+export const onCutOffChange = (listener: (isCutOff: boolean) => void): void => {
+  let losses = 0;
+  nodeEvents.subscribe(({ event }) => {
+    if ((event === 'quorumLost' || event === 'leaderLost') && ++losses === 1) listener(true);
+    if ((event === 'quorumBack' || event === 'leaderBack') && --losses === 0) listener(false);
+  });
+};
+
 const respAddress = (text: string): GatewayAddress => {
   const address = gatewayAddressOf(text);
   if (address === undefined) throw new UsageError(`--resp takes PORT, HOST:PORT or [IPV6]:PORT, not "${text}".`);
@@ -151,8 +160,6 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   };
   const taken = await RespPort.take(listenAt, limits.connections, options);
   if (E.isLeft(taken)) throw new UsageError(`The gateway cannot start: ${taken.left}.`);
-  nodeEvents.subscribe(({ event }) => {
-    if (event === 'quorumLost' || event === 'quorumBack') taken.right.quorumChanged(event === 'quorumBack');
-  });
+  onCutOffChange((isCutOff) => taken.right.quorumChanged(!isCutOff));
   return taken.right;
 };

@@ -23,7 +23,7 @@ export const openMetricsPort = async (
 ): Promise<MetricsPort> => {
   // Loaded on use: these modules are a sixth of what a node loads, and loading dominates the time of a restart.
   const [{ metricsOf }, { MetricsPort }] = await Promise.all([import('./metrics.js'), import('./metrics-port.js')]);
-  const pages = { unready: () => measured.observer.unready(), metrics: () => metricsOf(measured) };
+  const pages = { unready: () => measured.observer.unreadyForClients(), metrics: () => metricsOf(measured) };
   const address = await listenAddress(metricsAddress(flag), '--metrics', log);
   const taken = await MetricsPort.take(address, pages, connectionsMax);
   if (E.isLeft(taken)) throw new UsageError(`The metrics server cannot start: ${taken.left}.`);

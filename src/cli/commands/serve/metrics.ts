@@ -147,7 +147,7 @@ export const metricsOf = async (measured: Measured) => {
   const { about, observer, gateway } = measured;
   const { node, times } = observer;
   const observed = node?.observed();
-  const isReady = observer.unready() === undefined;
+  const isReady = observer.unreadyForClients() === undefined;
   const figures = new Figures();
   figures.add('info', 'Version, cluster, system, ID and group of this node', 1, about);
   figures.add('ready', 'Whether the node has joined its cluster and can serve requests', Number(isReady));

@@ -51,7 +51,7 @@ export const withPlaces = (sentence: string, { settingPlaces: places }: NodeName
 
 /** The message for two nodes that were restored from different snapshots, or of which only one was restored. */
 const otherSnapshots = (other: string | undefined): string =>
-  `this node and node ${other} were not restored from the same snapshots. Run ironkeel snapshot restore with the same files for every node, and for IronKV with the same --placement`;
+  `this node and node ${other} were not restored from the same snapshots. Run ironkeel snapshot restore with the same files for every node, and with the same --placement or --bump-revision`;
 
 /** Two systems differ in most of their parameters too, and listing those would hide the cause. */
 const otherSystem = (other: string | undefined, { system }: ClusterConfig): string =>

@@ -149,8 +149,9 @@ class Operation {
   }
 
   tick(): void {
-    const { app } = this.#fold;
-    this.#fold = { ...this.#fold, app: this.#c.app.expiry?.sweep(app, this.#applicationTime) ?? app };
+    const { app, time } = this.#fold;
+    const pausedMs = time - this.#applicationTime;
+    this.#fold = { ...this.#fold, app: this.#c.app.expiry?.sweep(app, this.#applicationTime, pausedMs) ?? app };
     this.#took({ tag: 'tick' });
   }
 
