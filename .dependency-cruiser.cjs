@@ -117,7 +117,12 @@ module.exports = {
       ...['src/key-value', 'src/checks/linearizability', 'src/network', 'src/spec'],
     ]),
     layer('web-knows-the-judges', 'src/web', ['src/web', 'src/harness/package-root', ...judged]),
-    layer('gateway-knows-its-language', 'src/gateway', ['src/gateway', 'src/key-value', 'src/spec']),
+    layer('gateway-knows-its-language', 'src/gateway', [
+      'src/gateway',
+      'src/key-value',
+      'src/network/event-loop',
+      'src/spec',
+    ]),
     layer('tla-stands-on-the-model-checker', 'src/tla', ['src/tla', 'src/checks/explorer', ...judged]),
     {
       name: 'tla-loads-on-use',

@@ -2,9 +2,10 @@
  * The client sessions of a gateway that runs in a node's process. They reach the local node through an in-process
  * connection, whose messages enter the inbox like any other packet, and other nodes through the gateway's socket.
  */
+
 import type { LocalDoor } from '../host/node.js';
-import { monotonicNowMs } from '../host/real-time.js';
 import type { Codec } from '../network/codec/codec.js';
+import { eventLoop, loopNowMs } from '../network/event-loop.js';
 import type { Transport } from '../network/transport.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
@@ -57,7 +58,7 @@ export class GatewaySessions<M, A, O> {
   readonly #timeoutMs: number;
   readonly #words: GatewayWords<M, A, O>;
   readonly #local: { readonly me: EndPoint; readonly door: LocalDoor<M> } | undefined;
-  readonly #ticker: NodeJS.Timeout;
+  readonly #stopTicks: () => void;
   readonly #lanes = new Set<Lane<M, A, O>>();
   readonly #spare: Lane<M, A, O>[] = [];
   #closed = false;
@@ -75,7 +76,7 @@ export class GatewaySessions<M, A, O> {
       const { me } = place;
       this.#local = { me, door: place.openDoor(transport.me, (messages) => this.#fromNode(me, messages)) };
     }
-    this.#ticker = setInterval(this.#tick, tickMs);
+    this.#stopTicks = eventLoop.setInterval(this.#tick, tickMs);
   }
 
   /** Lends an idle session until its `close`. */
@@ -83,7 +84,7 @@ export class GatewaySessions<M, A, O> {
     const lane = this.#spare.pop() ?? this.#newLane();
     const { core, waiting } = lane;
     return {
-      request: (asked, settled) => waiting.put(core.request(monotonicNowMs(), asked, this.#timeoutMs), settled),
+      request: (asked, settled) => waiting.put(core.request(loopNowMs(), asked, this.#timeoutMs), settled),
       close: () => this.#release(lane),
     };
   }
@@ -96,7 +97,7 @@ export class GatewaySessions<M, A, O> {
       core.close();
     }
     this.#closed = true;
-    clearInterval(this.#ticker);
+    this.#stopTicks();
     this.#local?.door.close();
     await this.#socket.close();
   }
@@ -148,7 +149,7 @@ export class GatewaySessions<M, A, O> {
 
   #fromNode(me: EndPoint, messages: readonly Uint8Array[]): void {
     if (this.#closed) return;
-    const nowMs = monotonicNowMs();
+    const nowMs = loopNowMs();
     for (const bytes of messages) {
       const message = this.#words.codec.decode(bytes);
       if (E.isRight(message)) this.#socket.receive(me, message.right, nowMs);
@@ -156,7 +157,7 @@ export class GatewaySessions<M, A, O> {
   }
 
   readonly #tick = (): void => {
-    const nowMs = monotonicNowMs();
+    const nowMs = loopNowMs();
     for (const { core } of this.#lanes) if (core.wakeAtMs <= nowMs) core.onTime(nowMs);
   };
 }

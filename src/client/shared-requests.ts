@@ -5,6 +5,8 @@
  * turn borrow one session together, as a batch. Nothing else enters that session meanwhile, so a command never waits
  * behind another connection's pipeline or slow command.
  */
+
+import { eventLoop } from '../network/event-loop.js';
 import type { GatewaySession } from './gateway-sessions.js';
 
 /** One command of a batch. Exactly one of its methods must be called, once. */
@@ -157,7 +159,7 @@ export const gatherTurn = <T>(flush: (items: readonly T[]) => void): ((item: T) 
   const flushAll = (): void => flush(items.splice(0));
   return (item) => {
     // `nextTick` would run after each socket's data, before the next socket is read.
-    if (items.push(item) === 1) setImmediate(flushAll);
+    if (items.push(item) === 1) eventLoop.setImmediate(flushAll);
   };
 };
 

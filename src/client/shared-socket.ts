@@ -2,8 +2,8 @@
  * Multiplexes clients, each with its own session, on one socket. Their messages to a server in one event-loop turn
  * share datagrams, as do the replies from a server's step (docs/adr/0025-tuning.md).
  */
-import { nextTick } from 'node:process';
-import { monotonicNowMs } from '../host/real-time.js';
+
+import { eventLoop, loopNowMs } from '../network/event-loop.js';
 import type { Transport } from '../network/transport.js';
 import type { EndPoint } from '../spec/endpoint.js';
 
@@ -75,7 +75,7 @@ export class SharedSocket<M> {
     if (this.#isClosed) throw new Error('the shared socket closed with its last client; open a new one');
     const tenancy: Tenancy<M> = { tenant, names: new Set(), isDeferred: false };
     this.#all.add(tenancy);
-    if (this.#birth !== undefined) tenant.onBirth?.(...this.#birth, monotonicNowMs());
+    if (this.#birth !== undefined) tenant.onBirth?.(...this.#birth, loopNowMs());
     return {
       claim: (message) => this.#claim(tenancy, message),
       defer: () => this.#defer(tenancy),
@@ -135,12 +135,12 @@ export class SharedSocket<M> {
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     // Flush after the promise callbacks for a datagram's replies, so that the requests they make are batched.
-    nextTick(this.#flush);
+    eventLoop.nextTick(this.#flush);
   }
 
   readonly #flush = (): void => {
     if (this.#isClosed) return;
-    const nowMs = monotonicNowMs();
+    const nowMs = loopNowMs();
     if (this.#news.size > 0) this.#tellNews(nowMs);
     // The loop also visits clients that call `defer` while it runs, even for a second time.
     for (const tenancy of this.#deferred) {
@@ -160,14 +160,14 @@ export class SharedSocket<M> {
 
   readonly #onMessages = (): void => {
     const { inbox } = this.transport;
-    const nowMs = monotonicNowMs();
+    const nowMs = loopNowMs();
     for (let datum = inbox.shift(); datum !== undefined; datum = inbox.shift()) {
       this.receive(datum.packet.source, datum.packet.message, nowMs);
     }
   };
 
   readonly #onBirth = (source: EndPoint, birth: number): boolean => {
-    const nowMs = monotonicNowMs();
+    const nowMs = loopNowMs();
     const tenants = [...this.#all].map(({ tenant }) => tenant);
     const strangers = tenants.filter((tenant) => tenant.onBirth?.(source, birth, nowMs) !== true);
     if (strangers.length === tenants.length) return false;

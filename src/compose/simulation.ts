@@ -43,6 +43,7 @@ const liftedClient = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM 
       random: io.random,
       nowMs: () => io.nowMs(),
       after: (delayMs, then) => io.after(delayMs, then),
+      suspend: io.suspend,
       send: (target, message) => io.send(target, wrap(message, numberOf({ source: io.me, target, message }))),
     }),
   receive: (outer) => {

@@ -2,8 +2,10 @@
  * One Redis connection, which replies in command order. To bound its memory, it reads the socket only while it has room
  * for input, and starts a command only while it has room for the reply.
  */
+
 import type { Socket } from 'node:net';
 import type { Command } from '../key-value/commands.js';
+import { eventLoop } from '../network/event-loop.js';
 import { unmapped } from './address.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
 import type { ConnectionState, GatewayFigures } from './connection-state.js';
@@ -232,7 +234,7 @@ export class RespConnection {
   readonly #turnSoon = (): void => {
     if (this.#turning || this.#ended) return;
     this.#turning = true;
-    process.nextTick(this.#turn);
+    eventLoop.nextTick(this.#turn);
   };
 
   /** Starts the commands that fit and writes finished replies. Reads more only once all input is consumed. */
@@ -255,7 +257,7 @@ export class RespConnection {
     const { heldBytes } = this;
     const waitsForNode = (this.#slots.length > 0 || this.#upload.isWaiting) && !socket.writableNeedDrain;
     if (heldBytes === 0 || waitsForNode) this.stalledSinceMs = undefined;
-    else this.stalledSinceMs ??= performance.now();
+    else this.stalledSinceMs ??= eventLoop.nowMs();
     this.#parts.all.tell(this, heldBytes);
     if (this.#ending && this.#slots.length === 0) this.#end();
   };
@@ -311,7 +313,7 @@ export class RespConnection {
 
   /** Its reply is written in the version that the connection speaks now. */
   #newSlot(bytes: number): Slot {
-    return this.#slots.open(bytes, this.#state.version, this.#parts.onAnswered === undefined ? 0 : performance.now());
+    return this.#slots.open(bytes, this.#state.version, this.#parts.onAnswered === undefined ? 0 : eventLoop.nowMs());
   }
 
   #start({ args: words, bytes, skipped }: Extract<Parsed, { tag: 'command' }>): void {
@@ -380,7 +382,7 @@ export class RespConnection {
   }
 
   #finish(slot: Slot, reply: Reply): void {
-    this.#parts.onAnswered?.(performance.now() - slot.sinceMs);
+    this.#parts.onAnswered?.(eventLoop.nowMs() - slot.sinceMs);
     if (this.#ended) return;
     const bytes = replyBytes(reply);
     if (this.#hasRoomFor(bytes)) this.#slots.answer(slot, reply, bytes);
@@ -416,6 +418,6 @@ export class RespConnection {
     const { socket } = this.#parts;
     this.#ended = true;
     socket.end();
-    setTimeout(() => socket.destroy(), endGraceMs).unref();
+    eventLoop.setTimeout(() => socket.destroy(), endGraceMs);
   }
 }

@@ -1,5 +1,7 @@
 /** Commands and options that set or read a TTL. The store only knows relative TTLs in milliseconds. */
+
 import { type TtlWhen, ttlMsMax } from '../key-value/commands.js';
+import { eventLoop } from '../network/event-loop.js';
 import { type Args, int64Max, int64Min, int64Of, lower, notAnInteger, quoted } from './arguments.js';
 import { answering, asking, type Planner } from './plans.js';
 import { errorReply, integer, type Reply } from './resp-reply.js';
@@ -17,7 +19,7 @@ const invalidTime = (command: string): Reply => errorReply(`ERR invalid expire t
 const ttlOf = (unit: TimeUnit, time: bigint, command: string): number | Reply => {
   const ms = unit === 'ex' || unit === 'exat' ? time * 1000n : time;
   // The store has a clock of its own, so a date is converted with the clock of this machine.
-  const nowMs = BigInt(Date.now());
+  const nowMs = BigInt(eventLoop.dateMs());
   const dateMs = unit === 'ex' || unit === 'px' ? nowMs + ms : ms;
   if (ms < int64Min || dateMs > int64Max) return invalidTime(command);
   return Math.max(0, Math.min(Number(dateMs - nowMs), ttlMsMax));
@@ -76,5 +78,5 @@ export const planTtl =
     answering({ tag: 'ttl', key: args[0] as Uint8Array }, (outcome) => {
       if (outcome.tag !== 'ttl' || !outcome.present) return integer(-2);
       if (outcome.endsInMs === null) return integer(-1);
-      return integer(Math.round(((origin === 'epoch' ? Date.now() : 0) + outcome.endsInMs) / unitMs));
+      return integer(Math.round(((origin === 'epoch' ? eventLoop.dateMs() : 0) + outcome.endsInMs) / unitMs));
     });

@@ -1,4 +1,6 @@
 /** The Redis commands about the server, including discovery through Sentinel. */
+
+import { eventLoop } from '../network/event-loop.js';
 import { E } from '../spec/prelude.js';
 import { type Args, int64Of, lower, notAnInteger, quoted, textOf } from './arguments.js';
 import {
@@ -158,7 +160,7 @@ export const serverCommands: Readonly<Record<string, ConnectionCommand>> = {
   time: {
     arity: 1,
     run: () => {
-      const nowMs = Date.now();
+      const nowMs = eventLoop.dateMs();
       return array([bulk(String(Math.floor(nowMs / 1000))), bulk(String((nowMs % 1000) * 1000))]);
     },
   },

@@ -9,6 +9,7 @@ import { connectionsMaxDefault, rejectConnection } from './connection-limit.js';
 import { KeyQueue } from './key-queues.js';
 import type { ScriptLimits } from './lua/jobs.js';
 import { Scripts } from './lua/scripts.js';
+import type { ScriptRunner } from './lua/workers.js';
 import { ClientMemory } from './memory/client-memory.js';
 import { pacedStore } from './memory/paced-store.js';
 import type { RespStore } from './store.js';
@@ -76,13 +77,14 @@ export class RespPort {
   /** A live view of the counters. */
   readonly counts: GatewayCounts;
 
-  private constructor(server: Server, limits: ConnectionLimits, options: GatewayOptions) {
+  /** Serves the connections of `server`. Outside the simulator, use `take`. */
+  constructor(server: Server, limits: ConnectionLimits, options: GatewayOptions, runner?: ScriptRunner) {
     const { version = '', cluster = 'ironkeel', onHttp, users, onAnswered } = options;
     const { connectionsMax = connectionsMaxDefault } = options;
     this.#server = server;
     const held = new ClientMemory(limits.allHeldBytesMax, options.onEvicted);
     this.#held = held;
-    const scripts = new Scripts(() => new KeyQueue(this.#backing.lastTurns), options.scriptLimits);
+    const scripts = new Scripts(() => new KeyQueue(this.#backing.lastTurns), options.scriptLimits, runner);
     this.#scripts = scripts;
     const open = this.#connections;
     const figures = {

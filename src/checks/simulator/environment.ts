@@ -44,6 +44,8 @@ export interface StrangerParts<M> {
 
 /** Owns the transports of everyone outside. */
 export class Environment<M> {
+  /** The clients' asynchronous work, which the run must await before its next event. */
+  readonly suspended: (() => Promise<void>)[] = [];
   readonly #parts: EnvironmentParts<M>;
   readonly #transports: Transport<M>[] = [];
 
@@ -66,6 +68,7 @@ export class Environment<M> {
         this.#parts.onSend({ source, target, message });
         return door.put(message, this.#parts.codec.encode(message));
       },
+      suspend: (work) => void this.suspended.push(work),
       after: (delayMs, callback) => {
         time.after(delayMs, callback);
       },

@@ -35,6 +35,8 @@ export interface ClientIo<M> {
   /** Returns false if the message was refused. Only the in-process host (`beside`) can refuse. */
   send(target: EndPoint, message: M): boolean;
   after(delayMs: number, callback: () => void): void;
+  /** Calls `work` after the current event. Simulated time stands still until it resolves. It must be deterministic. */
+  readonly suspend?: ((work: () => Promise<void>) => void) | undefined;
 }
 
 /** A simulated client. */

@@ -67,7 +67,7 @@ export const simulate = async <T extends SystemTypes>(
 ): Promise<RunResult> => {
   const run = new Run(system, options.tier === 'light' ? withLightFaults(options, system.claims) : options);
   await run.open();
-  run.go();
+  await run.go();
   await run.checks.checkProvedModules();
   return run.close();
 };
@@ -305,8 +305,13 @@ class Run<T extends SystemTypes> {
   }
 
   /** Does the run, up to a violation or a step that does not end. */
-  go(): void {
-    const interruption = this.#watchdog.watch(this.#phases());
+  async go(): Promise<void> {
+    const [phases, { suspended }] = [this.#phases(), this.#environment];
+    let interruption = this.#watchdog.watch(phases);
+    while (interruption === undefined && suspended.length > 0) {
+      for (const work of suspended.splice(0)) await work();
+      interruption = this.#watchdog.watch(phases);
+    }
     if (interruption === undefined) return;
     const busy = [...this.#nodes.values()].find((node) => node.busy !== undefined);
     if (interruption === 'out of time')
@@ -363,7 +368,8 @@ class Run<T extends SystemTypes> {
   *#runWhile(goesOn: () => boolean): Generator<Pace, void> {
     this.#lastStepMs = this.#time.nowMs;
     while (!this.checks.hasFailed && goesOn() && this.#time.runNext()) {
-      if (this.#watchdog.sliceIsOver) yield 'steps';
+      if (this.#environment.suspended.length > 0) yield 'suspend';
+      else if (this.#watchdog.sliceIsOver) yield 'steps';
     }
   }
 

@@ -18,8 +18,11 @@ export interface Patience {
 /** The reason why the watchdog interrupted the work. */
 export type Interruption = 'a step without an end' | 'out of time';
 
-/** Announces the next slice of work: more steps, or a long, bounded task that is exempt from the step limit. */
-export type Pace = 'steps' | 'a long end';
+/**
+ * Announces the next slice of work: more steps, or a long, bounded task that is exempt from the step limit. `suspend`
+ * makes `watch` return, and a further call continues the work.
+ */
+export type Pace = 'steps' | 'a long end' | 'suspend';
 
 /** Work yields at about this interval, so that the timeout is reset and covers only recent steps. */
 const sliceMsMax = 1_000;
@@ -53,14 +56,14 @@ export class Watchdog {
     return realNowMs() - this.#lookedMs;
   }
 
-  /** Runs `work` until it finishes or is interrupted. Interrupted work cannot be resumed. */
+  /** Runs `work` until it finishes, suspends or is interrupted. Interrupted work cannot be resumed. */
   watch(work: Iterator<Pace, void>): Interruption | undefined {
-    let pace: Pace | undefined = 'steps';
+    let pace = 'steps' as Pace | undefined;
     const goOn = (): void => {
       const next = work.next();
       pace = next.done === true ? undefined : next.value;
     };
-    while (pace !== undefined) {
+    while (pace === 'steps' || pace === 'a long end') {
       const nowMs = realNowMs();
       if (nowMs >= this.#untilMs) return 'out of time';
       this.#lookedMs = nowMs;

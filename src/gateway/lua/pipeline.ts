@@ -2,6 +2,8 @@
  * The scripts that one connection has sent in a row. They run in order and commit in batches, so that a pipeline shares
  * its disk syncs. Each script gets the reply that it would get alone: a batch that is refused as a whole is split.
  */
+
+import { eventLoop } from '../../network/event-loop.js';
 import { E } from '../../spec/prelude.js';
 import type { StoreAt } from '../backing.js';
 import { errorReply, loadingReply, ok, type Reply } from '../resp-reply.js';
@@ -64,7 +66,7 @@ class Batch implements Step {
     this.replies = [];
     if (this.#attemptsLeft-- <= 0) return stopped('conflicted with other clients');
     this.readBytes = [...new Set(this.keys)].reduce((sum, key) => sum + (changes.get(key)?.value?.length ?? 0), 0);
-    const endMs = performance.now() + roundMsMax;
+    const endMs = eventLoop.nowMs() + roundMsMax;
     let bytes = 0;
     for (const call of this.#calls) {
       const result = await (call.step as Step).run(changes, context);
@@ -75,7 +77,7 @@ class Batch implements Step {
       if (result.tag === 'stopped') call.step = replyStep(reply);
       this.replies.push(reply);
       bytes += replyBytes(reply);
-      if (Math.max(bytes, changes.bytes) > batchBytesMax || performance.now() > endMs) break;
+      if (Math.max(bytes, changes.bytes) > batchBytesMax || eventLoop.nowMs() > endMs) break;
     }
     return ok;
   }

@@ -2,8 +2,9 @@
  * Executes scripts as optimistic transactions. A round reads the keys, runs scripts on a copy, and commits their writes
  * if the keys are unchanged. Scripts that wait for the same keys share a round, so a busy key needs few commits.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { bytesOfKey, type Command, textOfKey } from '../../key-value/commands.js';
+import { eventLoop } from '../../network/event-loop.js';
 import { compact } from '../../spec/bytes.js';
 import type { StoreAt } from '../backing.js';
 import { aborted, refusalOf, storeError } from '../execution.js';
@@ -15,7 +16,7 @@ import type { Condition, StoreFailure, StoreSettlements } from '../store.js';
 import { Changes, type Entries, type Entry, entryOf, writesOf } from './changes.js';
 import { mebibytes, type NeedsKeys, type Refusal, type Stopped, stopped } from './jobs.js';
 import type { Step } from './steps.js';
-import type { ScriptWorkers } from './workers.js';
+import type { ScriptRunner } from './workers.js';
 
 /** Each key takes two reads, and a store takes 65,536 at once. */
 const keysMax = 32_768;
@@ -31,7 +32,7 @@ const sharedBytesMax = 16 * 1024;
  * every round of another gateway would conflict. The rare long rest is for a much slower gateway.
  */
 const restMsAfter = (roundMs: number): number => {
-  const draw = Math.random();
+  const draw = eventLoop.random();
   const rounds = draw < 1 / 256 ? 16 : draw < 1 / 16 ? 2 : 0;
   return Math.min(rounds * roundMs, 250);
 };
@@ -90,13 +91,13 @@ const commit = async (
 
 /** The scripts of one gateway that are in flight. */
 export class ScriptScheduler {
-  readonly #workers: ScriptWorkers;
+  readonly #workers: ScriptRunner;
   readonly #newQueue: () => KeyQueue;
   /** The groups that have not started, by their keys. */
   readonly #open = new Map<string, Group>();
 
   /** `newQueue` returns a place in the gateway's queues of keys. */
-  constructor(workers: ScriptWorkers, newQueue: () => KeyQueue) {
+  constructor(workers: ScriptRunner, newQueue: () => KeyQueue) {
     this.#workers = workers;
     this.#newQueue = newQueue;
   }
@@ -141,11 +142,11 @@ export class ScriptScheduler {
       }
       const [first] = group.tasks.keys();
       if (first === undefined) break;
-      const startMs = performance.now();
+      const startMs = eventLoop.nowMs();
       // The values that are read count against the memory of the first task's connection.
       result = await this.#round(group, { ...first.at, session }, first.watched);
-      const restMs = result === 'wrote' ? restMsAfter(performance.now() - startMs) : 0;
-      if (restMs > 0) await sleep(restMs);
+      const restMs = result === 'wrote' ? restMsAfter(eventLoop.nowMs() - startMs) : 0;
+      if (restMs > 0) await new Promise<void>((resolve) => eventLoop.setTimeout(resolve, restMs));
     }
     session.close();
     queue.leave(result === 'storeFailed');
@@ -184,7 +185,7 @@ export class ScriptScheduler {
   async #runTasks(group: Group, entries: Map<string, Entry>, valueBytesMax: number): Promise<Batch> {
     const written = new Map<string, Entry>();
     const replies = new Map<Task, Reply>();
-    const endMs = performance.now() + roundMsMax;
+    const endMs = eventLoop.nowMs() + roundMsMax;
     for (const [task, resolve] of group.tasks) {
       const changes = new Changes(entries, valueBytesMax);
       const result = await this.#attempt(task, changes);
@@ -202,7 +203,7 @@ export class ScriptScheduler {
         replies.set(task, result);
         if (isLarge) break;
       }
-      if (performance.now() > endMs) break;
+      if (eventLoop.nowMs() > endMs) break;
     }
     return { replies, written };
   }

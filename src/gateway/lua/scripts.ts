@@ -1,12 +1,14 @@
 /** The scripting state of one gateway: its cache, its queues and its worker threads. */
+
 import { createHash } from 'node:crypto';
+import { eventLoop } from '../../network/event-loop.js';
 import type { KeyQueue } from '../key-queues.js';
 import { errorReply, type Reply } from '../resp-reply.js';
 import { type Script, ScriptCache } from './cache.js';
 import { type Refusal, type ScriptLimits, scriptLimits, stopped } from './jobs.js';
 import { ScriptScheduler, type Task } from './scheduler.js';
 import { parseShebang } from './shebang.js';
-import { ScriptWorkers } from './workers.js';
+import { type ScriptRunner, ScriptWorkers } from './workers.js';
 
 /** The connection that sent a script. */
 export interface Caller {
@@ -19,14 +21,14 @@ export interface Caller {
 export class Scripts {
   readonly cache: ScriptCache;
   readonly #limits: ScriptLimits;
-  readonly #workers: ScriptWorkers;
+  readonly #workers: ScriptRunner;
   readonly #scheduler: ScriptScheduler;
 
   /** `newQueue` returns a place in the gateway's queues of keys. */
-  constructor(newQueue: () => KeyQueue, limits: Partial<ScriptLimits> = {}) {
+  constructor(newQueue: () => KeyQueue, limits: Partial<ScriptLimits> = {}, runner?: ScriptRunner) {
     this.#limits = { ...scriptLimits, ...limits };
     this.cache = new ScriptCache(this.#limits);
-    this.#workers = new ScriptWorkers(this.#limits);
+    this.#workers = runner ?? new ScriptWorkers(this.#limits);
     this.#scheduler = new ScriptScheduler(this.#workers, newQueue);
   }
 
@@ -64,10 +66,10 @@ export class Scripts {
 
   #refusalFor(caller: Caller): Refusal {
     const { waitMsMax } = this.#limits;
-    const endMs = performance.now() + waitMsMax;
+    const endMs = eventLoop.nowMs() + waitMsMax;
     return () => {
       if (caller.isClosed()) return stopped('was not run because its client disconnected');
-      if (performance.now() <= endMs) return undefined;
+      if (eventLoop.nowMs() <= endMs) return undefined;
       return stopped(`could not commit within ${waitMsMax} ms, because its keys or the interpreter stayed busy`);
     };
   }

@@ -5,14 +5,14 @@ import type { Planned } from '../plans.js';
 import { errorReply, type Reply } from '../resp-reply.js';
 import type { Changes, Entry } from './changes.js';
 import { type NeedsKeys, type Refusal, type ScriptCall, type Stopped, type StoreLimits, stopped } from './jobs.js';
-import type { ScriptWorkers } from './workers.js';
+import type { ScriptRunner } from './workers.js';
 
 /** How often one call is restarted because it used keys that it had not declared. */
 const discoveriesMax = 100;
 
 /** What steps run with. */
 export interface StepContext {
-  readonly workers: ScriptWorkers;
+  readonly workers: ScriptRunner;
   readonly limits: StoreLimits;
   readonly refusal: Refusal;
 }

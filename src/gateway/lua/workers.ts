@@ -24,6 +24,9 @@ interface Thread {
   timer: NodeJS.Timeout | undefined;
 }
 
+/** The worker threads, or the simulator's interpreter. */
+export type ScriptRunner = Pick<ScriptWorkers, 'run' | 'killSlow' | 'close'>;
+
 /** Runs jobs in the order of their arrival. */
 export class ScriptWorkers {
   readonly #limits: ScriptLimits;

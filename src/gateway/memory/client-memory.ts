@@ -1,11 +1,13 @@
 /** The part of a node's memory budget that the clients of its Redis or etcd gateway share (docs/memory.md). */
+
+import { eventLoop } from '../../network/event-loop.js';
 import { Gate } from './gate.js';
 
 /** A client's connection. */
 export interface Holder {
   /** Closes it. It holds nothing after the call. */
   evict(): void;
-  /** Since when, by `performance.now()`, it has waited for its client to read or send; `undefined` if it does not. */
+  /** Since when, by `eventLoop.nowMs()`, it has waited for its client to read or send; `undefined` if it does not. */
   readonly stalledSinceMs?: number | undefined;
   /** Whether it holds more than one request, as in a pipeline or a transaction. */
   readonly hasBacklog?: boolean;
@@ -73,12 +75,12 @@ export class ClientMemory {
     else this.#held.set(holder, bytes);
     if (this.#sum <= this.bytesMax || this.#evicting) return;
     this.#evicting = true;
-    process.nextTick(this.#evict);
+    eventLoop.nextTick(this.#evict);
   }
 
   readonly #evict = (): void => {
     this.#evicting = false;
-    const nowMs = performance.now();
+    const nowMs = eventLoop.nowMs();
     while (this.#sum > this.bytesMax) {
       const worst = this.#worst(nowMs);
       if (worst === undefined) return;

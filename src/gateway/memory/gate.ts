@@ -1,5 +1,7 @@
 /** Makes clients wait for memory in the order of their arrival. */
 
+import { eventLoop } from '../../network/event-loop.js';
+
 /** A semaphore of bytes. It admits a request of any size while it is below its limit, so large ones cannot starve. */
 export class Gate {
   readonly #bytesMax: number;
@@ -21,7 +23,7 @@ export class Gate {
     this.#bytes += bytes;
     if (this.#isScheduled || this.#waiting.size === 0 || this.#bytes >= this.#bytesMax) return;
     this.#isScheduled = true;
-    setImmediate(this.#admit);
+    eventLoop.setImmediate(this.#admit);
   }
 
   /** Calls `admitted` once, in a later turn of the event loop. It must `add` its bytes during that call. */
@@ -51,7 +53,7 @@ export class Turn {
   #state: 'idle' | 'waiting' | 'granted' = 'idle';
   #wantedBytes = 0;
   #bytes = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #cancelTimer: (() => void) | undefined;
 
   constructor(gate: Gate, onGranted: () => void) {
     this.#gate = gate;
@@ -83,16 +85,19 @@ export class Turn {
 
   /** Frees the reservation after `ms`, so that a stalled client cannot block the gate. The client may still proceed. */
   lapseAfter(ms: number): void {
-    if (this.#bytes === 0 || this.#timer !== undefined) return;
+    if (this.#bytes === 0 || this.#cancelTimer !== undefined) return;
     // After a long step of the node, the timer fires before the client's progress has been read.
-    const timer = setTimeout(() => setImmediate(() => this.#timer === timer && this.#reserve(0)), ms);
-    this.#timer = timer.unref();
+    const lapse = (): void => {
+      if (this.#cancelTimer === cancel) this.#reserve(0);
+    };
+    const cancel = eventLoop.setTimeout(() => eventLoop.setImmediate(lapse), ms);
+    this.#cancelTimer = cancel;
   }
 
   /** Cancels `lapseAfter`. */
   keep(): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
   }
 
   /** Frees the reservation, or leaves the queue. */

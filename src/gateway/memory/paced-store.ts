@@ -2,7 +2,9 @@
  * Limits the bytes that a gateway has in its store at once. A short request can have a long reply, and the node would
  * otherwise build the replies of all connections in one step.
  */
+
 import type { Command, Outcome } from '../../key-value/commands.js';
+import { eventLoop } from '../../network/event-loop.js';
 import { type RespStore, type StoreFailure, type StoreSession, storeIsFull } from '../store.js';
 import type { Gate } from './gate.js';
 
@@ -97,7 +99,7 @@ class PacedSession implements StoreSession {
   }
 
   versions(...[keys, settled]: Parameters<NonNullable<StoreSession['versions']>>): void {
-    if (this.#session.versions === undefined) process.nextTick(settled, { tag: 'versions', versions: null });
+    if (this.#session.versions === undefined) eventLoop.nextTick(() => settled({ tag: 'versions', versions: null }));
     else
       this.#submit(
         () => keys.reduce((sum, key) => sum + commandBytes + key.length, 0),
@@ -167,14 +169,14 @@ class PacedSession implements StoreSession {
       }
       gate.wait(this.#admitted);
     }
-    const queued: Queued = { bytes: estimate, send, fail, sinceMs: performance.now(), next: undefined };
+    const queued: Queued = { bytes: estimate, send, fail, sinceMs: eventLoop.nowMs(), next: undefined };
     if (this.#last === undefined) this.#first = queued;
     else this.#last.next = queued;
     this.#last = queued;
   }
 
   readonly #admitted = (): void => {
-    const overdueMs = this.#pacer.isFailing ? performance.now() - waitMsMax : -Infinity;
+    const overdueMs = this.#pacer.isFailing ? eventLoop.nowMs() - waitMsMax : -Infinity;
     for (let sent = 0; sent < burstBytes && this.#first !== undefined; ) {
       const queued = this.#first;
       this.#first = queued.next;

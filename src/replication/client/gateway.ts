@@ -2,12 +2,15 @@
  * The backend of a gateway in a replica's process (README.md, "The gateway of the Redis protocol"). It uses ordered
  * sessions, whose requests are journaled and judged like any other client's packets.
  */
+
 import { drawToken } from '../../client/draw-token.js';
 import { type GatewayPlace, GatewaySessions } from '../../client/gateway-sessions.js';
+import type { Transport } from '../../network/transport.js';
 import { E } from '../../spec/prelude.js';
 import type { Configuration } from '../shared/configuration.js';
 import { type ServiceMessage, serviceCodec } from '../shared/messages.js';
 import { ClientCore } from './core.js';
+import type { ClientCoreOptions } from './options.js';
 import type { Outcome } from './outcome.js';
 import type { Asked } from './pending.js';
 import { type ClientOptions, membersMs, naming, openClientTransport } from './port.js';
@@ -20,21 +23,37 @@ export interface GatewayParts extends GatewayPlace<ServiceMessage> {
 
 const retries = { retryMs: 150, retryMsMax: 1000, paced: true, random: Math.random, membersMs };
 
+type Sessions = GatewaySessions<ServiceMessage, Asked, Outcome>;
+
+/** A gateway's sessions on `transport`. `chosen` overrides the options of their cores. */
+export const rsmSessionsOn = (
+  transport: Transport<ServiceMessage>,
+  place: GatewayPlace<ServiceMessage> | { readonly timeoutMs: number },
+  { requestBytesMax, sessionWindow: window, sessionIdleMs: idleMsMax }: Configuration['parameters'],
+  chosen: Partial<ClientCoreOptions> & Pick<ClientCoreOptions, 'replicas'>,
+): Sessions => {
+  const { opener } = transport;
+  const options = {
+    ordered: true,
+    requestBytesMax,
+    window,
+    idleMsMax,
+    ...retries,
+    token: drawToken,
+    opener,
+    ...chosen,
+  };
+  return new GatewaySessions(transport, place, {
+    codec: serviceCodec,
+    core: (effects) => new ClientCore(options, effects),
+    ...naming,
+  });
+};
+
 /** Opens a gateway's sessions, which take one operation per call. Returns `Left` with the reason on failure. */
-export const openRsmGateway = async (
-  parts: GatewayParts,
-): Promise<E.Either<string, GatewaySessions<ServiceMessage, Asked, Outcome>>> => {
+export const openRsmGateway = async (parts: GatewayParts): Promise<E.Either<string, Sessions>> => {
   const transport = await openClientTransport(parts.cluster);
   if (E.isLeft(transport)) return transport;
   const { replicas } = parts.cluster;
-  const { requestBytesMax, sessionWindow: window, sessionIdleMs: idleMsMax } = parts.configuration.parameters;
-  const { opener } = transport.right;
-  const options = { replicas, ordered: true, requestBytesMax, window, idleMsMax, ...retries, token: drawToken, opener };
-  return E.right(
-    new GatewaySessions(transport.right, parts, {
-      codec: serviceCodec,
-      core: (effects) => new ClientCore(options, effects),
-      ...naming,
-    }),
-  );
+  return E.right(rsmSessionsOn(transport.right, parts, parts.configuration.parameters, { replicas }));
 };

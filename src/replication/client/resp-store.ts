@@ -1,5 +1,6 @@
 /** The key-value application behind a gateway of the Redis protocol. */
 
+import type { GatewaySessions } from '../../client/gateway-sessions.js';
 import { type SharingSession, shareRequests } from '../../client/shared-requests.js';
 import {
   type RespStore,
@@ -11,6 +12,7 @@ import {
 } from '../../gateway/store.js';
 import { isOutOfMemory } from '../../key-value/quota.js';
 import { versionWeight } from '../../key-value/versions.js';
+import { eventLoop } from '../../network/event-loop.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { positions } from '../../protocol/maps/persistent-map.js';
 import { E } from '../../spec/prelude.js';
@@ -75,7 +77,7 @@ const rsmSession = (
     const operation = operationCodec.encode(command);
     const refused = refusedAsTooLarge(operation, requestBytesMax);
     if (refused !== undefined) {
-      process.nextTick(() => settled(E.left({ tag: 'failed', error: refused })));
+      eventLoop.nextTick(() => settled(E.left({ tag: 'failed', error: refused })));
       return;
     }
     const onEnd = (ended: Outcome): void => {
@@ -118,12 +120,12 @@ const rsmSession = (
     },
     randomKey: async () => {
       // Scans from a random position to the end, and then once more from the start.
-      let from = Math.floor(Math.random() * positions);
+      let from = Math.floor(eventLoop.random() * positions);
       // Each search may cost a batch, so it widens quickly where keys have expired and are still stored.
       for (let ends = 0, count = 1; ends < 2; count = Math.min(32 * count, keysMax)) {
         const found = await keysFrom(from, count);
         if (found.tag === 'failed') return found.error.message;
-        const key = found.keys[Math.floor(Math.random() * found.keys.length)];
+        const key = found.keys[Math.floor(eventLoop.random() * found.keys.length)];
         if (key !== undefined) return key;
         if (found.next === null) ends++;
         from = found.next ?? 0;
@@ -142,6 +144,27 @@ const rsmSession = (
   };
 };
 
+/** The store on a gateway's sessions. `sizeOf` and `activeVersion` describe the local replica. */
+export const rsmStoreOn = (
+  gateway: Pick<GatewaySessions<unknown, Asked, Outcome>, 'session' | 'close'>,
+  requestBytesMax: number,
+  sizeOf: RespStore['sizeOf'],
+  activeVersion: () => number,
+): RespStore => {
+  const versionsOf = (keys: readonly Uint8Array[]): KvOperation =>
+    keys.some((key) => versionWeight(key) > 1) && activeVersion() >= weightedVersion
+      ? { tag: 'versions', keys, weighted: true }
+      : { tag: 'versions', keys };
+  const connect = shareRequests(() => gateway.session(), logFence());
+  return {
+    keyBytesMax,
+    valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
+    session: () => rsmSession(connect(), requestBytesMax, sizeOf, versionsOf),
+    sizeOf,
+    close: () => gateway.close(),
+  };
+};
+
 /** The key-value application: each command is one operation, however many keys it has. */
 export const rsmRespStore = async <H extends ServiceRoles>(
   parts: RespStoreParts<ServiceTypes & { readonly host: H }>,
@@ -152,25 +175,14 @@ export const rsmRespStore = async <H extends ServiceRoles>(
   const cluster = { ...clientSocketFor(config), replicas: [...constants.replicas, ...(constants.joined ?? [])] };
   const opened = await openRsmGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
   if (E.isLeft(opened)) return opened;
-  const gateway = opened.right;
   const { requestBytesMax } = constants.parameters;
   // Startup has checked that the application is kv. The size comes from this replica's executed state.
   const sizeOf = guard(
     (key: Uint8Array) => BytesMap.sizeAt((host.executor.app as KvState).values, stateKey(key))?.length ?? 0,
     undefined,
   );
-  const versionsOf = (keys: readonly Uint8Array[]): KvOperation =>
-    keys.some((key) => versionWeight(key) > 1) && (parts.activeVersion?.() ?? 1) >= weightedVersion
-      ? { tag: 'versions', keys, weighted: true }
-      : { tag: 'versions', keys };
-  const connect = shareRequests(() => gateway.session(), logFence());
-  return E.right({
-    keyBytesMax,
-    valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
-    session: () => rsmSession(connect(), requestBytesMax, sizeOf, versionsOf),
-    // The understudy's progress is not visible here. Skipping the check is safe: the engine still orders commands.
-    loading: guard(() => (hostActs() ? loading(host) : undefined), undefined),
-    sizeOf,
-    close: () => gateway.close(),
-  });
+  // The understudy's progress is not visible here. Skipping the check is safe: the engine still orders commands.
+  const whyLoading = guard(() => (hostActs() ? loading(host) : undefined), undefined);
+  const store = rsmStoreOn(opened.right, requestBytesMax, sizeOf, () => parts.activeVersion?.() ?? 1);
+  return E.right({ ...store, loading: whyLoading });
 };

@@ -2,8 +2,10 @@
  * The backend of a gateway in a host's process (README.md, "The gateway of the Redis protocol"). It uses ordered
  * sessions, whose requests reach the host as ordinary packets, and so are journaled and checked.
  */
+
 import { drawToken } from '../../../src/client/draw-token.js';
 import { type GatewayPlace, GatewaySessions } from '../../../src/client/gateway-sessions.js';
+import type { Transport } from '../../../src/network/transport.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { KvHost } from '../host/host.js';
 import { type Command, textOfKey } from '../shared/commands.js';
@@ -35,19 +37,17 @@ export const isOwnedBy = ({ map, index }: Pick<KvHost, 'map' | 'index'>, key: Ui
 export const valueBytesAt = (host: Pick<KvHost, 'table' | 'map' | 'index'>, key: Uint8Array): number | undefined =>
   host.table.get(textOfKey(key))?.length ?? (isOwnedBy(host, key) ? 0 : undefined);
 
-type Opened = Promise<E.Either<string, GatewaySessions<KvMessage, Command, Settlement>>>;
+/** A gateway's sessions. */
+export type KvSessions = GatewaySessions<KvMessage, Command, Settlement>;
+
+type Opened = Promise<E.Either<string, KvSessions>>;
 
 /** A gateway's sessions share their range cache, host clock estimates and retry budget. */
-const openSessions = async (
-  cluster: ClientOptions,
-  place: ConstructorParameters<typeof GatewaySessions<KvMessage, Command, Settlement>>[1],
-  chosen: Pick<
-    ClientCoreOptions,
-    'hosts' | 'window' | 'directory' | 'reliableHost' | 'localOnly' | 'firstHost' | 'unorderedReads'
-  >,
-): Opened => {
-  const transport = await openClientTransport(cluster);
-  if (E.isLeft(transport)) return transport;
+const sessionsOn = (
+  transport: Transport<KvMessage>,
+  place: GatewayPlace<KvMessage> | { readonly timeoutMs: number },
+  chosen: Partial<ClientCoreOptions> & Pick<ClientCoreOptions, 'hosts' | 'window' | 'directory'>,
+): KvSessions => {
   const shared = {
     ranges: new RangeCache(),
     times: new HostTimes(),
@@ -62,34 +62,44 @@ const openSessions = async (
     ...shared,
     ...chosen,
   };
-  return E.right(
-    new GatewaySessions(transport.right, place, {
-      codec: kvCodec,
-      core: (effects) => new ClientCore(options, effects),
-      ...naming,
-    }),
-  );
+  return new GatewaySessions(transport, place, {
+    codec: kvCodec,
+    core: (effects) => new ClientCore(options, effects),
+    ...naming,
+  });
 };
 
-/** Opens the sessions of a gateway in the process of an unreplicated host. `Left` explains a failure. */
-export const openKvGateway = (parts: GatewayParts, localOnly = new WeakSet<Command>()): Opened => {
+/** The sessions of a gateway in the process of an unreplicated host. `chosen` overrides the options of their cores. */
+export const kvSessionsOn = (
+  transport: Transport<KvMessage>,
+  parts: Omit<GatewayParts, 'cluster'>,
+  chosen: Partial<ClientCoreOptions>,
+): KvSessions => {
   const { hosts, parameters } = parts.configuration;
   const directory = new HostDirectory(hosts);
   const reliableHost = directory.learn(parts.me);
-  return openSessions(parts.cluster, parts, {
+  return sessionsOn(transport, parts, {
     hosts,
     window: parameters.sessionWindowMax,
     directory,
     reliableHost,
-    localOnly,
+    ...chosen,
   });
 };
 
+/** Opens such sessions on a new socket. `Left` explains a failure. */
+export const openKvGateway = async (parts: GatewayParts, localOnly = new WeakSet<Command>()): Opened => {
+  const transport = await openClientTransport(parts.cluster);
+  return E.isLeft(transport) ? transport : E.right(kvSessionsOn(transport.right, parts, { localOnly }));
+};
+
 /** Opens the sessions of a gateway to replicated groups. Its own group is the first host. `Left` explains a failure. */
-export const openGroupGateway = (cluster: ClientOptions, window: number, timeoutMs: number): Opened => {
+export const openGroupGateway = async (cluster: ClientOptions, window: number, timeoutMs: number): Opened => {
+  const transport = await openClientTransport(cluster);
+  if (E.isLeft(transport)) return transport;
   const { hosts } = cluster;
-  const directory = new HostDirectory(hosts);
-  return openSessions(cluster, { timeoutMs }, { hosts, window, directory, firstHost: 0, unorderedReads: true });
+  const chosen = { hosts, window, directory: new HostDirectory(hosts), firstHost: 0, unorderedReads: true };
+  return E.right(sessionsOn(transport.right, { timeoutMs }, chosen));
 };
 
 /** The total number of keys on all hosts, or `undefined` if a host does not answer. */

@@ -2,6 +2,7 @@
  * Runs one gateway connection's commands on IronKV (README.md, "The gateway of the Redis protocol"). For a transaction,
  * the gateway reads the keys and computes the result. Their owner commits it if they have not changed.
  */
+
 import {
   type Condition,
   type StoreFailure,
@@ -15,6 +16,7 @@ import {
 import { applied, type Held } from '../../../src/key-value/applied.js';
 import * as kv from '../../../src/key-value/commands.js';
 import { isOutOfMemory } from '../../../src/key-value/quota.js';
+import { eventLoop } from '../../../src/network/event-loop.js';
 import { compact, equalBytes } from '../../../src/spec/bytes.js';
 import { type Command, type Outcome, type Together, textOfKey, wireMax } from '../shared/commands.js';
 import type { Settlement } from './outcome.js';
@@ -38,7 +40,7 @@ export class Cursors {
   /** Issues a cursor for a scan that continues at `key`, or '0' if the scan is complete. */
   cursorAt(key: Uint8Array | null): string {
     if (key === null) return '0';
-    const cursor = String(1 + Math.floor(Math.random() * (Number.MAX_SAFE_INTEGER - 1)));
+    const cursor = String(1 + Math.floor(eventLoop.random() * (Number.MAX_SAFE_INTEGER - 1)));
     // The key is a view, which would keep its whole page of keys alive.
     this.#keys.set(cursor, compact(key));
     this.#bytes += key.length;
@@ -140,7 +142,7 @@ export class KvRespSession implements StoreSession {
     let chosen: Uint8Array | null = null;
     let seen = 0;
     const why = await this.#each((keys) => {
-      for (const key of keys) if (Math.random() * ++seen < 1) chosen = key;
+      for (const key of keys) if (eventLoop.random() * ++seen < 1) chosen = key;
     });
     return why ?? chosen;
   };

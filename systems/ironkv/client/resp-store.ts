@@ -5,12 +5,32 @@ import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.j
 import type { RespStoreParts } from '../../../src/system/serve.js';
 import type { KvTypes } from '../refinement/types.js';
 import type { Command } from '../shared/commands.js';
-import { countKeys, isOwnedBy, openKvGateway, valueBytesAt } from './gateway.js';
-import { Cursors, KvRespSession } from './resp-session.js';
+import { countKeys, isOwnedBy, type KvSessions, openKvGateway, valueBytesAt } from './gateway.js';
+import { Cursors, KvRespSession, type SessionParts } from './resp-session.js';
 import { type Nearby, Runs } from './runs.js';
 import { sharedRuns } from './shared-runs.js';
 
 const countKeysTimeoutMs = 1000;
+
+/** What a store learns from its host instead of through its sessions. */
+interface LocalHost extends Omit<SessionParts, 'cursors'>, Pick<RespStore, 'keyBytesMax' | 'sizeOf'> {
+  readonly nearby: Nearby;
+}
+
+/** The store on a gateway's sessions, which must respect `localOnly`. */
+export const kvStoreOn = (gateway: KvSessions, localOnly: WeakSet<Command>, local: LocalHost): RespStore => {
+  const { keyBytesMax, valueBytesMax, nearby, sizeOf } = local;
+  const parts = { ...local, cursors: new Cursors() };
+  const connect = sharedRuns(() => gateway.session(), nearby, localOnly);
+  return {
+    keyBytesMax,
+    valueBytesMax,
+    apart: true,
+    session: (onHeldBytes) => new KvRespSession(new Runs(connect(), nearby), parts, onHeldBytes),
+    sizeOf,
+    close: () => gateway.close(),
+  };
+};
 
 /** IronKV: each command goes to the owner of its key. */
 export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either<string, RespStore>> => {
@@ -20,27 +40,19 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
   const localOnly = new WeakSet<Command>();
   const opened = await openKvGateway({ cluster, configuration: constants, me, openDoor, timeoutMs }, localOnly);
   if (E.isLeft(opened)) return opened;
-  const gateway = opened.right;
   const { keyBytesMax, valueBytesMax } = constants.parameters;
   const counted = (): Promise<number | undefined> => countKeys(cluster, countKeysTimeoutMs);
   // Once this host has switched, all hosts support versions, and those that have not switched yet soon will.
   const hasVersions = (): boolean => (of.activeVersion?.() ?? 1) >= 2;
-  const parts = { cursors: new Cursors(), valueBytesMax, countKeys: counted, hasVersions };
   // While the understudy has taken over, the host code's state is stale.
   const nearby: Nearby = {
     owns: guard((key) => hostActs() && isOwnedBy(host, key), false),
     valueAt: guard((key) => host.table.get(key), undefined),
   };
-  const connect = sharedRuns(() => gateway.session(), nearby, localOnly);
-  return E.right({
-    keyBytesMax,
-    valueBytesMax,
-    apart: true,
-    session: (onHeldBytes) => new KvRespSession(new Runs(connect(), nearby), parts, onHeldBytes),
-    sizeOf: guard((key: Uint8Array, slackBytes = 0) => {
-      const { longest } = host.table;
-      return longest <= slackBytes && isOwnedBy(host, key) ? longest : valueBytesAt(host, key);
-    }, undefined),
-    close: () => gateway.close(),
-  });
+  const sizeOf = guard((key: Uint8Array, slackBytes: number = 0) => {
+    const { longest } = host.table;
+    return longest <= slackBytes && isOwnedBy(host, key) ? longest : valueBytesAt(host, key);
+  }, undefined);
+  const local = { keyBytesMax, valueBytesMax, countKeys: counted, hasVersions, nearby, sizeOf };
+  return E.right(kvStoreOn(opened.right, localOnly, local));
 };

@@ -6,8 +6,10 @@
  * expected values. No client sees a guess until a checked step has confirmed it (Kung and Robinson, "On optimistic
  * methods for concurrency control", 1981).
  */
+
 import type { GatewaySession } from '../../../src/client/gateway-sessions.js';
 import { BytePool } from '../../../src/network/codec/byte-pool.js';
+import { eventLoop } from '../../../src/network/event-loop.js';
 import { type Command, type Expected, textOfKey, wireMax } from '../shared/commands.js';
 import type { Settlement } from './outcome.js';
 
@@ -135,7 +137,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
   /** Adds a command to the run, or sends it. Returns false if it ended the run and must wait for it. */
   #takes(asked: Asked): boolean {
     if (mayRun(asked) && this.#takesRoom(asked.command)) {
-      if (this.#run.push(asked) === 1) process.nextTick(this.#endOfTurn);
+      if (this.#run.push(asked) === 1) eventLoop.nextTick(this.#endOfTurn);
       return true;
     }
     this.#sendRun(followedRunMin);

@@ -91,9 +91,11 @@ const told = ({ result: { found, ...result }, same }: Omit<CampaignRun, 'options
 
 const serve = async ({ source, patience, selfTestCache }: WorkerStart): Promise<void> => {
   const simulation = await load(source);
+  // A run may yield to the event loop, where the next order would otherwise start beside it.
+  let last = Promise.resolve();
   // Listen first. The listener keeps the thread alive until it is terminated, even if the self-tests time out.
   parentPort?.on('message', (order: WorkerOrder) => {
-    take(simulation, order).catch(failed);
+    last = last.then(() => take(simulation, order)).catch(failed);
   });
   const { silent, untried, violating, cached } = await runSelfTests(simulation, patience, selfTestCache);
   const { options, result } = violating ?? {};

@@ -1,0 +1,46 @@
+/**
+ * The timers, clocks and randomness of the Redis gateway and its sessions. The simulator replaces them while it runs
+ * that code, so a direct call of Node's functions there would make simulated runs nondeterministic.
+ */
+
+/** The functions have the meaning of Node's. Timers return a function that cancels them. */
+export interface EventLoop {
+  nextTick(callback: () => void): void;
+  setImmediate(callback: () => void): void;
+  /** It does not keep the process alive. */
+  setTimeout(callback: () => void, ms: number): () => void;
+  setInterval(callback: () => void, ms: number): () => void;
+  /** Monotonic, with fractions. */
+  nowMs(): number;
+  /** Since 1970. */
+  dateMs(): number;
+  /** In [0, 1). It is not for secrets. */
+  random(): number;
+}
+
+const ofNode: EventLoop = {
+  nextTick: (callback) => process.nextTick(callback),
+  setImmediate: (callback) => void setImmediate(callback),
+  setTimeout: (callback, ms) => {
+    const timer = setTimeout(callback, ms).unref();
+    return () => clearTimeout(timer);
+  },
+  setInterval: (callback, ms) => {
+    const timer = setInterval(callback, ms);
+    return () => clearInterval(timer);
+  },
+  nowMs: () => performance.now(),
+  dateMs: () => Date.now(),
+  random: () => Math.random(),
+};
+
+/** The event loop in use. Read it at each call. */
+export let eventLoop: EventLoop = ofNode;
+
+/** Replaces the event loop, or restores Node's. */
+export const useEventLoop = (loop: EventLoop = ofNode): void => {
+  eventLoop = loop;
+};
+
+/** The event loop's clock in whole milliseconds, as client cores take it. */
+export const loopNowMs = (): number => Math.floor(eventLoop.nowMs());
