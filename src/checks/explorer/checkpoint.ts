@@ -1,11 +1,13 @@
 /**
  * Checkpoint files hold each state's key and how it was reached, but no verdicts (see resume.ts). The layout is eight
- * magic bytes, the header's length, a JSON header, three arrays, and a CRC-32 of all these. A temporary file is renamed
- * into place, so killing the process during a write leaves the previous checkpoint intact.
+ * magic bytes, the header's length, a JSON header, three arrays, and a CRC-32 of all these. A temporary file is synced
+ * and renamed into place, so a crash or power loss during a write leaves the previous checkpoint intact.
  */
-import { closeSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
 import { endianness } from 'node:os';
+import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { syncFolder } from '../../host/folder.js';
 import { type CountsV1, countsOfV1, markAllAsFinal } from './checkpoint-v1.js';
 import { ExploreRefusal } from './exploration.js';
 import { errorWords } from './fault.js';
@@ -87,10 +89,12 @@ export const saveCheckpoint = (path: string, model: string, checkpoint: Checkpoi
       const end = Buffer.alloc(4);
       end.writeUInt32LE(sum);
       writeAll(file, end);
+      fsyncSync(file);
     } finally {
       closeSync(file);
     }
     renameSync(`${path}.part`, path);
+    syncFolder(dirname(path));
   } catch (error) {
     throw new ExploreRefusal(`The checkpoint ${path} cannot be written (${errorWords(error)}).`);
   }
