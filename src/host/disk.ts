@@ -1,10 +1,12 @@
 /** The subset of `node:fs` that a node's storage uses, as an interface that a simulated disk can implement. */
 import {
+  close,
   closeSync,
   existsSync,
   fdatasync,
   fdatasyncSync,
   fstatSync,
+  lstatSync,
   openSync,
   readdirSync,
   readSync,
@@ -43,6 +45,29 @@ export interface Disk {
   remove(path: string): void;
 }
 
+/** Freeing a file's blocks takes about a millisecond per megabyte. */
+const largeFileBytes = 1 << 20;
+
+const openIfLarge = (path: string): number | undefined => {
+  try {
+    // Windows may keep the name of a deleted file while it is open.
+    return process.platform !== 'win32' && lstatSync(path).size >= largeFileBytes ? openSync(path, 'r') : undefined;
+  } catch {
+    // A file can be removed even if it is unreadable, or if the process has run out of descriptors.
+    return undefined;
+  }
+};
+
+/** Removes the name at once. The kernel frees a large file's blocks at its last close, which runs on another thread. */
+const removeFile = (path: string): void => {
+  const file = openIfLarge(path);
+  try {
+    rmSync(path);
+  } finally {
+    if (file !== undefined) close(file, () => undefined);
+  }
+};
+
 /** The disk of this machine. */
 export const systemDisk: Disk = {
   exists: existsSync,
@@ -58,7 +83,7 @@ export const systemDisk: Disk = {
   syncLater: fdatasync,
   close: closeSync,
   rename: renameSync,
-  remove: (path) => rmSync(path),
+  remove: removeFile,
 };
 
 /** Writes all of `bytes` at `position` of a file that `systemDisk` opened. */

@@ -1,19 +1,22 @@
 /**
  * One entry of a map as a line of a checkpoint: the JSON array of the map's number, the key and the value's plain form.
- * Most lines of a large state hold a short byte string under a simple key. Those are written and read without JSON.
+ * Most lines of a large state hold a short byte string or a small record, so these have fast paths.
  */
 
 import { atob, btoa } from 'node:buffer';
 import { stringBytesMax } from '../protocol/maps/bytes-map.js';
 import type { MapKey } from '../protocol/maps/persistent-map.js';
+import { isPlainObject, type PlainObject } from '../protocol/values/kind.js';
 import { fromPlain, plainText } from '../protocol/values/plain.js';
 import { E } from '../spec/prelude.js';
 import { decodeBase64, encodeBase64, encodedLength } from '../text/base64.js';
 
-/** Above this length, the native Base64 of `Buffer` is faster. */
+/** Above this length, native Base64 and JSON are faster. */
 const shortBytesMax = 512;
 
-const [newline, quote, comma, zero, bracket, backslash] = [0x0a, 0x22, 0x2c, 0x30, 0x5b, 0x5c];
+const [quote, comma, zero, bracket, backslash] = [0x22, 0x2c, 0x30, 0x5b, 0x5c];
+/** Every key in etcd's history contains zeros. */
+const escapedZero = '\\u0000';
 const beforeValue = Buffer.from('",{"#bytes":"');
 const afterValue = Buffer.from('"}]\n');
 
@@ -22,6 +25,13 @@ const isSimple = (code: number): boolean => code >= 0x20 && code < 0x7f && code 
 
 const isSimpleText = (text: string): boolean => {
   for (let i = 0; i < text.length; i++) if (!isSimple(text.charCodeAt(i))) return false;
+  return true;
+};
+
+/** Whether `value` is an object whose plain form has the same fields, without a tag. */
+const isRecord = (value: unknown): value is Record<string, unknown> => {
+  if (typeof value !== 'object' || value === null || !isPlainObject(value)) return false;
+  for (const name in value) if (name[0] === '#') return false;
   return true;
 };
 
@@ -39,25 +49,67 @@ export class LineBuffer {
 
   /** Adds a line. `text` excludes the newline. */
   addLine(text: string): void {
-    this.#reserve(Buffer.byteLength(text) + 1);
-    this.#length += this.#bytes.write(text, this.#length);
-    this.#bytes[this.#length++] = newline;
+    this.#addText(text);
+    this.#addSimple('\n');
   }
 
   /** Adds the line of an entry of the map with this number. */
   addEntry(map: number, key: MapKey, value: unknown): void {
-    const isShort = value instanceof Uint8Array && value.length <= shortBytesMax;
-    if (!isShort || typeof key !== 'string' || !isSimpleText(key)) {
-      this.addLine(`[${map},${JSON.stringify(key)},${plainText(value)}]`);
-      return;
+    this.#addSimple('[');
+    this.#addValue(map);
+    this.#addSimple(',');
+    this.#addValue(key);
+    this.#addSimple(',');
+    this.#addValue(value);
+    this.#addSimple(']\n');
+  }
+
+  /** Adds `plainText(value)`. Records, numbers, simple strings and short byte strings need no text in between. */
+  #addValue(value: unknown): void {
+    if (typeof value === 'string' && value.length <= shortBytesMax) this.#addString(value);
+    else if (typeof value === 'boolean' || Number.isFinite(value)) this.#addSimple(`${value}`);
+    else if (value instanceof Uint8Array && value.length <= shortBytesMax) {
+      this.#addSimple('{"#bytes":"');
+      this.#reserve(encodedLength(value.length));
+      this.#length = encodeBase64(value, this.#bytes, this.#length);
+      this.#addSimple('"}');
+    } else if (isRecord(value)) this.#addRecord(value);
+    else this.#addText(plainText(value));
+  }
+
+  #addRecord(value: PlainObject): void {
+    let before = '{';
+    for (const name in value) {
+      this.#addSimple(before);
+      this.#addString(name);
+      this.#addSimple(':');
+      this.#addValue(value[name]);
+      before = ',';
     }
-    const start = `[${map},"`;
-    this.#reserve(start.length + key.length + beforeValue.length + encodedLength(value.length) + afterValue.length);
-    this.#addSimple(start);
-    this.#addSimple(key);
-    this.#addBytes(beforeValue);
-    this.#length = encodeBase64(value, this.#bytes, this.#length);
-    this.#addBytes(afterValue);
+    this.#addSimple(before === '{' ? '{}' : '}');
+  }
+
+  #addString(text: string): void {
+    this.#reserve(escapedZero.length * text.length + 2);
+    const bytes = this.#bytes;
+    let at = this.#length;
+    bytes[at++] = quote;
+    for (let i = 0; i < text.length; i++) {
+      const code = text.charCodeAt(i);
+      if (isSimple(code)) bytes[at++] = code;
+      else if (code === 0) for (let j = 0; j < escapedZero.length; j++) bytes[at++] = escapedZero.charCodeAt(j);
+      else {
+        this.#addText(JSON.stringify(text));
+        return;
+      }
+    }
+    bytes[at++] = quote;
+    this.#length = at;
+  }
+
+  #addText(text: string): void {
+    this.#reserve(Buffer.byteLength(text));
+    this.#length += this.#bytes.write(text, this.#length);
   }
 
   /** As `addEntry`, for a byte string that is given as a latin1 string. */
@@ -75,17 +127,19 @@ export class LineBuffer {
   }
 
   #addSimple(text: string): void {
-    for (let i = 0; i < text.length; i++) this.#bytes[this.#length + i] = text.charCodeAt(i);
-    this.#length += text.length;
-  }
-
-  #addBytes(bytes: Uint8Array): void {
-    for (let i = 0; i < bytes.length; i++) this.#bytes[this.#length + i] = bytes[i] as number;
-    this.#length += bytes.length;
+    this.#reserve(text.length);
+    const bytes = this.#bytes;
+    const at = this.#length;
+    for (let i = 0; i < text.length; i++) bytes[at + i] = text.charCodeAt(i);
+    this.#length = at + text.length;
   }
 
   /** Writes the pending lines, and makes room for `length` bytes after them. */
   #reserve(length: number): void {
+    if (this.#pending.length > 0 || this.#length + length > this.#bytes.length) this.#makeRoom(length);
+  }
+
+  #makeRoom(length: number): void {
     if (this.length + length > this.#bytes.length) {
       const larger = Buffer.allocUnsafe(2 * this.length + length);
       this.#bytes.copy(larger, 0, 0, this.#length);
@@ -145,6 +199,31 @@ export const readValue = (plain: unknown): unknown => {
   return value.right;
 };
 
+/** Unlike `write` and `toString`, these need no `Buffer` around a `Uint8Array`. */
+const { base64Write, base64Slice } = Buffer.prototype as {
+  base64Write(this: Uint8Array, text: string, offset: number, length: number): number;
+  base64Slice(this: Uint8Array, start: number, end: number): string;
+};
+
+/** As `readValue`, but a byte string gets its memory from `allocate`. */
+const readField = (plain: object, allocate: Allocate): unknown => {
+  const text = (plain as PlainObject)['#bytes'];
+  if (typeof text !== 'string' || Object.keys(plain).length > 1) return readValue(plain);
+  const bytes = allocate(Buffer.byteLength(text, 'base64'));
+  base64Write.call(bytes, text, 0, bytes.length);
+  return base64Slice.call(bytes, 0, bytes.length) === text ? bytes : readValue(plain);
+};
+
+/** As `readValue`, but converts a record in place. */
+const readRecord = (plain: unknown, allocate: Allocate): unknown => {
+  if (!isRecord(plain)) return readValue(plain);
+  for (const name in plain) {
+    const field = plain[name];
+    if (typeof field === 'object' && field !== null) plain[name] = readField(field, allocate);
+  }
+  return plain;
+};
+
 /** Reads the line from `start` up to `end`, which includes the newline. Throws if it holds no entry. */
 export const readEntry = (
   text: Buffer,
@@ -156,5 +235,5 @@ export const readEntry = (
   const short = readShortEntry(text, start, end, allocate, takesText);
   if (short !== undefined) return short;
   const [map, key, plain] = JSON.parse(text.toString('utf8', start, end)) as Entry;
-  return [map, key, readValue(plain)];
+  return [map, key, readRecord(plain, allocate)];
 };

@@ -35,7 +35,7 @@ import {
 } from './node-records.js';
 import type { Replay } from './replay.js';
 import { SnapshotWriter, writeSnapshot } from './snapshot.js';
-import { isStateDue, recordBytesDefault } from './state-due.js';
+import { isStateDue, recordBytesDefault, smallStateBytesMax } from './state-due.js';
 import type { StorageProblem } from './storage-problem.js';
 
 /** The dependencies of a store. */
@@ -64,7 +64,7 @@ export class NodeStore<T extends HostTypes> {
   /** Set at shutdown, to cancel a background checkpoint. */
   #isOver = false;
   readonly #recordBytesMax: number;
-  /** The size of the last background checkpoint, and the node's clock when it started. */
+  /** The size of the last checkpoint, and the node's clock when the last background checkpoint started. */
   #stateBytes = 0;
   #stateAtMs = 0;
   #recoveredVersion: number | undefined;
@@ -225,7 +225,10 @@ export class NodeStore<T extends HostTypes> {
 
   #writeNow(place: Place, state: T['state']): void {
     const path = join(this.#parts.directory, stateFile(place));
-    writeSnapshot(this.#disk, path, this.#stateHead(place), this.#stripped(state));
+    const bytes = writeSnapshot(this.#disk, path, this.#stateHead(place), this.#stripped(state));
+    // Otherwise a large state would be written again after a few steps. Counting a small state would only change the
+    // runs of saved simulator seeds, whose WAL limits are tiny.
+    if (bytes > smallStateBytesMax) this.#stateBytes = bytes;
     this.#forgetBefore(place);
   }
 

@@ -9,6 +9,9 @@
  */
 const recordBytesMin = 128 * 1024;
 
+/** With the default WAL limit, a state up to this size is checkpointed as often as an empty one. */
+export const smallStateBytesMax = 4 * recordBytesMin;
+
 /** The WAL size at which a small state is checkpointed, however recent the last checkpoint is. */
 export const recordBytesDefault = 4 * 1024 * 1024;
 

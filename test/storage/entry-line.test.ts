@@ -8,10 +8,25 @@ import { LineBuffer, readEntry, readValue } from '../../src/storage/entry-line.j
 const own = (length: number) => new Uint8Array(length);
 const read = (line: Buffer, allocate = own) => readEntry(line, 0, line.length, allocate);
 
+const fields = fc.oneof(
+  fc.uint8Array(),
+  fc.string({ unit: 'binary-ascii' }),
+  fc.double().filter((n) => !Object.is(n, -0)),
+  fc.constantFrom<unknown>(null, undefined, true, 5n, [1], 'a\0\0b', '\ud800', 'é'.repeat(600), new Uint8Array(600)),
+);
+const recordOf = (field: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> =>
+  fc.dictionary(fc.constantFrom('a', 'b"', '', '7', 'é', '#bytes', '__proto__'), field, { maxKeys: 3 });
+
 const entries = fc.tuple(
   fc.nat(120),
   fc.oneof(fc.string(), fc.string({ unit: 'binary' }), fc.nat()),
-  fc.oneof(fc.uint8Array(), fc.uint8Array({ minLength: 508, maxLength: 516 }), fc.string(), fc.integer()),
+  fc.oneof(
+    fc.uint8Array(),
+    fc.uint8Array({ minLength: 508, maxLength: 516 }),
+    fc.string(),
+    fc.integer(),
+    recordOf(fc.oneof(fields, recordOf(fields))),
+  ),
 );
 
 it('writes what JSON writes, and reads it back', () => {
@@ -39,8 +54,9 @@ it('reads a line with any one byte changed as JSON does', () => {
     return [map, key, readValue(plain)];
   };
   const differing: string[] = [];
-  for (const value of ['', 'AQ==', 'AQI=', 'AQID', 'AQIDBA==']) {
-    const original = Buffer.from(`[12,"key",{"#bytes":"${value}"}]\n`);
+  const values = ['', 'AQ==', 'AQI=', 'AQID', 'AQIDBA=='].map((text) => `{"#bytes":"${text}"}`);
+  for (const value of [...values, `{"a":${values[1]}}`, '{"a":{"#bytes":"","b":1}}']) {
+    const original = Buffer.from(`[12,"key",${value}]\n`);
     for (let at = 0; at < original.length - 1; at++) {
       for (const byte of Buffer.from('"\\=-_/+,[]01AB \t\x7f\xe9', 'latin1')) {
         const line = Buffer.from(original).fill(byte, at, at + 1);

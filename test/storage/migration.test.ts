@@ -30,7 +30,7 @@ interface Build {
 }
 
 /** A process that has recovered its data directory and written its first checkpoint. */
-const start = async (build: Build, disk: SimulatedDisk) => {
+const start = async (build: Build, disk: SimulatedDisk, limits: { readonly recordBytesMax?: number } = {}) => {
   const definition = (await build.definition()) as SystemDefinition<HostTypes>;
   const { protocol, codec } = definition.refinement;
   let runner: ProtocolRunner<unknown, unknown, HostTypes['message']> | undefined;
@@ -63,6 +63,7 @@ const start = async (build: Build, disk: SimulatedDisk) => {
     soon: (callback) => callback(),
     afterStep: (callback) => callback(),
     waits: true,
+    ...limits,
     preallocatedBytes: 0,
     onFailure: (error) => expect.unreachable(error.message),
     onStateNotWritten: (message) => expect.unreachable(message),
@@ -186,6 +187,20 @@ describe('a wrong declaration of versions', () => {
   ])('is refused when the system is defined: %j', (versions, message) => {
     expect(() => defineSystem({ ...v1.parts, versions })).toThrow(message);
   });
+});
+
+it.each([
+  [1, true],
+  [600_000, false],
+])('after a start with a state of %i bytes, a short WAL causes another checkpoint: %s', async (length, isDue) => {
+  const { protocol } = v1.parts;
+  const init = (...args: Parameters<typeof protocol.init>) => ({ ...protocol.init(...args), text: 'x'.repeat(length) });
+  const build = defineSystem({ ...v1.parts, protocol: { ...protocol, init } });
+  const disk = await killed(build, false);
+  const { add } = await start(build, disk, { recordBytesMax: 1 });
+  const before = disk.names(directory);
+  add(3);
+  expect(disk.names(directory).some((name) => name.startsWith('state.') && !before.includes(name))).toBe(isDue);
 });
 
 describe('a recovered byte string', () => {

@@ -165,7 +165,7 @@ export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>)
     },
     fixed: ['constants'],
     varying: ['app', 'version', 'pausedMs', 'lastBatch'],
-    acceptsByteViews: ({ app }) => Object.hasOwn(applications, app.name),
+    acceptsByteViews: ({ app }) => Object.hasOwn(applications, app.name) || app.name === 'etcd-v3',
     toleratesClockLeap: ({ executor }) => versionOf(executor.machine.membership) >= 2,
     versions: {
       current: protocolVersion,
