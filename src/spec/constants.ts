@@ -25,6 +25,17 @@ export const choice = <const N extends string>(
 export const choicesOf = (parameter: Parameter): readonly string[] | undefined =>
   (parameter as { readonly names?: readonly string[] }).names;
 
+/**
+ * A node-local parameter that a real node sets to `served` if its configuration omits it. Use this to change a released
+ * default: a WAL lists only the parameters that were set, and is replayed with the table's values for the others.
+ */
+export const withServedDefault = <const P extends Parameter & { readonly 4: 'own' }>(served: number, parameter: P): P =>
+  Object.defineProperty(parameter, 'served', { value: served });
+
+/** The value that `withServedDefault` gave a parameter, if any. */
+export const servedDefaultOf = (parameter: Parameter): number | undefined =>
+  (parameter as { readonly served?: number }).served;
+
 /** The parameters of a system, by name. */
 export type ParameterTable = Readonly<Record<string, Parameter>>;
 

@@ -26,6 +26,7 @@ import type { HostTypes } from '../refinement/system-types.js';
 import { currentVersion } from '../refinement/versions.js';
 import { administratorAliases } from '../spec/administrator-aliases.js';
 import { seedMax } from '../spec/boot.js';
+import { servedDefaultOf } from '../spec/constants.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { DirectoryWatch } from '../storage/directory-watch.js';
@@ -117,6 +118,17 @@ const withinBudget = (config: ClusterConfig, shape: SystemShape): ClusterConfig 
   const budget = memoryBudget();
   limitSlabs(budget.slabBytes);
   return { ...config, parameters: { ...queueDefaults(shape.parameters, budget), ...config.parameters } };
+};
+
+/** A node with an audit journal gets none: an audit needs equal parameters in all journals, including older ones. */
+const withServedDefaults = (config: ClusterConfig, shape: SystemShape, { journal }: ServeOptions): ClusterConfig => {
+  if (journal !== undefined) return config;
+  const parameters = { ...config.parameters };
+  for (const [name, parameter] of Object.entries(shape.parameters)) {
+    const served = servedDefaultOf(parameter);
+    if (served !== undefined) parameters[name] ??= served;
+  }
+  return { ...config, parameters };
 };
 
 const openSocket = <T extends HostTypes>(
@@ -319,7 +331,7 @@ export const startRealNode = async <T extends HostTypes>(
 ): Promise<E.Either<string, RealNode<T>>> => {
   const { dataDir, times, holdVersion, versionMin, join: joins = false } = options;
   const access = new NodeAccess<T>(withKeys, shape, options.me);
-  const given = { definition, config: withinBudget(withKeys, shape), options };
+  const given = { definition, config: withinBudget(withServedDefaults(withKeys, shape, options), shape), options };
   let node: Node<T> | undefined;
   let guard: CodeGuard<T> | undefined;
   let watch: DirectoryWatch | undefined;

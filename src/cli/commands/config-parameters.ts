@@ -1,7 +1,7 @@
 /** `ironkeel config parameters`: the settings that a system takes under `parameters`. */
 
 import type { Command } from 'commander';
-import { choicesOf } from '../../spec/constants.js';
+import { choicesOf, servedDefaultOf } from '../../spec/constants.js';
 import { conclude, exitCodes } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
 import { parameterDescription } from '../output/parameter-descriptions.js';
@@ -12,7 +12,7 @@ const listParameters = async (system: string, { json = false }: { readonly json?
     const [value, min, max, meaning, whose] = parameter;
     const choices = choicesOf(parameter);
     const scope = whose === 'own' ? 'node' : 'cluster';
-    return { name, default: choices?.[value] ?? value, min, max, choices, scope, meaning };
+    return { name, default: choices?.[value] ?? servedDefaultOf(parameter) ?? value, min, max, choices, scope, meaning };
   });
   const rows = parameters.map((one) => [
     one.name,

@@ -5,6 +5,7 @@ import {
   type ParametersIn,
   type ParameterTable,
   parameterMistakes,
+  withServedDefault,
 } from '../../../src/spec/constants.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -29,7 +30,8 @@ export const parameterTable = {
     'bytes of the pairs of one delegate; a larger single pair travels alone',
     'own',
   ],
-  delegateKeysMax: [24, 1, 65_536, 'pairs of one delegate', 'own'],
+  // Groups keep 24: their members must agree on the value, also with members that run an earlier release.
+  delegateKeysMax: withServedDefault(128, [24, 1, 65_536, 'pairs of one delegate', 'own']),
   delegateRestMs: [4, 0, 60_000, 'how long a host that has sent a delegate waits before the next', 'own'],
   deliveriesMax: [8, 1, 1024, 'messages to another host without an ack: the flow control of moves', 'own'],
   deliveryBytesMax: [
