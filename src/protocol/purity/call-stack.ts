@@ -45,7 +45,7 @@ let isUnoptimized = false;
  * inspector is not available.
  */
 export const unoptimized = <A>(run: () => A): { readonly result: A } | undefined => {
-  if (!process.features.inspector || 'permission' in process) return undefined;
+  if (!process.features.inspector || Reflect.has(process, 'permission')) return undefined;
   const session = new (process.getBuiltinModule('node:inspector').Session)();
   session.connect();
   session.post('Profiler.enable');
