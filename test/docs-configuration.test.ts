@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { parameterDescription } from '../src/cli/output/parameter-descriptions.js';
 import { loadSystem, systemNames } from '../src/cli/systems/systems.js';
+import { servedDefaultOf } from '../src/spec/constants.js';
 import { E } from '../src/spec/prelude.js';
 import { parseConfig } from '../src/system/cluster-file/cluster-file.js';
 
@@ -22,11 +23,11 @@ const accepted = (text: string): boolean => {
 };
 
 const parameterTableOf = (system: string): string =>
-  Object.entries(systems.find(({ name }) => name === system)?.parameters ?? {}).reduce(
-    (text, [name, [value, min, max, meaning]]) =>
-      `${text}| \`${name}\` | ${value} | ${min}–${max} | ${parameterDescription(meaning)} |\n`,
-    '| Name | Default | Range | Meaning |\n|---|---|---|---|\n',
-  );
+  Object.entries(systems.find(({ name }) => name === system)?.parameters ?? {}).reduce((text, [name, parameter]) => {
+    const [value, min, max, meaning] = parameter;
+    const served = servedDefaultOf(parameter) ?? value;
+    return `${text}| \`${name}\` | ${served} | ${min}–${max} | ${parameterDescription(meaning)} |\n`;
+  }, '| Name | Default | Range | Meaning |\n|---|---|---|---|\n');
 
 describe('docs/configuration.md', () => {
   it('shows a file that is accepted, as are those under examples', () => {

@@ -12,7 +12,15 @@ const listParameters = async (system: string, { json = false }: { readonly json?
     const [value, min, max, meaning, whose] = parameter;
     const choices = choicesOf(parameter);
     const scope = whose === 'own' ? 'node' : 'cluster';
-    return { name, default: choices?.[value] ?? servedDefaultOf(parameter) ?? value, min, max, choices, scope, meaning };
+    return {
+      name,
+      default: choices?.[value] ?? servedDefaultOf(parameter) ?? value,
+      min,
+      max,
+      choices,
+      scope,
+      meaning,
+    };
   });
   const rows = parameters.map((one) => [
     one.name,
