@@ -2,6 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { deleteRequest, grantRequest, leaseRequest, rangeRequest, rangeResponse } from '../../src/etcd/api/messages.js';
+import { chunksOf } from '../../src/etcd/api/slices.js';
 import { etcd } from '../../src/etcd/store/application.js';
 import { commandReply } from '../../src/etcd/store/commands.js';
 import { readRange } from '../../src/etcd/store/range.js';
@@ -45,7 +46,7 @@ test('a page or a count visits only a few keys, also at an earlier revision', ()
   const read = (fields: object) => {
     const request = rangeRequest.decode(rangeRequest.encode({ key: 'k2', rangeEnd: 'l', limit: 2, ...fields }));
     const { kvs, count } = rangeResponse.decode(
-      Buffer.concat(completed(readRange(store.state, request, new Budget(12)))),
+      Buffer.concat(chunksOf(completed(readRange(store.state, request, new Budget(12))))),
     );
     return [count, ...kvs.map(({ key }) => key)];
   };

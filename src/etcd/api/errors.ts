@@ -2,8 +2,12 @@
 
 /** The gRPC status codes in use. */
 export const codes = {
+  canceled: 1,
+  unknown: 2,
   invalidArgument: 3,
+  deadlineExceeded: 4,
   notFound: 5,
+  permissionDenied: 7,
   resourceExhausted: 8,
   failedPrecondition: 9,
   outOfRange: 11,
@@ -45,6 +49,7 @@ export const errors = {
   leaseNotFound: ofEtcd(codes.notFound, 'requested lease not found'),
   leaseExists: ofEtcd(codes.failedPrecondition, 'lease already exists'),
   ttlTooLarge: ofEtcd(codes.outOfRange, 'too large lease TTL'),
+  authNotEnabled: ofEtcd(codes.failedPrecondition, 'authentication is not enabled'),
   noLeader: ofEtcd(codes.unavailable, 'no leader'),
   timeout: ofEtcd(codes.unavailable, 'request timed out'),
   stopped: ofEtcd(codes.unavailable, 'server stopped'),

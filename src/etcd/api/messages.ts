@@ -1,17 +1,40 @@
 /** The messages of etcd's v3 API that the gateway serves, by their field numbers. */
-import { bool, bytes, type Decoded, id, int, key, later, list, type Message, message, text } from './protobuf.js';
+import {
+  bool,
+  bytes,
+  type Decoded,
+  enumOf,
+  id,
+  int,
+  key,
+  later,
+  list,
+  type Message,
+  message,
+  text,
+  unsignedId,
+} from './protobuf.js';
 
 /** The lease ID of a key that has no lease. */
 export const noLease = '0';
 
 /** The header of a response. */
-export const responseHeader = message({ clusterId: [1, id], memberId: [2, id], revision: [3, int], term: [4, int] });
+export const responseHeader = message({
+  clusterId: [1, id],
+  memberId: [2, id],
+  revision: [3, int],
+  term: [4, int, 'raft_term'],
+});
 /** Its field number in every response. */
 export const headerField = 1;
 
-const header = [headerField, responseHeader] as const;
+/** The first field of every response. */
+export const header = [headerField, responseHeader] as const;
 
-/** The field that every response starts with. */
+/** A message without fields. */
+export const empty = message({});
+
+/** A response without further fields. */
 export const headerOnly = message({ header });
 
 /** One version of a key. */
@@ -43,8 +66,8 @@ export const rangeRequest = message({
   rangeEnd: [2, key],
   limit: [3, int],
   revision: [4, int],
-  sortOrder: [5, int],
-  sortTarget: [6, int],
+  sortOrder: [5, enumOf('NONE', 'ASCEND', 'DESCEND')],
+  sortTarget: [6, enumOf('KEY', 'VERSION', 'CREATE', 'MOD', 'VALUE')],
   serializable: [7, bool],
   keysOnly: [8, bool],
   countOnly: [9, bool],
@@ -85,8 +108,8 @@ export const compareResults = ['=', '>', '<', '!='] as const;
 export const compareTargets = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
 
 const compare = message({
-  result: [1, int],
-  target: [2, int],
+  result: [1, enumOf('EQUAL', 'GREATER', 'LESS', 'NOT_EQUAL')],
+  target: [2, enumOf('VERSION', 'CREATE', 'MOD', 'VALUE', 'LEASE')],
   key: [3, key],
   version: [4, int],
   createRevision: [5, int],
@@ -117,10 +140,10 @@ export interface TxnRequest {
 export const operationFields = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
 
 const operation: Message<Operation> = message<Required<Operation>>({
-  range: [operationFields.range, rangeRequest],
-  put: [operationFields.put, putRequest],
-  deleteRange: [operationFields.deleteRange, deleteRequest],
-  txn: [operationFields.txn, later(() => txnRequest)],
+  range: [operationFields.range, rangeRequest, 'request_range'],
+  put: [operationFields.put, putRequest, 'request_put'],
+  deleteRange: [operationFields.deleteRange, deleteRequest, 'request_delete_range'],
+  txn: [operationFields.txn, later(() => txnRequest), 'request_txn'],
 });
 
 /** The request of KV.Txn. */
@@ -134,6 +157,19 @@ export const txnResponse = message({ header, succeeded: [2, bool] });
 /** The field number of those responses. */
 export const txnResponsesField = 3;
 
+const operationResponse = message({
+  responseRange: [operationFields.range, rangeResponse],
+  responsePut: [operationFields.put, putResponse],
+  responseDeleteRange: [operationFields.deleteRange, deleteResponse],
+  responseTxn: [operationFields.txn, later((): Message<object> => wholeTxnResponse)],
+});
+/** The response of KV.Txn with those responses. */
+export const wholeTxnResponse: Message<object> = message<Record<string, unknown>>({
+  header,
+  succeeded: [2, bool],
+  responses: [txnResponsesField, list(operationResponse)],
+});
+
 /** The request of KV.Compact. */
 export const compactRequest = message({ revision: [1, int] });
 
@@ -142,7 +178,7 @@ const watchCreate = message({
   rangeEnd: [2, key],
   startRevision: [3, int],
   progressNotify: [4, bool],
-  filters: [5, list(int)],
+  filters: [5, list(enumOf('NOPUT', 'NODELETE'))],
   prevKv: [6, bool],
   watchId: [7, id],
   fragment: [8, bool],
@@ -152,9 +188,9 @@ export type WatchCreate = Decoded<typeof watchCreate>;
 
 /** A request on a Watch stream. */
 export const watchRequest = message({
-  create: [1, watchCreate],
-  cancel: [2, message({ watchId: [1, id] })],
-  progress: [3, message({})],
+  create: [1, watchCreate, 'create_request'],
+  cancel: [2, message({ watchId: [1, id] }), 'cancel_request'],
+  progress: [3, empty, 'progress_request'],
 });
 /** A decoded `watchRequest`. */
 export type WatchRequest = Decoded<typeof watchRequest>;
@@ -171,54 +207,62 @@ export const watchResponse = message({
   compactRevision: [5, int],
   cancelReason: [6, text],
   fragment: [7, bool],
-  events: [11, list(message({ type: [1, int], kv: [2, keyValue], prevKv: [3, keyValue] }))],
+  events: [11, list(message({ type: [1, enumOf('PUT', 'DELETE')], kv: [2, keyValue], prevKv: [3, keyValue] }))],
 });
 /** A decoded `watchResponse`. */
 export type WatchResponse = Decoded<typeof watchResponse>;
 
 /** The request of LeaseGrant. TTLs are in seconds. */
-export const grantRequest = message({ ttl: [1, int], id: [2, id] });
+export const grantRequest = message({ ttl: [1, int, 'TTL'], id: [2, id, 'ID'] });
 /** The request of LeaseRevoke, LeaseKeepAlive and LeaseTimeToLive. Only the last has `keys`. */
-export const leaseRequest = message({ id: [1, id], keys: [2, bool] });
+export const leaseRequest = message({ id: [1, id, 'ID'], keys: [2, bool] });
 /** The response of LeaseGrant, LeaseKeepAlive and LeaseTimeToLive. Only the last has `grantedTtl` and `keys`. */
 export const leaseResponse = message({
   header,
-  id: [2, id],
-  ttl: [3, int],
-  grantedTtl: [4, int],
+  id: [2, id, 'ID'],
+  ttl: [3, int, 'TTL'],
+  grantedTtl: [4, int, 'grantedTTL'],
   keys: [5, list(key)],
 });
 /** The response of LeaseLeases. */
-export const leasesResponse = message({ header, leases: [2, list(message({ id: [1, id] }))] });
+export const leasesResponse = message({ header, leases: [2, list(message({ id: [1, id, 'ID'] }))] });
 
 /** The values of an alarm request's `action`. */
 export const alarmActions = { get: 0, activate: 1, deactivate: 2 } as const;
 /** The types of alarms. */
 export const alarmTypes = { none: 0, noSpace: 1 } as const;
+const alarmType = enumOf('NONE', 'NOSPACE', 'CORRUPT');
 /** The request of Maintenance.Alarm. */
-export const alarmRequest = message({ action: [1, int], memberId: [2, id], alarm: [3, int] });
+export const alarmRequest = message({
+  action: [1, enumOf('GET', 'ACTIVATE', 'DEACTIVATE')],
+  memberId: [2, unsignedId, 'memberID'],
+  alarm: [3, alarmType],
+});
 /** The response of Maintenance.Alarm. */
-export const alarmResponse = message({ header, alarms: [2, list(message({ memberId: [1, id], alarm: [2, int] }))] });
+export const alarmResponse = message({
+  header,
+  alarms: [2, list(message({ memberId: [1, unsignedId, 'memberID'], alarm: [2, alarmType] }))],
+});
 
 /** The response of Maintenance.Status. */
 export const statusResponse = message({
   header,
   version: [2, text],
-  dbSize: [3, int],
+  dbSize: [3, int, 'dbSize'],
   leader: [4, id],
-  index: [5, int],
-  term: [6, int],
-  appliedIndex: [7, int],
+  index: [5, int, 'raftIndex'],
+  term: [6, int, 'raftTerm'],
+  appliedIndex: [7, int, 'raftAppliedIndex'],
   errors: [8, list(text)],
-  dbSizeInUse: [9, int],
+  dbSizeInUse: [9, int, 'dbSizeInUse'],
 });
 
 const member = message({
-  id: [1, id],
+  id: [1, id, 'ID'],
   name: [2, text],
-  peerUrls: [3, list(text)],
-  clientUrls: [4, list(text)],
-  isLearner: [5, bool],
+  peerUrls: [3, list(text), 'peerURLs'],
+  clientUrls: [4, list(text), 'clientURLs'],
+  isLearner: [5, bool, 'isLearner'],
 });
 /** The response of Cluster.MemberList. */
 export const membersResponse = message({ header, members: [2, list(member)] });

@@ -22,7 +22,7 @@ export const requestBytesMax = 1.5 * 1024 * 1024;
 const operationsMax = 128;
 
 /** Nested transactions multiply, so their total is bounded too. An operation is two messages, and a comparison one. */
-const txnMessagesMax = 8192;
+export const txnMessagesMax = 8192;
 
 const checkTxn = ({ compare, success, failure }: TxnRequest, allowed: number): void => {
   const count = Math.max(compare.length, success.length, failure.length);

@@ -11,7 +11,7 @@ import {
   noLease,
   type Operation,
 } from '../api/messages.js';
-import type { Chunks } from '../api/protobuf.js';
+import { chunksOf, type Parts } from '../api/slices.js';
 import { leavesOf, operationIn } from '../api/validate.js';
 import { type CommandKind, clockReading } from '../store/commands.js';
 import { isPurged, isTight } from '../store/compaction.js';
@@ -36,6 +36,8 @@ export interface Room {
 export interface Call {
   readonly request: Uint8Array;
   readonly done: Done<Response>;
+  /** If present, it takes the response of a read instead of `done`, and encodes it while it sends it. */
+  readonly doneInParts?: (response: Response<Parts>) => void;
   /** Whether the client has given up. */
   readonly isCanceled?: () => boolean;
   /** Absent in a simulation. */
@@ -49,7 +51,7 @@ const rangeBytes = 8 * 2 ** 20;
 const deferred = overLimit('the read waits for memory');
 
 /** Drops a read's partial response if that grows large and `mayGrow` refuses. */
-function* paced(work: Work<Chunks>, budget: Budget, mayGrow: () => boolean): Work<Chunks> {
+function* paced(work: Work<Parts>, budget: Budget, mayGrow: () => boolean): Work<Parts> {
   for (;;) {
     const step = work.next();
     if (budget.replyBytes > smallBytesMax && !mayGrow()) throw deferred;
@@ -58,13 +60,14 @@ function* paced(work: Work<Chunks>, budget: Budget, mayGrow: () => boolean): Wor
   }
 }
 
-/** gRPC copies a response in one piece, which must take much less time than an election timeout. */
-const readBytesMax = 128 * 2 ** 20;
+/** Any range fits, because it is smaller than the store. A transaction that reads the same keys many times may not. */
+const readBytesMax = ({ usedBytes }: EtcdState, room: Room | undefined): number =>
+  Math.max(Math.ceil(usedBytes / 2 ** 20) * 2 ** 20, room?.responseBytesMax ?? Infinity);
 
 /** After so many slices a read counts as long. Long reads run one at a time, which bounds their memory. */
 const shortSlicesMax = 4;
 
-function* encodeEach(items: Iterable<string>, encode: (some: readonly string[]) => Uint8Array): Work<Chunks> {
+function* encodeEach(items: Iterable<string>, encode: (some: readonly string[]) => Uint8Array): Work<Parts> {
   const budget = new Budget();
   const chunks: Uint8Array[] = [];
   const some: string[] = [];
@@ -77,7 +80,7 @@ function* encodeEach(items: Iterable<string>, encode: (some: readonly string[]) 
   return [...chunks, encode(some)];
 }
 
-function* describeLease(state: EtcdState, id: string, withKeys: boolean, timeMs: number): Work<Chunks> {
+function* describeLease(state: EtcdState, id: string, withKeys: boolean, timeMs: number): Work<Parts> {
   const lease = state.leases.get(id);
   if (lease === undefined) return [leaseResponse.encode({ id, ttl: -1 })];
   // The state may have a renewal that is later than `timeMs`.
@@ -87,12 +90,18 @@ function* describeLease(state: EtcdState, id: string, withKeys: boolean, timeMs:
 }
 
 /** Runs at most `slices` of a read. Returns whether it has ended or was deferred. */
-function* settle({ done, isCanceled }: Call, revision: number, work: Work<Chunks>, slices: number): Work<boolean> {
+function* settle(
+  { done, doneInParts, isCanceled }: Call,
+  revision: number,
+  work: Work<Parts>,
+  slices: number,
+): Work<boolean> {
   for (let left = slices; left > 0; left--) {
     const step = isCanceled?.() ? errors.timeout : attempt(() => work.next());
     if (step === deferred) return true;
     if (step instanceof EtcdError) done(step);
-    else if (step.done) done({ revision, body: step.value });
+    else if (step.done && doneInParts) doneInParts({ revision, body: step.value });
+    else if (step.done) done({ revision, body: chunksOf(step.value) });
     else {
       yield;
       continue;
@@ -129,7 +138,7 @@ export class Gateway {
     // A deferred read starts again on the latest state, because an old one would keep deleted values in memory.
     const mayGrow = (): boolean => call.room?.take('downloads', rangeBytes, () => read(this.replica.state)) !== false;
     const read: Done<EtcdState> = this.#reader(call, (state) => {
-      const budget = new Budget(Infinity, Math.min(readBytesMax, call.room?.responseBytesMax ?? Infinity));
+      const budget = new Budget(Infinity, readBytesMax(state, call.room));
       return paced(execute({ ...state }, operation, budget), budget, mayGrow);
     });
     if (leaves.length > 0 && leaves.every(({ range }) => range?.serializable)) this.replica.local(read);
@@ -196,18 +205,18 @@ export class Gateway {
     return read.rangeEnd === '' || range?.limit === 1 ? this.replica.sizeOf(read.key) : rangeBytes / 8;
   }
 
-  #reader(call: Call, read: (state: EtcdState) => Work<Chunks>): Done<EtcdState> {
+  #reader(call: Call, read: (state: EtcdState) => Work<Parts>): Done<EtcdState> {
     return onSuccess(call.done, (state) => this.scheduler.add(this.#read(call, state.revision, () => read(state))));
   }
 
-  *#read(call: Call, revision: number, start: () => Work<Chunks>): Work<void> {
+  *#read(call: Call, revision: number, start: () => Work<Parts>): Work<void> {
     if (yield* settle(call, revision, start(), shortSlicesMax)) return;
     // It starts again in its turn, so that it holds no partial response while it waits.
     const long = this.#readLong(call, revision, start());
     if (this.#longReads.push(long) === 1) this.scheduler.add(long);
   }
 
-  *#readLong(call: Call, revision: number, work: Work<Chunks>): Work<void> {
+  *#readLong(call: Call, revision: number, work: Work<Parts>): Work<void> {
     yield* settle(call, revision, work, Infinity);
     this.#longReads.shift();
     if (this.#longReads[0] !== undefined) this.scheduler.add(this.#longReads[0]);

@@ -1,10 +1,8 @@
-/** The port of `serve --etcd`, which carries both gRPC and HTTP/1 probes. */
+/** The port of `serve --etcd`, which carries gRPC, the JSON gateway and probes. */
 
 import { once } from 'node:events';
-import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ConnectionInjector, ServerCredentials } from '@grpc/grpc-js';
 import type { LocalService } from '../../client/local-service.js';
 import type { GatewayAddress } from '../../gateway/address.js';
 import type { ClientMemory } from '../../gateway/memory/client-memory.js';
@@ -18,9 +16,12 @@ import { AutoCompaction, type Retention } from '../gateway/auto-compaction.js';
 import { Gateway } from '../gateway/gateway.js';
 import { timeoutMs } from '../gateway/replica.js';
 import { announcement } from '../store/commands.js';
+import { firstRequestMsMax, Http1Connections } from '../transport/http1.js';
+import { Http2Connections } from '../transport/http2.js';
+import type { Exchange } from '../transport/wire.js';
 import { ClusterInfo, type NodeFacts } from './cluster.js';
-import { probes } from './probes.js';
-import { Services } from './services.js';
+import { dispatch } from './router.js';
+import { Services, streamsMax } from './services.js';
 
 /** What a port needs. */
 export interface PortOptions extends Omit<NodeFacts, 'health'> {
@@ -39,9 +40,6 @@ export interface PortOptions extends Omit<NodeFacts, 'health'> {
 const tickMs = 1000;
 const ticksPerNotification = 5;
 
-/** A connection that does not speak gRPC is closed after this time. */
-const probeMsMax = 10_000;
-
 /** The first bytes of an HTTP/2 connection. No HTTP/1 method starts with them. */
 const preface = 'PRI';
 
@@ -50,9 +48,9 @@ export class EtcdPort {
   readonly #options: PortOptions;
   readonly #info: ClusterInfo;
   readonly #services: Services;
-  readonly #grpc: ConnectionInjector;
-  readonly #http = createHttpServer(probes(() => this.#services.gateway));
-  readonly #listener = createServer({ noDelay: true });
+  readonly #http1: Http1Connections;
+  readonly #http2: Http2Connections;
+  readonly #listener = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 120_000 });
   readonly #sockets = new Set<Socket>();
   #node: ServedNode | undefined;
   #service: LocalService | undefined;
@@ -66,9 +64,11 @@ export class EtcdPort {
   constructor(options: PortOptions) {
     this.#options = options;
     this.#info = new ClusterInfo({ ...options, health: () => this.#node?.observed().health });
-    this.#services = new Services(this.#info, options.memory, options.onAnswered);
-    this.#grpc = this.#services.server.createConnectionInjector(ServerCredentials.createInsecure());
-    this.#http.maxRequestsPerSocket = 1;
+    this.#services = new Services(this.#info, options.onAnswered);
+    const serve = (exchange: Exchange): void => dispatch(this.#services, exchange);
+    this.#http1 = new Http1Connections(options.memory, serve);
+    // Above the node's limit, so that a client gets that error instead of waiting for a free stream.
+    this.#http2 = new Http2Connections(options.memory, 2 * streamsMax, serve);
     const accept = options.handshake?.(this.#route) ?? this.#route;
     this.#listener.maxConnections = options.connectionsMax;
     this.#listener.on('connection', (socket) => {
@@ -120,11 +120,13 @@ export class EtcdPort {
   /** Sends clients to other nodes, and resolves once the calls in flight are answered. */
   async drain(): Promise<void> {
     this.#listener.close();
-    this.#grpc.drain(timeoutMs);
-    for (const stream of this.#services.streams.keys()) stream.fail(errors.stopped);
+    this.#http1.drain();
+    this.#http2.drain();
+    this.#services.endStreams();
+    const untilMs = performance.now() + timeoutMs;
     // Clients do not retry a write, so calls that were sent before the GOAWAY arrived are still served.
     do await sleep(10);
-    while (this.#services.calls > 0 && this.#sockets.size > 0);
+    while (this.#isBusy && performance.now() < untilMs);
   }
 
   /** Closes all connections. May be called again. */
@@ -132,7 +134,8 @@ export class EtcdPort {
     clearInterval(this.#timer);
     this.#services.gateway = errors.stopped;
     this.#listener.close();
-    this.#services.server.forceShutdown();
+    this.#services.endStreams();
+    this.#http2.close();
     for (const socket of this.#sockets) socket.destroy();
     await this.#service?.close();
   }
@@ -147,10 +150,17 @@ export class EtcdPort {
     this.#tick(gateway);
   }
 
+  get #isBusy(): boolean {
+    return this.#services.streams.size > 0 || (this.#services.calls > 0 && this.#sockets.size > 0);
+  }
+
   #figures(): NodeHealth['figures'] {
     return {
       etcd_watchers: [this.#gateway?.hub.size ?? 0, 'Watches on this node'],
-      etcd_streams: [this.#services.streams.size, 'Watch and LeaseKeepAlive streams on this node'],
+      etcd_streams: [
+        this.#services.streams.size,
+        'Streams on this node, and calls that wait for a lock or an election',
+      ],
       etcd_connections: [this.#sockets.size, 'Open connections to the etcd port'],
     };
   }
@@ -174,7 +184,7 @@ export class EtcdPort {
   }
 
   readonly #route = (socket: Socket): void => {
-    const deadline = setTimeout(() => socket.destroy(), probeMsMax);
+    const deadline = setTimeout(() => socket.destroy(), firstRequestMsMax);
     socket.on('close', () => clearTimeout(deadline));
     socket.on('error', () => socket.destroy());
     const peek = (): void => {
@@ -182,10 +192,8 @@ export class EtcdPort {
       if (first === null) return;
       socket.off('readable', peek);
       socket.unshift(first);
-      if (first.toString('latin1') === preface) {
-        clearTimeout(deadline);
-        this.#grpc.injectConnection(socket);
-      } else this.#http.emit('connection', socket);
+      clearTimeout(deadline);
+      (first.toString('latin1') === preface ? this.#http2 : this.#http1).accept(socket);
     };
     socket.on('readable', peek);
   };

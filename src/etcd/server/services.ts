@@ -1,37 +1,39 @@
-/** Binds the gateway to etcd's gRPC services, and limits what their clients can hold. */
-
-import { randomBytes } from 'node:crypto';
-import { type handleUnaryCall, type Metadata, Server } from '@grpc/grpc-js';
-import type { ClientMemory } from '../../gateway/memory/client-memory.js';
+/** Binds the gateway to etcd's services, and limits the number of their calls. */
 import { attempt, codes, EtcdError, errors, overLimit } from '../api/errors.js';
 import { lengthOf } from '../api/protobuf.js';
+import type { Parts } from '../api/slices.js';
+import { unimplemented } from '../api/unimplemented.js';
 import { requestBytesMax } from '../api/validate.js';
 import type { Call, Gateway } from '../gateway/gateway.js';
-import { Accounts } from './accounts.js';
+import { type Done, onSuccess } from '../gateway/replica.js';
+import type { Response, WatchStream } from '../gateway/watch-stream.js';
+import type { ServerCall } from '../transport/call.js';
+import { sliceBytes } from '../transport/outbox.js';
 import type { ClusterInfo } from './cluster.js';
-import { type Duplex, Stream } from './streams.js';
+import { Concurrency } from './concurrency.js';
+import { checkHealth, watchHealth } from './health.js';
+import { newLeaseId } from './lease-id.js';
+import { LongCall } from './long-call.js';
+import { chargeRetained } from './retained.js';
+import { Stream } from './streams.js';
 import { UnaryRoom } from './unary-room.js';
-import { unimplemented } from './unimplemented.js';
 
-/** Watch and LeaseKeepAlive streams of one node. */
-const streamsMax = 10_000;
+/** The streams of one node, with the calls that wait for a lock or an election. */
+export const streamsMax = 10_000;
 
-/** Unary calls in flight on one node. */
+/** Other calls in flight on one node. */
 const callsMax = 10_000;
 
-const serverOptions = {
-  'grpc.enable_channelz': 0,
-  // As in etcd, a request that is slightly too large still gets etcd's own error.
-  'grpc.max_receive_message_length': requestBytesMax + 512 * 1024,
-  // Above the node's limit, so that a client gets that error instead of waiting for a free stream.
-  'grpc.max_concurrent_streams': 2 * streamsMax,
-  'grpc.keepalive_time_ms': 120_000,
-};
+/** gRPC gives a message's length in 32 bits, and the header needs room too. */
+const responseBytesMax = 2 ** 32 - 1024;
+
+const tooManyStreams = overLimit(`this node has reached its limit of ${streamsMax} streams`);
+const responseTooLarge = overLimit('the response would exceed 4 GiB; use a limit or a smaller range');
 
 type Handler = (gateway: Gateway, call: Call) => void;
 
-/** Random, so that a cluster that was restored from a backup does not issue the ID of a lease that it has lost. */
-const newLeaseId = (): string => String((randomBytes(8).readBigUInt64BE() >> 2n) | (1n << 62n));
+const succeed: Handler = ({ replica }, { done }) =>
+  replica.local(onSuccess(done, ({ revision }) => done({ revision, body: [] })));
 
 const handlersOf = (info: ClusterInfo): Readonly<Record<string, Handler>> => ({
   'KV/Range': (gateway, call) => gateway.operate('range', call),
@@ -46,85 +48,143 @@ const handlersOf = (info: ClusterInfo): Readonly<Record<string, Handler>> => ({
   'Maintenance/Status': (gateway, call) => info.status(gateway, call),
   'Maintenance/Alarm': (gateway, call) => info.alarm(gateway, call),
   'Cluster/MemberList': (gateway, call) => info.members(gateway, call),
+  // A compaction frees its memory by itself.
+  'Maintenance/Defragment': succeed,
+  'Auth/AuthStatus': succeed,
 });
 
-const requiresLeader = (metadata: Metadata): boolean => metadata.get('hasleader')[0] === 'true';
+/** Whether a call may stay open without limit. */
+type Duration = 'brief' | 'open-ended';
 
-const unchanged = (message: Buffer): Buffer => message;
+const concurrencyMethods: Readonly<Record<string, readonly [keyof Concurrency, Duration]>> = {
+  '/v3lockpb.Lock/Lock': ['lock', 'open-ended'],
+  '/v3lockpb.Lock/Unlock': ['unlock', 'brief'],
+  '/v3electionpb.Election/Campaign': ['campaign', 'open-ended'],
+  '/v3electionpb.Election/Proclaim': ['proclaim', 'brief'],
+  '/v3electionpb.Election/Leader': ['leader', 'brief'],
+  '/v3electionpb.Election/Observe': ['observe', 'open-ended'],
+  '/v3electionpb.Election/Resign': ['resign', 'brief'],
+};
 
-/** The gRPC server of one node. */
+/** An open-ended call. */
+interface OpenCall {
+  readonly watches?: WatchStream | undefined;
+  fail(error: EtcdError): void;
+}
+
+/** The services of one node. */
 export class Services {
-  readonly server: Server;
   /** The gateway, or the error that calls get while the node starts or stops. */
   gateway: Gateway | EtcdError = errors.noLeader;
-  /** The open streams, and whether each requires a leader. */
-  readonly streams = new Map<Stream, boolean>();
-  /** Unary calls without a response. */
+  /** The open-ended calls, and whether each requires a leader. A lock's caller counts until it has left the queue. */
+  readonly streams = new Map<OpenCall, boolean>();
+  /** Other calls without a response. */
   calls = 0;
+  readonly #methods = new Map<string, (call: ServerCall) => void>();
   readonly #info: ClusterInfo;
   readonly #onAnswered: (ms: number) => void;
-  readonly #accounts: Accounts;
+  #isStopping = false;
 
-  constructor(info: ClusterInfo, memory: ClientMemory, onAnswered: (ms: number) => void) {
-    this.#accounts = new Accounts(memory);
-    this.server = new Server({ ...serverOptions, interceptors: [this.#accounts.interceptor] });
+  constructor(info: ClusterInfo, onAnswered: (ms: number) => void) {
     this.#info = info;
     this.#onAnswered = onAnswered;
-    const stream = (name: string, open: (call: Duplex) => void) =>
-      this.server.register(`/${name}`, open, unchanged, unchanged, 'bidi');
+    const add = (name: string, serve: (call: ServerCall) => void) => this.#methods.set(`/etcdserverpb.${name}`, serve);
     for (const [name, handler] of Object.entries(handlersOf(info)))
-      this.server.register(`/etcdserverpb.${name}`, this.#unary(handler), unchanged, unchanged, 'unary');
-    stream('etcdserverpb.Watch/Watch', (call) => this.#open('watch', call));
-    stream('etcdserverpb.Lease/LeaseKeepAlive', (call) => this.#open('keepAlive', call));
-    for (const [name, advice] of Object.entries(unimplemented)) {
-      const error = new EtcdError(codes.unimplemented, `ironkeel: ${name.split('/')[1]} is not supported; ${advice}`);
-      stream(name, (call) => call.emit('error', error));
-    }
+      add(name, (call) => call.receiveOne((request) => this.#unary(handler, call, request)));
+    add('Watch/Watch', (call) => this.#open('watch', call));
+    add('Lease/LeaseKeepAlive', (call) => this.#open('keepAlive', call));
+    // A client that has a password continues without it after this error.
+    add('Auth/Authenticate', (call) => call.receiveOne(() => call.end(errors.authNotEnabled)));
+    for (const { name, error } of unimplemented) add(name, (call) => call.end(error));
+    for (const [path, [method, duration]] of Object.entries(concurrencyMethods))
+      this.#addLong(path, duration, (call) =>
+        new Concurrency(this.#gatewayFor(call.transport), call, () => this.#isStopping)[method](),
+      );
+    this.#addLong('/grpc.health.v1.Health/Check', 'brief', (call) => checkHealth(call, this.gateway));
+    this.#addLong('/grpc.health.v1.Health/Watch', 'open-ended', (call) => watchHealth(call, () => this.gateway));
   }
 
-  #gatewayFor(metadata: Metadata): Gateway {
+  /** Whether `path` names a gRPC method. */
+  has(path: string): boolean {
+    return this.#methods.has(path);
+  }
+
+  /** Serves a call of the gRPC method at `path`. */
+  serve(path: string, call: ServerCall): void {
+    const method = this.#methods.get(path);
+    if (method === undefined) call.end(new EtcdError(codes.unimplemented, `unknown method ${path.slice(0, 200)}`));
+    else if (!call.hasEnded) method(call);
+  }
+
+  /** Ends the open-ended calls, and refuses new ones. */
+  endStreams(): void {
+    this.#isStopping = true;
+    for (const stream of this.streams.keys()) stream.fail(errors.stopped);
+  }
+
+  #gatewayFor({ requiresLeader }: ServerCall): Gateway {
     const { gateway } = this;
     if (gateway instanceof EtcdError) throw gateway;
-    if (!gateway.replica.hasLeader && requiresLeader(metadata)) throw errors.noLeader;
+    if (!gateway.replica.hasLeader && requiresLeader) throw errors.noLeader;
     return gateway;
   }
 
-  #unary(handler: Handler): handleUnaryCall<Buffer, Buffer> {
-    return (call, respond) => {
-      const { request } = call;
-      const startMs = performance.now();
-      const account = this.#accounts.of(call.metadata);
-      account.received(request);
-      account.add(request.length);
-      this.calls++;
-      const done: Call['done'] = (result) => {
-        this.calls--;
-        this.#onAnswered(performance.now() - startMs);
-        room.answered(result instanceof EtcdError || call.cancelled ? 0 : lengthOf(result.body));
-        if (call.cancelled) return;
-        if (result instanceof EtcdError) respond(result);
-        else respond(null, this.#info.encode(result));
-      };
-      const room = new UnaryRoom(account, call, () => done(errors.timeout));
-      const error = attempt(() => {
-        if (request.length > requestBytesMax) throw errors.tooLarge;
-        if (this.calls > callsMax) throw errors.tooManyRequests;
-        handler(this.#gatewayFor(call.metadata), { request, done, room, isCanceled: () => call.cancelled });
-      });
-      if (error instanceof EtcdError) done(error);
-    };
+  #admitStream(): void {
+    if (this.#isStopping) throw errors.stopped;
+    if (this.streams.size >= streamsMax) throw tooManyStreams;
   }
 
-  #open(kind: 'watch' | 'keepAlive', call: Duplex): void {
+  #unary(handler: Handler, call: ServerCall, request: Uint8Array): void {
+    const startMs = performance.now();
+    this.calls++;
+    const done: Done<Response<Parts>> = (result) => {
+      this.calls--;
+      this.#onAnswered(performance.now() - startMs);
+      const length = result instanceof EtcdError || call.hasEnded ? 0 : lengthOf(result.body);
+      room.answered(Math.min(length, sliceBytes));
+      if (result instanceof EtcdError) return call.end(result);
+      if (length > responseBytesMax) return call.end(responseTooLarge);
+      if (length > sliceBytes && !(this.gateway instanceof EtcdError)) chargeRetained(this.gateway, call, result.body);
+      call.write(this.#info.withHeader(result));
+      call.end();
+    };
+    const room = new UnaryRoom(call, () => done(errors.timeout));
     const error = attempt(() => {
-      if (this.streams.size >= streamsMax) throw overLimit(`this node has reached its limit of ${streamsMax} streams`);
-      const account = this.#accounts.of(call.metadata);
-      const stream = new Stream(kind, call, account, this.#gatewayFor(call.metadata), (response) =>
-        this.#info.encode(response),
-      );
-      this.streams.set(stream, requiresLeader(call.metadata));
-      call.on('close', () => this.streams.delete(stream));
+      if (request.length > requestBytesMax) throw errors.tooLarge;
+      if (this.calls > callsMax) throw errors.tooManyRequests;
+      handler(this.#gatewayFor(call), { request, done, doneInParts: done, room, isCanceled: () => call.hasEnded });
     });
-    if (error instanceof EtcdError) call.emit('error', error);
+    if (error instanceof EtcdError) done(error);
+  }
+
+  #open(kind: 'watch' | 'keepAlive', call: ServerCall): void {
+    const error = attempt(() => {
+      this.#admitStream();
+      const stream = new Stream(kind, call, this.#gatewayFor(call), this.#info);
+      this.streams.set(stream, call.requiresLeader);
+      call.onEnd(() => this.streams.delete(stream));
+    });
+    if (error instanceof EtcdError) call.end(error);
+  }
+
+  #addLong(path: string, duration: Duration, handler: (call: LongCall) => Promise<void>): void {
+    const run = async (call: LongCall): Promise<void> => {
+      try {
+        if (duration === 'open-ended') {
+          this.#admitStream();
+          this.streams.set(call, call.transport.requiresLeader);
+        } else if (++this.calls > callsMax) throw errors.tooManyRequests;
+        if (call.request.length > requestBytesMax) throw errors.tooLarge;
+        await handler(call);
+        call.transport.end();
+      } catch (error) {
+        if (!(error instanceof EtcdError)) throw error;
+        call.fail(error);
+      } finally {
+        if (duration === 'open-ended') this.streams.delete(call);
+        else this.calls--;
+      }
+    };
+    this.#methods.set(path, (call) => call.receiveOne((request) => void run(new LongCall(call, request, this.#info))));
   }
 }

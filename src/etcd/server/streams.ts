@@ -1,18 +1,16 @@
 /** The Watch and LeaseKeepAlive streams, with back pressure in both directions. */
 
-import type { ServerDuplexStream } from '@grpc/grpc-js';
 import { attempt, EtcdError, errors } from '../api/errors.js';
 import { watchRequest } from '../api/messages.js';
+import { lengthOf } from '../api/protobuf.js';
 import { requestBytesMax } from '../api/validate.js';
 import type { Gateway } from '../gateway/gateway.js';
 import { type Done, onSuccess } from '../gateway/replica.js';
 import { type Response, type Sink, smallBytesMax, WatchStream } from '../gateway/watch-stream.js';
 import type { Work } from '../store/work.js';
-import type { CallAccount } from './accounts.js';
-import type { Download } from './download.js';
-
-/** A gRPC stream of encoded messages. */
-export type Duplex = ServerDuplexStream<Buffer, Buffer>;
+import type { ServerCall } from '../transport/call.js';
+import type { Download } from '../transport/download.js';
+import type { ClusterInfo } from './cluster.js';
 
 /** A stream with more unsent bytes takes no requests and gets no events. */
 const unsentBytesMax = 64 * 1024;
@@ -27,36 +25,26 @@ const renewalsInFlightMax = 128;
 export class Stream implements Sink {
   /** Absent on a LeaseKeepAlive stream. */
   readonly watches: WatchStream | undefined;
-  readonly #call: Duplex;
-  readonly #account: CallAccount;
+  readonly #call: ServerCall;
   readonly #turn: Download;
   readonly #gateway: Gateway;
-  readonly #encode: (response: Response) => Buffer;
+  readonly #info: ClusterInfo;
   /** The requests in flight, oldest first, each with its response once it has one. */
   readonly #inFlight: { response?: Response }[] = [];
   #unsentBytes = 0;
   #isReading = false;
-  #hasEnded = false;
 
-  constructor(
-    kind: 'watch' | 'keepAlive',
-    call: Duplex,
-    account: CallAccount,
-    gateway: Gateway,
-    encode: (response: Response) => Buffer,
-  ) {
+  constructor(kind: 'watch' | 'keepAlive', call: ServerCall, gateway: Gateway, info: ClusterInfo) {
     this.watches = kind === 'watch' ? new WatchStream(gateway, this) : undefined;
     this.#call = call;
-    this.#account = account;
-    this.#turn = account.download(() => {
+    this.#turn = call.account.download(() => {
       this.#turn.sending(eventsBytes);
       this.#resume();
     });
     this.#gateway = gateway;
-    this.#encode = encode;
-    call.on('readable', this.#continue);
-    call.on('end', this.#continue);
-    call.on('close', () => this.#stop());
+    this.#info = info;
+    call.onEnd(() => this.watches?.close());
+    call.receiveMany(this.#continue);
   }
 
   get isFull(): boolean {
@@ -64,29 +52,24 @@ export class Stream implements Sink {
   }
 
   mayGrow(): boolean {
-    if (this.#hasEnded || !this.#turn.take(eventsBytes)) return false;
+    if (this.#call.hasEnded || !this.#turn.take(eventsBytes)) return false;
     // The watch may be canceled before it sends anything.
     this.#turn.sending(eventsBytes);
     return true;
   }
 
   charge(bytes: number): void {
-    this.#account.add(bytes);
+    this.#call.account.add(bytes);
   }
 
   send(response: Response): void {
-    if (this.#hasEnded) return;
-    const encoded = this.#encode(response);
-    const { length } = encoded;
-    // The library keeps the response and a copy of it until both are sent.
-    const heldBytes = 2 * length + 256;
+    if (this.#call.hasEnded) return;
+    const parts = this.#info.withHeader(response);
+    const length = lengthOf(parts);
     this.#unsentBytes += length;
-    this.charge(heldBytes);
-    if (length > smallBytesMax) this.#turn.sending(heldBytes);
-    this.#call.write(encoded, () => {
+    this.#call.write(parts, () => {
       const wasFull = this.isFull;
       this.#unsentBytes -= length;
-      this.charge(-heldBytes);
       if (length > smallBytesMax && !this.#turn.isWaiting) this.#turn.end();
       if (wasFull && !this.isFull) this.#resume();
     });
@@ -98,16 +81,7 @@ export class Stream implements Sink {
   }
 
   /** Ends the stream with an error. */
-  readonly fail = (error: EtcdError): void => {
-    if (this.#hasEnded) return;
-    this.#stop();
-    this.#call.emit('error', error);
-  };
-
-  #stop(): void {
-    this.#hasEnded = true;
-    this.watches?.close();
-  }
+  readonly fail = (error: EtcdError): void => this.#call.end(error);
 
   readonly #continue = (): void => {
     if (this.#isReading) return;
@@ -116,22 +90,19 @@ export class Stream implements Sink {
   };
 
   *#read(): Work<void> {
-    while (!this.#hasEnded && !this.isFull && this.#inFlight.length < (this.watches ? 1 : renewalsInFlightMax)) {
-      const request: Buffer | null = this.#call.read();
-      if (request === null) break;
-      this.#account.received(request);
+    while (!this.#call.hasEnded && !this.isFull && this.#inFlight.length < (this.watches ? 1 : renewalsInFlightMax)) {
+      const request = this.#call.read();
+      if (request === undefined) break;
       const error = attempt(() => this.#handle(request));
       if (error instanceof EtcdError) this.fail(error);
       yield;
     }
     this.#isReading = false;
     // Watches outlive the end of the client's requests.
-    if (this.watches || this.#hasEnded || !this.#call.readableEnded || this.#inFlight.length > 0) return;
-    this.#stop();
-    this.#call.end();
+    if (!this.watches && this.#call.isExhausted && this.#inFlight.length === 0) this.#call.end();
   }
 
-  #handle(request: Buffer): void {
+  #handle(request: Uint8Array): void {
     if (request.length > requestBytesMax) throw errors.tooLarge;
     const slot: { response?: Response } = {};
     this.#inFlight.push(slot);

@@ -1,21 +1,21 @@
 /** Lets a unary call wait for the memory of its request and its response. */
-import type { EventEmitter } from 'node:events';
 import { Turn } from '../../gateway/memory/gate.js';
 import type { Room } from '../gateway/gateway.js';
-import type { CallAccount } from './accounts.js';
-import { Download } from './download.js';
+import type { CallAccount } from '../transport/accounts.js';
+import type { ServerCall } from '../transport/call.js';
+import { Download } from '../transport/download.js';
 
 /** A call takes at most one turn: it either writes or reads. */
 export class UnaryRoom implements Room {
   readonly #account: CallAccount;
-  readonly #call: EventEmitter;
+  readonly #call: ServerCall;
   readonly #onAbandoned: () => void;
   #turn: Turn | Download | undefined;
   #isWaiting = false;
 
   /** `onAbandoned` is called if the client cancels the call while it waits. */
-  constructor(account: CallAccount, call: EventEmitter, onAbandoned: () => void) {
-    this.#account = account;
+  constructor(call: ServerCall, onAbandoned: () => void) {
+    this.#account = call.account;
     this.#call = call;
     this.#onAbandoned = onAbandoned;
   }
@@ -34,16 +34,15 @@ export class UnaryRoom implements Room {
       const turn = gate === 'requests' ? new Turn(requests, start) : this.#account.download(start);
       this.#turn = turn;
       // A canceled write that has started keeps its turn, because it stays in the log's queues.
-      this.#call.once('cancelled', () => this.#isWaiting && this.#onAbandoned());
+      this.#call.onEnd(() => this.#isWaiting && this.#onAbandoned());
     }
     this.#isWaiting = !this.#turn.take(bytes);
     return !this.#isWaiting;
   }
 
-  /** Charges the response until it is sent. */
+  /** Call it before a response of this size is written. A read keeps its turn until that is sent. */
   answered(bytes: number): void {
     this.#account.answered();
-    this.#account.add(bytes);
     if (this.#turn instanceof Download && bytes > 0) this.#turn.sending(bytes);
     else this.#turn?.end();
   }

@@ -11,6 +11,7 @@ import {
   leaseResponse,
 } from '../api/messages.js';
 import type { Chunks } from '../api/protobuf.js';
+import { chunksOf } from '../api/slices.js';
 import { operationIn } from '../api/validate.js';
 import { announcement, type CommandKind, clockReading, commandKinds, commandReply } from './commands.js';
 import { bumpRevision, compact, isPurgeDue, isPurged, purge } from './compaction.js';
@@ -30,7 +31,7 @@ const run = (draft: Draft, kind: CommandKind | undefined, request: Uint8Array, t
     case 'put':
     case 'deleteRange':
     case 'txn':
-      return completed(execute(draft, operationIn(kind, request), new Budget(readKeysMax, replyBytesMax)));
+      return chunksOf(completed(execute(draft, operationIn(kind, request), new Budget(readKeysMax, replyBytesMax))));
     case 'compact':
       compact(draft, compactRequest.decode(request).revision, timeMs);
       return [];

@@ -19,6 +19,7 @@ import {
   txnResponsesField,
 } from '../api/messages.js';
 import { type Chunks, nested } from '../api/protobuf.js';
+import type { Part, Parts } from '../api/slices.js';
 import { liveIn, Revision, stored } from './history.js';
 import { checkRevision, readRange } from './range.js';
 import { alarms, type Draft, type EtcdState } from './state.js';
@@ -96,11 +97,11 @@ function* addToPlan(plan: Plan, state: EtcdState, txn: TxnRequest, budget: Budge
   }
 }
 
-function* runTxn(revision: Revision, txn: TxnRequest, plan: Plan, budget: Budget): Work<Chunks> {
+function* runTxn(revision: Revision, txn: TxnRequest, plan: Plan, budget: Budget): Work<Parts> {
   const { draft } = revision;
   const succeeded = plan.succeeded.has(txn);
-  const chunks = [txnResponse.encode({ succeeded })];
-  const respond = (kind: keyof Operation, body: Chunks): void => {
+  const chunks: Part[] = [txnResponse.encode({ succeeded })];
+  const respond = (kind: keyof Operation, body: Parts): void => {
     const header = headerOnly.encode({ header: kind === 'txn' ? {} : { revision: draft.revision } });
     for (const chunk of nested(txnResponsesField, nested(operationFields[kind], [header, ...body]))) chunks.push(chunk);
   };
@@ -114,7 +115,7 @@ function* runTxn(revision: Revision, txn: TxnRequest, plan: Plan, budget: Budget
 }
 
 /** Executes a valid operation as at most one revision. Returns its response without the header. */
-export function* execute(draft: Draft, operation: Operation, budget: Budget): Work<Chunks> {
+export function* execute(draft: Draft, operation: Operation, budget: Budget): Work<Parts> {
   const revision = new Revision(draft);
   if (operation.put) return writePut(revision, operation.put, budget);
   if (operation.deleteRange) return writeDelete(revision, operation.deleteRange, budget);

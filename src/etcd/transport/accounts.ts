@@ -1,0 +1,105 @@
+/** Charges each connection of the etcd port for the memory of its calls (docs/memory.md). */
+import type { ClientMemory, Holder } from '../../gateway/memory/client-memory.js';
+import { Gate } from '../../gateway/memory/gate.js';
+import { Upload, uploadBytesMin } from '../../gateway/memory/upload.js';
+import { Download } from './download.js';
+
+/** The objects of an open call in Node and in the gateway. */
+const callBytes = 8 * 1024;
+
+/** A paused stream still receives one flow-control window. */
+const windowBytes = 64 * 1024;
+
+/** What one connection holds. */
+export class Account implements Holder {
+  bytes = 0;
+  stalledSinceMs: number | undefined;
+  readonly memory: ClientMemory;
+  readonly downloads: Gate;
+  readonly #close: () => void;
+  #isEvicted = false;
+
+  constructor(memory: ClientMemory, close: () => void) {
+    this.memory = memory;
+    this.downloads = new Gate(memory.bytesMax / 16);
+    this.#close = close;
+  }
+
+  /** Charges bytes, or refunds them if `bytes` is negative. */
+  add(bytes: number): void {
+    this.bytes += bytes;
+    if (bytes < 0) this.stalledSinceMs = undefined;
+    else if (bytes > callBytes) this.stalledSinceMs ??= performance.now();
+    if (!this.#isEvicted) this.memory.tell(this, this.bytes);
+  }
+
+  evict(): void {
+    this.#isEvicted = true;
+    this.#close();
+  }
+}
+
+/** What one call holds. All of it is refunded by `close`. */
+export class CallAccount {
+  readonly connection: Account;
+  #download: Download | undefined;
+  #upload: Upload | undefined;
+  #bytes = 0;
+  #isClosed = false;
+
+  constructor(connection: Account) {
+    this.connection = connection;
+    this.add(callBytes);
+  }
+
+  /** Whether the call waits for its turn to send a large request. */
+  get awaitsUpload(): boolean {
+    return this.#upload?.isWaiting ?? false;
+  }
+
+  /** Charges bytes, or refunds them if `bytes` is negative. */
+  add(bytes: number): void {
+    if (this.#isClosed) return;
+    this.#bytes += bytes;
+    this.connection.add(bytes);
+  }
+
+  /** Returns whether to read more of a request, of which `bytes` have arrived. If not, `resume` is called later. */
+  mayUpload(bytes: number, resume: () => void): boolean {
+    if (bytes < uploadBytesMin) return true;
+    this.#upload ??= new Upload(this.connection.memory.uploads, () => {
+      this.add(-windowBytes);
+      resume();
+    });
+    if (!this.#upload.isWaiting && !this.#upload.mayContinue(bytes)) this.add(windowBytes);
+    return !this.#upload.isWaiting;
+  }
+
+  /** Notes that the request is complete. */
+  uploaded(bytes: number): void {
+    this.#upload?.complete(bytes);
+  }
+
+  /** Notes that a large response holds this many bytes, and that its client has taken all before them. */
+  sending(bytes: number): void {
+    this.#download?.sending(bytes);
+  }
+
+  /** The turn for the call's large responses, which ends with the call at the latest. */
+  download(onGranted: () => void): Download {
+    this.#download ??= new Download(this.connection.downloads, this.connection.memory.downloads, onGranted);
+    return this.#download;
+  }
+
+  /** Notes that a unary call has its response. A client that does not read it must not keep its turn to upload. */
+  answered(): void {
+    this.#upload?.end();
+  }
+
+  close(): void {
+    this.add(-this.#bytes);
+    this.#isClosed = true;
+    this.#upload?.end();
+    this.#download?.end();
+  }
+}
