@@ -4,7 +4,8 @@ import { expect, test, vi } from 'vitest';
 import { Random } from '../../src/checks/simulator/random.js';
 import { sized } from '../campaign-size.js';
 import { expectHealthy } from '../quota/processes.js';
-import type { Reply, TestClient, TestStream } from './client.js';
+import { patiently, type Reply, type TestClient, type TestStream } from './client.js';
+import { follow, post } from './json-client.js';
 import { connect, gatewaysForTest, isInstalled, portOf, startEtcd } from './processes.js';
 import { RandomCalls } from './random-calls.js';
 
@@ -104,6 +105,80 @@ test.skipIf(!isInstalled('etcd')).each(sized([1], [1, 2, 3, 4]))(
     }
     expect(events).toBeGreaterThan(100);
     expect(errors.size).toBeGreaterThanOrEqual(9);
+    expectHealthy(cluster.nodes);
+  },
+  sized(180_000, 900_000),
+);
+
+const enumNames: Readonly<Record<string, readonly string[]>> = {
+  sortOrder: ['NONE', 'ASCEND', 'DESCEND'],
+  sortTarget: ['KEY', 'VERSION', 'CREATE', 'MOD', 'VALUE'],
+  result: ['EQUAL', 'GREATER', 'LESS', 'NOT_EQUAL'],
+  target: ['VERSION', 'CREATE', 'MOD', 'VALUE', 'LEASE'],
+};
+
+/** A request as JSON, with each name, enum and integer in either of its spellings. */
+const spelled = (request: object, random: Random): string =>
+  JSON.stringify(request, (name, value) => {
+    if (['key', 'value', 'rangeEnd'].includes(name)) return btoa(value);
+    return typeof value === 'number'
+      ? enumNames[name]
+        ? random.pick([value, enumNames[name][value]])
+        : String(value)
+      : value;
+  })
+    .replace(/"[a-z]\w+":/g, (name) => random.pick([name, name.replace(/[A-Z]/g, '_$&').toLowerCase()]))
+    .replace(/"(-?\d+)"/g, (quoted, bare: string) => random.pick([quoted, bare]));
+
+const pathOf = (name: string): string => name.replace('/Lease', '/').replace('Compact', 'Compaction').toLowerCase();
+
+test.skipIf(!isInstalled('etcd')).each(sized([5], [5, 6]))(
+  'random calls, locks and elections get the same JSON from etcd and from the gateway (seed %i)',
+  async (seed) => {
+    const [cluster, etcd] = await Promise.all([gatewaysForTest({ nodes: 1, durable: false }), startEtcd()]);
+    const gateway = portOf(cluster.node('r1'));
+    await Promise.all([connect(gateway), connect(etcd)]);
+    const both = async (path: string, body: object | string): Promise<Reply> => {
+      const [actual, expected] = await Promise.all([post(gateway, path, body), post(etcd, path, body)]);
+      // Builds of etcd differ in the HTTP status of FAILED_PRECONDITION.
+      const status = expected.status === 412 ? 400 : expected.status;
+      expect(comparable(actual), `${path} ${JSON.stringify(body)}`).toEqual(comparable({ ...expected, status }));
+      return expected;
+    };
+    const create_request = { key: 'AA==', range_end: 'AA==', prev_kv: true };
+    const [ours, theirs] = [follow(gateway, 'watch', { create_request }), follow(etcd, 'watch', { create_request })];
+    await vi.waitUntil(() => ours[0]?.created && theirs[0]?.created, patiently);
+    const eventsOf = (lines: readonly Reply[]) => lines.flatMap(({ events = [] }) => events);
+    const watchesAgree = async (): Promise<void> => {
+      const { header } = await both('kv/put', { key: btoa('c') });
+      for (const lines of [ours, theirs])
+        await expect
+          .poll(() => eventsOf(lines).at(-1)?.kv, patiently)
+          .toMatchObject({ mod_revision: header?.revision });
+      expect(eventsOf(ours)).toEqual(eventsOf(theirs));
+    };
+    const random = new Random(seed);
+    const calls = new RandomCalls(random);
+    for (let i = 0; i < sized(300, 5000); i++) {
+      const [name, request] = calls.next();
+      if (name === 'KV/Compact') await watchesAgree();
+      calls.revision = Number((await both(pathOf(name), spelled(request, random))).header?.revision ?? calls.revision);
+      if (i % 25 === 0) await both('lease/keepalive', { ID: calls.lease() });
+    }
+    const [name, value] = [btoa('queue'), btoa('next')];
+    await both('lock/lock', { name, lease: 77 });
+    for (const lease of ['77', '-9223372036854775808']) {
+      await both('lease/grant', { ID: lease, TTL: 5000 });
+      await both('lock/unlock', { key: (await both('lock/lock', { name, lease })).key });
+      const { leader } = await both('election/campaign', { name, lease, value: name });
+      for (const step of ['leader', 'proclaim', 'leader', 'resign', 'leader', 'proclaim', 'resign'])
+        await both(`election/${step}`, { name, leader, value });
+    }
+    for (const path of ['lock/unlock', 'election/resign', 'auth/authenticate', 'kv/put']) await both(path, '');
+    for (const body of ['{"key":"YQ"}', '{"key":"YWFh-_-_"}', '{"key":', '{"key":"YW\\nFh","lease":null,"x":[1]}'])
+      await both('kv/put', body);
+    await watchesAgree();
+    expect(eventsOf(theirs).length).toBeGreaterThan(50);
     expectHealthy(cluster.nodes);
   },
   sized(180_000, 900_000),

@@ -1,7 +1,7 @@
 /** TLS on the etcd port, its flags, and a full store. */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { get } from 'node:https';
+import { request } from 'node:https';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadCluster } from '../../src/cli/cluster-config.js';
@@ -25,19 +25,23 @@ test.skipIf(!isInstalled('etcdctl'))(
     const flags = ['--etcd', '0', '--etcd-cert', saved(server.cert), '--etcd-key', saved(server.key), '--etcd-ca', ca];
     const port = portOf((await gatewaysForTest({ nodes: 1, serveFlags: () => flags })).node('r1'));
     const url = `https://127.0.0.1:${port}`;
-    const health = async (own?: Issued) => {
+    const statusOf = async (own?: Issued, path = '/health', body?: string) => {
       const options = {
         ca: authority.cert,
         cert: own?.cert,
         key: own?.key,
         agent: false,
+        method: body ? 'POST' : 'GET',
         ALPNProtocols: ['h2', 'http/1.1'],
       };
-      return (await once(get(`${url}/health`, options), 'response'))[0].resume().statusCode;
+      return (await once(request(url + path, options).end(body), 'response'))[0].resume().statusCode;
     };
-    await expect.poll(() => health(client), patiently).toBe(200);
-    await expect(health()).rejects.toThrow();
-    await expect(health(issue('client', issue('other')))).rejects.toThrow();
+    await expect.poll(() => statusOf(client), patiently).toBe(200);
+    const put = JSON.stringify({ key: 'YQ==', value: 'A'.repeat(400_000) });
+    expect(await statusOf(client, '/v3/kv/put', put)).toBe(200);
+    await expect(statusOf(undefined, '/v3/kv/put', '{}')).rejects.toThrow();
+    await expect(statusOf()).rejects.toThrow();
+    await expect(statusOf(issue('client', issue('other')))).rejects.toThrow();
     await expect(fetch(`http://127.0.0.1:${port}/health`)).rejects.toThrow();
     expect(
       await etcdctl(url, `--cacert ${ca} --cert ${saved(client.cert)} --key ${saved(client.key)} put a 1`).ended,

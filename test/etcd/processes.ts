@@ -7,11 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { expect, onTestFinished } from 'vitest';
+import { expect, onTestFinished, vi } from 'vitest';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
 import { patiently, TestClient } from './client.js';
+import { post } from './json-client.js';
 
 /** Whether a program is on the path. */
 export const isInstalled = (program: string): boolean => spawnSync(program, ['--help']).error === undefined;
@@ -110,3 +111,13 @@ export const etcdctl = (endpoint: number | string, words: string, input = '') =>
 /** Runs a command of Ironkeel. It rejects unless the exit code is 0. */
 export const ironkeel = (...words: readonly string[]): Promise<{ readonly stdout: string }> =>
   promisify(execFile)(process.execPath, [fileURLToPath(new URL('../../bin/ironkeel.js', import.meta.url)), ...words]);
+
+/** The node that reports itself as the leader. */
+export const leaderOf = ({ nodes }: ProcessCluster): Promise<NodeProcess> =>
+  vi.waitFor(async () => {
+    for (const node of nodes) {
+      const { header, leader } = await post(portOf(node), 'maintenance/status');
+      if (header && 'member_id' in header && header.member_id === leader) return node;
+    }
+    throw new Error('no node is the leader');
+  }, patiently);
