@@ -2,7 +2,6 @@
 import {
   close,
   closeSync,
-  existsSync,
   fdatasync,
   fdatasyncSync,
   fstatSync,
@@ -12,6 +11,7 @@ import {
   readSync,
   renameSync,
   rmSync,
+  statSync,
   writeSync,
 } from 'node:fs';
 import { makeFolder, privateFileMode, syncFolder } from './folder.js';
@@ -68,9 +68,19 @@ const removeFile = (path: string): void => {
   }
 };
 
+/** `existsSync` would answer false after an I/O error, and recovery would take an intact file for a lost one. */
+const exists = (path: string): boolean => {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) !== undefined;
+  } catch (error) {
+    if (isTransientError(error)) throw error;
+    return false;
+  }
+};
+
 /** The disk of this machine. */
 export const systemDisk: Disk = {
-  exists: existsSync,
+  exists,
   names: (folder) => readdirSync(folder),
   makeFolder: (path) => makeFolder(path, syncFolder),
   syncFolder,
@@ -95,6 +105,27 @@ export const overwriteFile = (file: number, bytes: Uint8Array, position: number)
 export const writeAll = (disk: Disk, file: number, bytes: Uint8Array, from: number, end: number): void => {
   for (let at = from; at < end; ) at += disk.write(file, bytes, at, end - at);
 };
+
+/** Reads a file up to its end or `bytesMax`, continuing after partial reads. */
+export const readUpTo = (disk: Disk, path: string, bytesMax: number): Buffer => {
+  const file = disk.open(path, 'r');
+  try {
+    const bytes = Buffer.alloc(Math.min(disk.size(file), bytesMax));
+    let length = 0;
+    while (length < bytes.length) {
+      const read = disk.read(file, bytes, length, bytes.length - length, length);
+      if (read === 0) break;
+      length += read;
+    }
+    return bytes.subarray(0, length);
+  } finally {
+    disk.close(file);
+  }
+};
+
+/** Whether a call failed for a reason that says nothing about the file, so that it may succeed later. */
+export const isTransientError = (error: unknown): boolean =>
+  isSystemError(error) && ['EIO', 'EMFILE', 'ENFILE', 'ENOMEM'].includes(error.code);
 
 /** Whether `error` has a string `code`, as operating system errors do. */
 export const isSystemError = (error: unknown): error is Error & { readonly code: string } =>

@@ -1,13 +1,12 @@
 /**
- * `clock.json` in a data directory holds the anchor of the node's clock. A node that finds it missing or unreadable
+ * `clock.json` in a data directory holds the anchor of the node's clock. A node that finds it missing or damaged
  * continues as after a reboot, so earlier releases can ignore the file.
  */
 
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import * as t from 'io-ts';
-import { type Disk, writeAll } from '../host/disk.js';
-import { E } from '../spec/prelude.js';
+import { type Disk, isTransientError, readUpTo, writeAll } from '../host/disk.js';
 import type { ClockAnchor } from '../storage/node-clock.js';
 import { clockFileName } from '../storage/set-aside.js';
 
@@ -27,19 +26,18 @@ const checksumOf = ({ boot, zeroUptimeMs, zeroDateMs }: ClockAnchor, life: numbe
   crc32(JSON.stringify([life, boot, zeroUptimeMs, zeroDateMs]));
 
 const readJson = (disk: Disk, path: string): unknown => {
-  const file = disk.open(path, 'r');
   try {
-    const bytes = Buffer.alloc(fileBytesMax);
-    return JSON.parse(bytes.toString('utf8', 0, disk.read(file, bytes, 0, bytes.length, 0)));
-  } finally {
-    disk.close(file);
+    return JSON.parse(readUpTo(disk, path, fileBytesMax).toString());
+  } catch (error) {
+    // Without its anchor the node would trust the date, and then overwrite an intact file.
+    if (isTransientError(error)) throw error;
+    return undefined;
   }
 };
 
-/** The anchor that the incarnation `life` stored; `undefined` if there is no intact one. */
+/** The anchor that the incarnation `life` stored; `undefined` if there is no intact one. Throws on I/O errors. */
 export const readClockAnchor = (disk: Disk, directory: string, life: number): ClockAnchor | undefined => {
-  const json = E.tryCatch(() => readJson(disk, join(directory, clockFileName)), String);
-  const file = E.isLeft(json) ? json : fileType.decode(json.right);
+  const file = fileType.decode(readJson(disk, join(directory, clockFileName)));
   if (file._tag === 'Left' || file.right.checksum !== checksumOf(file.right, life)) return undefined;
   const { boot, zeroUptimeMs, zeroDateMs } = file.right;
   return { boot, zeroUptimeMs, zeroDateMs };

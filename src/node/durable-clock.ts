@@ -4,6 +4,7 @@ import { refusalWords } from '../host/folder.js';
 import type { LoopTime, ReleaseGate } from '../host/main-loop.js';
 import { E } from '../spec/prelude.js';
 import { resumeClock, type StoredClock } from '../storage/node-clock.js';
+import { clockFileName } from '../storage/set-aside.js';
 import { readClockAnchor, writeClockAnchor } from './clock-file.js';
 import type { Machine } from './machine.js';
 
@@ -29,10 +30,15 @@ export class DurableClock {
     this.#parts = parts;
   }
 
-  /** Call it once, before the first step. Returns `Left` with the reason if the anchor cannot be written. */
+  /** Call it once, before the first step. Returns `Left` with the reason if the anchor cannot be read or written. */
   start(): E.Either<string, LoopTime> {
     const { machine, disk, directory, life, recovered } = this.#parts;
-    const stored = { ...recovered, anchor: readClockAnchor(disk, directory, life) };
+    const read = E.tryCatch(() => readClockAnchor(disk, directory, life), refusalWords);
+    if (E.isLeft(read))
+      return E.left(
+        `${clockFileName} in ${directory} cannot be read: ${read.left}. If that persists, check the date and delete the file`,
+      );
+    const stored = { ...recovered, anchor: read.right };
     const { nowMs, anchor } = resumeClock(stored, machine.read(), machine.random);
     const time = machine.timeAt(nowMs);
     try {

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { differingTerms } from '../birth/constants.js';
 import type { Birth, Term } from '../birth/messages.js';
-import { type Disk, writeAll } from '../host/disk.js';
+import { type Disk, readUpTo, writeAll } from '../host/disk.js';
 import { refusalWords, withoutLostAndFound } from '../host/folder.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import { baseVersion } from '../refinement/versions.js';
@@ -104,15 +104,7 @@ const identityIn = (text: string): E.Either<string, Identity> => {
   }
 };
 
-const readText = (disk: Disk, path: string): string => {
-  const file = disk.open(path, 'r');
-  try {
-    const bytes = Buffer.alloc(Math.min(disk.size(file), bytesMax));
-    return bytes.toString('utf8', 0, disk.read(file, bytes, 0, bytes.length, 0));
-  } finally {
-    disk.close(file);
-  }
-};
+const readText = (disk: Disk, path: string): string => readUpTo(disk, path, bytesMax).toString();
 
 /**
  * Reads the identity in `directory`, or `undefined` if the file is missing. A `Left` is a one-sentence error. Writes

@@ -5,7 +5,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { ProgressMark } from '../birth/witness.js';
-import { type Disk, writeAll } from '../host/disk.js';
+import { type Disk, isSystemError, readUpTo, writeAll } from '../host/disk.js';
 import { refusalWords } from '../host/folder.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import type { LoopTime } from '../host/main-loop.js';
@@ -45,16 +45,11 @@ const decode = (slot: Buffer): ProgressMark | undefined => {
 /** The intact marks in the file at `path`; none if there is no such file. Throws the system's error. */
 export const readMarks = (disk: Disk, path: string): readonly ProgressMark[] => {
   if (!disk.exists(path)) return [];
-  const file = disk.open(path, 'r');
-  try {
-    const bytes = Buffer.alloc(Math.min(disk.size(file), slotsMax * slotBytes));
-    const slots = Math.floor(disk.read(file, bytes, 0, bytes.length, 0) / slotBytes);
-    return Array.from({ length: slots }, (_, i) => decode(bytes.subarray(i * slotBytes, (i + 1) * slotBytes))).filter(
-      (mark) => mark !== undefined,
-    );
-  } finally {
-    disk.close(file);
-  }
+  const bytes = readUpTo(disk, path, slotsMax * slotBytes);
+  const slots = Math.floor(bytes.length / slotBytes);
+  return Array.from({ length: slots }, (_, i) => decode(bytes.subarray(i * slotBytes, (i + 1) * slotBytes))).filter(
+    (mark) => mark !== undefined,
+  );
 };
 
 /** What a `MarkFile` needs. */
@@ -117,7 +112,12 @@ export class MarkFile {
   /** Idempotent. */
   close(): void {
     this.#cancelSync?.();
-    if (this.#file !== undefined) this.#parts.disk.close(this.#file);
+    try {
+      if (this.#file !== undefined) this.#parts.disk.close(this.#file);
+    } catch (error) {
+      // At worst the file keeps older marks, which are true as well. The node must still finish stopping.
+      if (!isSystemError(error)) throw error;
+    }
     this.#file = undefined;
   }
 

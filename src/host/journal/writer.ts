@@ -9,7 +9,7 @@ import { checksumOf } from '../../network/checksum.js';
 import { endPointText, packEndPoint } from '../../network/codec/packed-endpoint.js';
 import { firstConfiguration } from '../../network/membership.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import { type Disk, systemDisk, writeAll } from '../disk.js';
+import { type Disk, isSystemError, systemDisk, writeAll } from '../disk.js';
 import { refusalWords } from '../folder.js';
 import type { StepEvent, StepRecord } from '../step/step-io.js';
 import {
@@ -178,7 +178,7 @@ export class JournalWriter<W> {
       this.flush();
       this.#disk.close(this.#handle);
     } catch (error) {
-      if (!(error instanceof JournalWriteError)) throw error;
+      if (!(error instanceof JournalWriteError || isSystemError(error))) throw error;
     }
   }
 
@@ -259,10 +259,10 @@ export class JournalWriter<W> {
     this.flush();
     try {
       if (this.#durable) this.#disk.sync(this.#handle);
+      this.#disk.close(this.#handle);
     } catch (error) {
       throw because(this.#path, error);
     }
-    this.#disk.close(this.#handle);
     this.#openFile(firstStep);
   }
 
