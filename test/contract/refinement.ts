@@ -6,7 +6,7 @@ import { type RefinementSuiteOptions, refinementSuite } from '../../src/vitest/i
 import { sized } from '../campaign-size.js';
 
 /** Seed 3 draws the differential tests. Every run compares the whole state at its end. */
-const small: RefinementSuiteOptions = { seed: 3, runs: 2, steps: 150, codecRuns: 50, scheduleRuns: 0 };
+const small: RefinementSuiteOptions = { seed: 3, runs: 2, lightRuns: 0, steps: 150, codecRuns: 50, scheduleRuns: 0 };
 
 /** Declares the suite of `system`. `inCi` overrides the small size, or names the goals that it reaches. */
 export const sizedSuite = (system: System, inCi: RefinementSuiteOptions = {}): Promise<void> =>

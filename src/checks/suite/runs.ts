@@ -5,8 +5,9 @@ import { showValue } from '../../refinement/values/index.js';
 import type { CheckKind } from '../../spec/check.js';
 import { thrownAt } from '../../text/thrown-at.js';
 import { type AnyFaultName, faultNames, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
+import { lightStepsOf } from '../simulator/light/light-run.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
-import { simulatorVersionOf } from '../simulator/simulator-version.js';
+import { currentSimulatorVersion, simulatorVersionOf } from '../simulator/simulator-version.js';
 import { type Regression, type Regressions, saveRegression } from './regressions.js';
 import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';
 
@@ -29,6 +30,7 @@ const caseOf: Readonly<Record<CheckKind, string>> = {
 
 /** The settings and coverage goals of a suite's runs. */
 export interface RunsPlan extends SuiteBudget {
+  readonly lightRuns: number;
   /** The faults under which the system claims to be safe. */
   readonly faults: readonly AnyFaultName[];
   /** `undefined` for all of the system's goals. */
@@ -71,7 +73,7 @@ export class Runs {
   regressionCase(run: Regression): SuiteCase {
     const faults = run.faults.length === faultNames.length ? '' : `, faults ${selectedFaults(run).join(' ') || 'none'}`;
     return {
-      name: `a run that once failed now passes (seed ${run.seed}, ${run.steps} steps${faults})`,
+      name: `a run that once failed now passes (seed ${run.seed}, ${run.steps} steps${faults}${run.tier === 'light' ? ', light' : ''})`,
       run: () => this.passes(run),
     };
   }
@@ -89,22 +91,43 @@ export class Runs {
     return this.#results;
   }
 
-  #optionsOf(seed: number): RunOptions {
-    return { seed, steps: this.#budget.steps, ...selectFaults(this.#budget.faults), nodes: undefined };
+  #optionsOf({ seed, tier }: Pick<RunResult, 'seed' | 'tier'>): RunOptions {
+    const { steps, faults } = this.#budget;
+    const full = { seed, steps, ...selectFaults(faults), nodes: undefined };
+    return tier === undefined ? full : { ...full, tier, steps: Math.min(steps, lightStepsOf(seed)) };
+  }
+
+  /** Each full run is followed by its share of the light runs. Up to as many full runs again look for missing goals. */
+  *#plan(results: readonly RunResult[]): Generator<RunOptions> {
+    const { seed, runs, lightRuns } = this.#budget;
+    for (let full = 0, light = 0; full < runs || light < lightRuns; ) {
+      const isFull = full < runs && full * lightRuns <= light * runs;
+      yield this.#optionsOf(isFull ? { seed: seed + full++ } : { seed: seed + light++, tier: 'light' });
+    }
+    const lacksGoals = (): boolean => results.every(({ found }) => !found) && this.#unreached(results).length > 0;
+    for (let i = runs; i < 2 * runs && lacksGoals(); i++) yield this.#optionsOf({ seed: seed + i });
   }
 
   async #runAll(): Promise<readonly RunResult[]> {
     const results: RunResult[] = [];
-    const { seed, runs, stepMsMax, drawChecks } = this.#budget;
-    // Stop after a hung step, since each further run could take another full timeout.
-    for (let i = 0; i < runs && results.at(-1)?.endless !== true; i++)
-      results.push(await this.#run({ ...this.#optionsOf(seed + i), stepMsMax, drawChecks }));
+    const { stepMsMax, drawChecks } = this.#budget;
+    for (const options of this.#plan(results)) {
+      results.push(await this.#run({ ...options, stepMsMax, drawChecks }));
+      // Stop after a hung step, since each further run could take another full timeout.
+      if (results.at(-1)?.endless === true) break;
+    }
     return results;
   }
 
+  #unreached(results: readonly RunResult[]): readonly string[] {
+    const goals = this.#budget.goals ?? Object.keys(results[0]?.reached ?? {});
+    return goals.filter((goal) => results.every(({ reached }) => (reached[goal] ?? 0) === 0));
+  }
+
   async #nothingFoundBy(name: string): Promise<void> {
-    for (const { seed, found, inconclusive } of await this.all()) {
-      if (found !== undefined && caseOf[found.check] === name) throw this.#failure(this.#optionsOf(seed), found);
+    for (const result of await this.all()) {
+      const { seed, found, inconclusive } = result;
+      if (found !== undefined && caseOf[found.check] === name) throw this.#failure(this.#optionsOf(result), found);
       if (inconclusive !== undefined && name === caseOf.LIN)
         throw new SuiteFailure(`seed ${seed} is inconclusive: ${inconclusive}`);
     }
@@ -113,8 +136,7 @@ export class Runs {
   /** Each goal must be reached by at least one run. */
   async #goalsReached(): Promise<void> {
     const results = await this.all();
-    const goals = this.#budget.goals ?? Object.keys(results[0]?.reached ?? {});
-    const unreached = goals.filter((goal) => results.every(({ reached }) => (reached[goal] ?? 0) === 0));
+    const unreached = this.#unreached(results);
     if (unreached.length === 0) return;
     throw new SuiteFailure(
       `${results.length} runs of ${this.#system} from seed ${this.#budget.seed} never reached: ${unreached.join(', ')}; increase the runs or steps`,
@@ -142,6 +164,8 @@ export class Runs {
     const place = thrownAt(found.evidence.stack);
     const subset = faults.join() === this.#budget.faults.join() ? '' : ` --faults ${faults.join(',') || 'none'}`;
     const nodes = options.nodes === undefined ? '' : ` --nodes ${options.nodes}`;
+    const tier = options.tier === 'light' ? ' --tier light' : '';
+    const command = `npx ironkeel simulate ${this.#system} --seed ${seed} --runs 1 --steps ${steps}${subset}${nodes}${tier}`;
     return new SuiteFailure(
       [
         `${found.code} (${checkName(found.check)}) in seed ${seed}, ${where}: ${found.rule}`,
@@ -149,7 +173,8 @@ export class Runs {
         showValue(found.evidence, evidenceBudget),
         ...(found.trace.at(-1)?.events ?? []).map((event) => `  ${event}`),
         `again: IRONKEEL_SEED=${seed} npx vitest run -t "${this.#system} refines"`,
-        `or: npx ironkeel simulate ${this.#system} --seed ${seed} --runs 1 --steps ${steps}${subset}${nodes}`,
+        // The command would make another run from a seed that an earlier release saved.
+        ...(simulatorVersionOf(options) === currentSimulatorVersion ? [`or: ${command}`] : []),
       ].join('\n'),
     );
   }

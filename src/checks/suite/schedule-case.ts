@@ -2,23 +2,38 @@
 
 import * as fc from 'fast-check';
 import { selectFaults } from '../simulator/faults/faults.js';
+import { realNowMs } from '../simulator/watchdog.js';
 import type { Runs, RunsPlan } from './runs.js';
 import type { SuiteCase } from './suite-case.js';
 
-/** The time limit for the whole case, including shrinking. */
+/** The time for shrinking. It starts at the first failure, so a slow system still gets all of its runs. */
 const shrinkingMs = 10_000;
 
-export const scheduleCase = (runs: Runs, { seed, steps, scheduleRuns, faults: claimed }: RunsPlan): SuiteCase => ({
+export const scheduleCase = (
+  runs: Pick<Runs, 'passes'>,
+  { seed, steps, scheduleRuns, faults: claimed }: Pick<RunsPlan, 'seed' | 'steps' | 'scheduleRuns' | 'faults'>,
+  nowMs: () => number = realNowMs,
+): SuiteCase => ({
   name: 'runs of random length pass under random sets of faults',
-  run: () =>
-    fc.assert(
+  run: () => {
+    let untilMs = Infinity;
+    return fc.assert(
       fc.asyncProperty(
         fc.integer({ min: 0, max: 2 ** 31 - 1 }),
         fc.integer({ min: 1, max: steps }),
         fc.subarray([...claimed]),
-        (drawn, length, faults) =>
-          runs.passes({ seed: drawn, steps: length, ...selectFaults(faults), nodes: undefined }),
+        async (drawn, length, faults) => {
+          // fast-check then reports the smallest failure so far.
+          if (nowMs() > untilMs) return;
+          try {
+            await runs.passes({ seed: drawn, steps: length, ...selectFaults(faults), nodes: undefined });
+          } catch (error) {
+            untilMs = Math.min(untilMs, nowMs() + shrinkingMs);
+            throw error;
+          }
+        },
       ),
-      { seed, numRuns: scheduleRuns, interruptAfterTimeLimit: shrinkingMs, includeErrorInReport: true },
-    ),
+      { seed, numRuns: scheduleRuns, includeErrorInReport: true },
+    );
+  },
 });

@@ -4,7 +4,7 @@
 export interface SuiteBudget {
   /** The seed of the first simulated run, and of fast-check. */
   readonly seed: number;
-  /** Simulated runs. */
+  /** Full simulated runs. */
   readonly runs: number;
   /** Host steps of each run before its faults heal. */
   readonly steps: number;

@@ -3,6 +3,7 @@
  * no test runner; `ironkeel/vitest` puts it into one.
  */
 import type { SystemTypes } from '../../refinement/system-types.js';
+import { fullRunsMin, runsPerFullRun } from '../simulator/campaign/mix.js';
 import { tryCanaries } from '../simulator/canary.js';
 import { sureOfTheEnd } from '../simulator/endless.js';
 import { allFaultNames } from '../simulator/faults/faults.js';
@@ -26,6 +27,8 @@ export { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js'
 export interface SuiteOptions extends Partial<Omit<SuiteBudget, 'seed'>> {
   /** The seed of the first simulated run, and of fast-check. Default 1. */
   readonly seed?: number | undefined;
+  /** Light runs, in addition to the full `runs`. Default 210, or two for each full run if `runs` is set. */
+  readonly lightRuns?: number | undefined;
   /** Path of the file of runs that once failed; they run first. Without it none are kept. */
   readonly regressions?: string | undefined;
   /** Whether a run that fails is added to that file. */
@@ -45,7 +48,7 @@ export interface Suite {
 
 const defaults: SuiteBudget = {
   seed: 1,
-  runs: 50,
+  runs: fullRunsMin,
   steps: 1000,
   codecRuns: 1000,
   scheduleRuns: 10,
@@ -56,16 +59,22 @@ const withoutUndefined = (options: SuiteOptions): Partial<SuiteBudget> =>
   Object.fromEntries(Object.entries(options).filter(([key, value]) => key in defaults && value !== undefined));
 
 /**
- * The refinement suite of `system`. Its cases share the runs of the seeds `seed` to `seed + runs - 1`, which are made
- * on first use. Throws if the regressions file cannot be read.
+ * The refinement suite of `system`. Its cases share the light and full runs from `seed` on, which are made on
+ * first use. Throws if the regressions file cannot be read.
  */
 export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, options: SuiteOptions = {}): Suite => {
   const { name } = system.definition;
   const { goals, drawChecks } = options;
+  // A suite that sets `runs` has chosen its duration, so it gets fewer light runs than a campaign.
+  const { lightRuns = options.runs === undefined ? fullRunsMin * (runsPerFullRun - 1) : 2 * Math.ceil(options.runs) } =
+    options;
+  if (!Number.isInteger(lightRuns) || lightRuns < 0)
+    throw new RangeError(`lightRuns must be a whole number of at least 0, not ${lightRuns}`);
   const budget: RunsPlan = {
     ...defaults,
     ...withoutUndefined(options),
     faults: safeFaults(system.claims, allFaultNames),
+    lightRuns,
     goals,
     drawChecks,
   };
@@ -90,8 +99,8 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
         name: 'the checks pass their self-tests',
         run: async () => {
           const patience = { stepMsMax: budget.stepMsMax };
-          // A suite makes only full runs.
-          const { silent, untried, violating } = await tryCanaries(system, simulate, patience, ['full']);
+          const tiers = lightRuns > 0 ? undefined : (['full'] as const);
+          const { silent, untried, violating } = await tryCanaries(system, simulate, patience, tiers);
           // Every suite repeats this run, so it need not be saved as a regression.
           if (violating?.result.found !== undefined) throw runs.failure(violating.options, violating.result.found);
           if (silent.length + untried.length > 0) throw new SuiteFailure([...silent, ...untried].join('\n'));

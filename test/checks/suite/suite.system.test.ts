@@ -15,7 +15,15 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 type LockSimulation = typeof lockSimulation;
 
-const budget: SuiteOptions = { seed: 7, runs: 4, steps: 200, codecRuns: 50, scheduleRuns: 3, drawChecks: true };
+const budget: SuiteOptions = {
+  seed: 7,
+  runs: 4,
+  lightRuns: 0,
+  steps: 200,
+  codecRuns: 50,
+  scheduleRuns: 3,
+  drawChecks: true,
+};
 
 /**
  * Runs the suite as a test runner would: the message of each case that failed, by name.
@@ -56,6 +64,10 @@ const drawn = 'runs of random length pass under random sets of faults';
 describe('the refinement suite', () => {
   it('has the seed in its title', () => {
     expect(suiteOf(lockSimulation, { seed: 42 }).title).toContain('seed 42');
+  });
+
+  it('rejects a negative number of light runs', () => {
+    expect(() => suiteOf(lockSimulation, { lightRuns: -1 })).toThrow('lightRuns must be a whole number');
   });
 
   it('fails on a broken host, and says which seed and command show it again', async () => {
@@ -122,7 +134,7 @@ describe('the refinement suite', () => {
   it('fails on an action that can discard a useful packet, unless the system states a reason', async () => {
     const raft = await raftSystem.simulated();
     const discardsIn = (system: typeof raft) =>
-      suiteOf(system, { seed: 4, runs: 1, steps: 100, drawChecks: true })
+      suiteOf(system, { seed: 4, runs: 1, lightRuns: 0, steps: 100, drawChecks: true })
         .cases.find(({ name }) => /discarded/.test(name))
         ?.run();
     await expect(discardsIn({ ...raft, exceptions: {} })).rejects.toThrow('dropRetry can discard');
@@ -173,6 +185,18 @@ describe('the file of regressions', () => {
     await expect(broken?.run()).rejects.toThrow('STATE_MISMATCH');
   });
 
+  it('keeps the tier of a light run, which a suite makes by default', async () => {
+    const path = join(folder, 'light.json');
+    const judgeTiming = () => violated('NOT_RECOVERED', 'a node recovers its state', {});
+    const system: LockSimulation = {
+      ...lockSimulation,
+      draw: (random, run) => ({ ...lockSimulation.draw(random, run), ...(run.tier === 'light' && { judgeTiming }) }),
+    };
+    const options = { runs: 1, lightRuns: undefined, steps: 10, regressions: path, saveRegressions: true };
+    expect([...(await failuresOf(system, options, /recovers it/)).values()].join()).toContain('--tier light');
+    await expect(suiteOf(system, options).cases[0]?.run()).rejects.toThrow('NOT_RECOVERED');
+  });
+
   it('is left alone unless asked', async () => {
     const path = join(folder, 'untouched.json');
     await failuresOf(neverGrants, { regressions: path, scheduleRuns: 1 });
@@ -182,7 +206,7 @@ describe('the file of regressions', () => {
   it('must be one', () => {
     const path = join(folder, 'other.json');
     writeFileSync(path, '{"format":"ironkeel-regressions","version":9,"runs":[]}');
-    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a version 1, 2 or 3 regressions file/);
+    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a version 1 to 4 regressions file/);
     writeFileSync(path, '{"format');
     expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a valid regressions file/);
   });

@@ -18,16 +18,15 @@ export const fullRunsMin = 30;
 /** At this ratio, the two tiers take similar CPU time. */
 export const runsPerFullRun = 8;
 
-/** Each block begins with its light runs, which find most bugs sooner. */
-const blockRuns = 80;
-
+/** The campaign is cut into equal blocks with one full run each, so any part of it has both tiers. */
 const isFull = (index: number, runs: number): boolean => {
   if (index >= runs) return true;
-  const fullRuns = Math.min(runs, Math.max(fullRunsMin, Math.ceil(runs / runsPerFullRun)));
-  const fullBefore = (end: number): number => Math.floor((end * fullRuns) / runs);
-  const start = index - (index % blockRuns);
-  const end = Math.min(runs, start + blockRuns);
-  return end - index <= fullBefore(end) - fullBefore(start);
+  const blocks = Math.min(runs, Math.max(fullRunsMin, Math.ceil(runs / runsPerFullRun)));
+  const block = Math.floor((index * blocks) / runs);
+  const start = Math.ceil((block * runs) / blocks);
+  const end = Math.ceil(((block + 1) * runs) / blocks);
+  // At a fixed place in its block, every full run would fall to the same one of 2, 4 or 8 shards.
+  return index === end - 1 - (block % (end - start));
 };
 
 /** Few seeds lose durable data, because `forget` turns those faults off. Half of the spare runs aim at their goals. */
