@@ -41,6 +41,7 @@ const liftedClient = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM 
     client.start({
       me: io.me,
       random: io.random,
+      productionSettings: io.productionSettings,
       nowMs: () => io.nowMs(),
       after: (delayMs, then) => io.after(delayMs, then),
       suspend: io.suspend,

@@ -107,15 +107,17 @@ const misfits = ({ replicas, parameters: p }: PaxosTypes['constants'], registerB
 const fixedMembers =
   'the members of a wormpaxos cluster cannot change, because they are also its register servers. Restore a snapshot into a new cluster instead';
 
+const currentWire = joinSchemas(secondWire, clockSchema);
+
 /** The replicated service on write-once registers. The parameter `registers` chooses their implementation. */
 export const wormpaxos: typeof stacked = systemOf({
   ...parts,
-  schema: joinSchemas(secondWire, clockSchema),
+  schema: currentWire,
   // Stored runs depend on the kinds of message that unauthorized senders draw from.
   simulation: async (application) => {
     const { arbitraryOf } = await import('../../src/checks/index.js');
     const { definition: _definition, ...simulated } = await stacked.simulated(application);
-    return { ...simulated, strangers: arbitraryOf(secondWire) };
+    return { ...simulated, strangers: arbitraryOf(currentWire), earlierStrangers: arbitraryOf(secondWire) };
   },
   capabilities: {
     ttls: { except: 'Keys expire, but may do so early when several replicas write at once.' },

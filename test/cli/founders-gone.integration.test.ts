@@ -66,9 +66,9 @@ it('a simulated run in which the only first replica is replaced and lost makes p
 });
 
 it('so does one in which a host of IronKV joins after all first ones have left', async () => {
-  // The seed reaches that case with these faults and this protocol version.
+  // The seed reaches that case with these faults and versions.
   const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1).join();
-  const run = ['--nodes', '2', '--seed', '1030', '--faults', faults, '--hold-version', '1'];
+  const run = ['--nodes', '2', '--seed', '1030', '--faults', faults, '--hold-version', '1', '--simulator-version', '1'];
   const ended = await bench.run('simulate', 'ironkv', ...run, '--runs', '1', '--jobs', '1');
   expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('host joined 2') });
 });

@@ -16,12 +16,12 @@ test.each([
 /** Only the many runs of a campaign reach these. */
 const campaignGoals = ['batch fetched', 'replica removed', 'four members got a fifth', 'one of five members removed'];
 
-// These seeds reach the goals only with these faults and at protocol version 1.
+// These seeds reach the goals only with these faults and versions.
 test('five runs reach all other goals without a violation', async () => {
   const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1);
   const goals: string[] = [];
   for (let seed = 341; seed <= 345; seed++) {
-    const run = { seed, steps: 600, faults, nodes: undefined, holdVersion: 1, drawChecks: true };
+    const run = { seed, steps: 600, faults, nodes: undefined, holdVersion: 1, simulatorVersion: 1, drawChecks: true };
     const { found, reached } = await simulate(ironrsmSimulation, run);
     expect(found).toBeUndefined();
     goals.push(...Object.keys(reached).filter((goal) => (reached[goal] ?? 0) > 0));

@@ -38,6 +38,8 @@ export class ClusterLifecycle<T extends SystemTypes> {
   readonly #upgrades: Upgrades | undefined;
   readonly #stateOf: (host: EndPoint) => T['state'];
   readonly #roles: RoleBudget;
+  /** Absent for a run that an earlier release saved. */
+  readonly #ofDisks: Random | undefined;
   /** Steps that passed the judges of processes that have ended. */
   #endedSteps = 0;
 
@@ -53,6 +55,7 @@ export class ClusterLifecycle<T extends SystemTypes> {
     };
     this.births = new Births(setup.cluster.hosts, livingAt, letsForgottenIn(setup.system.definition));
     this.storageLosses = this.#storageLossesOfRun(random);
+    this.#ofDisks = setup.productionSettings && setup.strengths.disk > 0 ? random.fork() : undefined;
   }
 
   /** The operations through which faults act on hosts. */
@@ -164,7 +167,9 @@ export class ClusterLifecycle<T extends SystemTypes> {
   #spoil(host: EndPoint, fault: DiskFault): (() => void) | undefined {
     const store = this.#endable(host)?.store;
     if (store === undefined) return undefined;
-    store.fault = fault;
+    store.fault = this.#ofDisks?.chance(0.4) ? 'flaky' : fault;
+    // A node reads its disk only when it starts.
+    if (store.fault === 'flaky' && this.#ofDisks?.chance(0.7)) this.#restart(host, false)?.();
     return () => {
       store.fault = undefined;
       if (this.#nodes.get(host)?.diskFailed === true) this.#restart(host, false)?.();

@@ -19,6 +19,8 @@ export interface EnvironmentParts<M> {
   readonly codec: Codec<M>;
   readonly network: RunNetwork;
   readonly time: VirtualTime;
+  /** False for a run that an earlier release saved. */
+  readonly productionSettings: boolean;
   /** Called before each packet is sent. */
   readonly onSend: (packet: Packet<M>) => void;
   /** Opens an in-process connection to the host `beside`. */
@@ -62,6 +64,7 @@ export class Environment<M> {
     const io: ClientIo<M> = {
       me: transport.me,
       random,
+      productionSettings: this.#parts.productionSettings,
       nowMs: () => Math.floor(time.nowMs),
       send: (target, message) => {
         if (door === undefined || target !== beside) return this.#sendAs(transport, target, message);
@@ -137,7 +140,7 @@ export class Environment<M> {
       datagramBytesMax: 1400,
       inboxMessagesMax: 64,
       messageIdBase: 0,
-      pacing: { orderMsMax: 0 },
+      ...(!this.#parts.productionSettings && { pacing: { orderMsMax: 0 } }),
       nowMs: () => time.nowMs,
       after: (delayMs, callback) => time.after(delayMs, callback),
     });

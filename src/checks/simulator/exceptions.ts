@@ -17,10 +17,12 @@ export interface CheckExceptions {
   readonly abandonedRequests?: string;
   /** Makes the default clients write only the values of the example requests. */
   readonly uniqueValues?: string;
+  /** Keeps the simulator from replacing correct host code by the protocol, as its understudy. */
+  readonly understudy?: string;
 }
 
 /** The exceptions that have a single reason. */
-const wholeChecks = ['differentialTests', 'abandonedRequests', 'uniqueValues'];
+const wholeChecks = ['differentialTests', 'abandonedRequests', 'uniqueValues', 'understudy'];
 
 /** The exceptions of an inner system, with its actions' names and its state's path in the system around it. */
 type Inherited = readonly [
@@ -41,11 +43,13 @@ export const inheritedExceptions = (...inner: readonly Inherited[]): CheckExcept
       ),
     );
   const [differentialTests] = inner.flatMap(([exceptions]) => exceptions?.differentialTests ?? []);
+  const [understudy] = inner.flatMap(([exceptions]) => exceptions?.understudy ?? []);
   return {
     discards: renamed('discards'),
     lazyTimers: renamed('lazyTimers'),
     uncompared: renamed('uncompared'),
     ...(differentialTests !== undefined && { differentialTests }),
+    ...(understudy !== undefined && { understudy }),
   };
 };
 

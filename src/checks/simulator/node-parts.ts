@@ -60,6 +60,10 @@ export interface NodeParts<T extends HostTypes> {
   readonly isJustified: (packet: Packet<T['message']>) => Check;
   /** Whether the protocol takes over from a host whose step was refused. */
   readonly understudies: boolean;
+  /** The step of each process at which an exception is injected into the host code, if any. */
+  readonly hostFailsAt: number | undefined;
+  /** False for a run that an earlier release saved. */
+  readonly productionSettings: boolean;
   /** Whether to keep asking the host periodically to transfer leadership. */
   readonly handsOver: () => boolean;
   readonly onViolation: (me: EndPoint, violation: Violation, record: StepRecord<T['action']> | undefined) => void;

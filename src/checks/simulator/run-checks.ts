@@ -180,8 +180,10 @@ export class RunChecks<T extends SystemTypes> {
     const violation = reported(blamed(found, { fromStranger, withoutRight }));
     const node = this.#nodes.get(me);
     const steps = node?.window() ?? [];
+    const replaced = [...this.#nodes.values()].filter(({ hostFailed }) => hostFailed).map((other) => other.me);
     this.#found ??= {
       ...violation,
+      ...(replaced.length > 0 && { evidence: { ...violation.evidence, 'the understudy ran on': replaced } }),
       seed: this.#setup.options.seed,
       node: me,
       step: record?.step ?? node?.steps ?? 0,

@@ -27,7 +27,10 @@ export interface RunOptions extends FaultSelection, Patience, WithSystemOptions 
   /** Faults that follow events, in addition to those that the system declares. */
   readonly triggers?: readonly Trigger[] | undefined;
   readonly nodes: number | undefined;
-  /** Whether the protocol takes over from a host whose step was refused. Otherwise the run ends there. */
+  /**
+   * Whether the protocol takes over from a host whose step was refused. Otherwise the run ends there. If it is not set,
+   * some seeds inject an exception into hosts, and the protocol takes over only after that.
+   */
   readonly understudies?: boolean | undefined;
   /** Tests crash recovery at every disk call, instead of at a sample. */
   readonly everyCrashPoint?: boolean | undefined;

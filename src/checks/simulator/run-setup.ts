@@ -1,16 +1,20 @@
 /** The choices that a run makes before its first step: faults, cluster, storage and how the nodes start. */
 
+import { loadNoise } from '../../network/sealed/noise.js';
 import { letsForgottenIn } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import { E } from '../../spec/prelude.js';
 import { checksOf, type ExpensiveCheck } from './drawn-checks.js';
 import type { PerFault } from './faults/faults.js';
 import { drawStrengths, selectedFaults, steerStrengths, storageFaults } from './faults/faults.js';
 import { needDisks, type Trigger, triggersOf } from './faults/triggers.js';
 import { drawLightCluster, drawLightStrengths } from './light/light-run.js';
+import { drawNodeSettings, type NodeSettings } from './node-settings.js';
 import type { Random } from './random.js';
 import type { RunOptions } from './run-result.js';
 import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
+import { hasProductionSettings } from './simulator-version.js';
 import type { Steering } from './steering.js';
 import { withoutCompetingLosses } from './storage/storage-losses.js';
 
@@ -32,8 +36,12 @@ export interface RunSetup<T extends SystemTypes> {
   readonly canRestore: boolean;
   /** Nodes get disks only if a fault or trigger needs them, because writing a WAL slows the run. */
   readonly isDurable: boolean;
-  /** How the members start. Only runs with reboots pay for the whole start of a real node. */
+  /** How the members start. `full` is the start of a real node, which needs a disk. */
   readonly start: 'full' | 'bootstrap' | 'at once';
+  /** False for a run that an earlier release saved. */
+  readonly productionSettings: boolean;
+  readonly hasKeys: boolean;
+  readonly hostFailsAt: NodeSettings['hostFailsAt'];
 }
 
 /** Draws the setup from the run's root random stream. */
@@ -52,6 +60,7 @@ export const drawSetup = <T extends SystemTypes>(
   const crashesByTrigger = triggers.some(({ fault }) => fault === 'crash');
   // Two sources of crashes could together stop a majority.
   if (crashesByTrigger) wanted.crash = 0;
+  const settings = drawNodeSettings(options);
   const cluster = isLight
     ? drawLightCluster(system, ofCluster, options)
     : system.draw(ofCluster, {
@@ -65,6 +74,10 @@ export const drawSetup = <T extends SystemTypes>(
   const needsDisks = storageFaults.some((name) => strengths[name] > 0) || needDisks(triggers);
   const isDurable = !isLight && needsDisks && canRestore;
   const shortStart = strengths.forget > 0 ? 'bootstrap' : 'at once';
+  // Encryption drops the packets for which it has no session keys, so it needs a run that may lose packets.
+  const mayEncrypt = !isLight && strengths.loss > 0 && steering.datagramBytesMax === undefined;
+  const hasUnderstudy = definition.understudy !== undefined && system.exceptions?.understudy === undefined;
+  const hostsMayFail = hasUnderstudy && allowed.includes('restart') && options.understudies === undefined;
   return {
     system,
     options,
@@ -79,6 +92,9 @@ export const drawSetup = <T extends SystemTypes>(
     hasMembershipChanges,
     canRestore,
     isDurable,
-    start: isDurable && strengths.reboot > 0 ? 'full' : shortStart,
+    start: isDurable && (strengths.reboot > 0 || settings.fullStart) ? 'full' : shortStart,
+    productionSettings: hasProductionSettings(options),
+    hasKeys: settings.keys && mayEncrypt && E.isRight(loadNoise()),
+    hostFailsAt: hostsMayFail ? settings.hostFailsAt : [],
   };
 };

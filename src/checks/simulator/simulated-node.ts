@@ -12,6 +12,7 @@ import type { NodeListener } from '../../node/node-events.js';
 import { NodeJudge } from '../../node/node-judge.js';
 import { letsForgottenIn } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
+import { ProtocolRunner } from '../../refinement/run/protocol-runner.js';
 import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import { seedMax } from '../../spec/boot.js';
 import { type Check, holds, violated } from '../../spec/check.js';
@@ -20,6 +21,7 @@ import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import type { KeptNode } from '../../storage/kept-node.js';
 import type { ConductJudge } from './conduct.js';
+import { failingAt, isInjected } from './host-failure.js';
 import { HostGate } from './host-gate.js';
 import type { NodeParts } from './node-parts.js';
 import { ProcessTime, timersOf } from './process-time.js';
@@ -92,6 +94,7 @@ export class SimulatedNode<T extends HostTypes> {
   #hasLoop = false;
   #isRunning = false;
   #diskFailed = false;
+  #hostFailed = false;
 
   private constructor(parts: NodeParts<T>, transport: Transport<T['message']>, gate: HostGate, past: Past<T>) {
     this.me = parts.me;
@@ -116,8 +119,7 @@ export class SimulatedNode<T extends HostTypes> {
       datagramBytesMax: parts.steering.datagramBytesMax ?? limits.datagramBytesMax,
       inboxMessagesMax: limits.inboxMessagesMax,
       messageIdBase: 0,
-      // Runs that were saved before the transport kept the order of messages have no full start, and must not change.
-      ...(parts.start !== 'full' && { pacing: { orderMsMax: 0 } }),
+      ...(!parts.productionSettings && parts.start !== 'full' && { pacing: { orderMsMax: 0 } }),
       sizes: parts.sizes,
       nowMs: () => parts.time.nowMs,
       after: (delayMs, callback) => parts.time.after(delayMs, () => gate.pass(callback)),
@@ -183,6 +185,11 @@ export class SimulatedNode<T extends HostTypes> {
   /** Whether the process ended because its disk failed. Another one may be started. */
   get diskFailed(): boolean {
     return this.#diskFailed;
+  }
+
+  /** Whether the protocol has taken over after an injected exception. */
+  get hostFailed(): boolean {
+    return this.#hostFailed;
   }
 
   /** The incarnation ID; 0 for a node that has neither a disk nor a bootstrap. */
@@ -276,7 +283,7 @@ export class SimulatedNode<T extends HostTypes> {
   }
 
   #newNode(): Node<T> {
-    const { definition, constants, me, hosts, understudies, comparesAll } = this.#parts;
+    const { definition, constants, me, hosts, understudies, hostFailsAt, comparesAll } = this.#parts;
     const { createHost, restore } = definition;
     const judge = new NodeJudge<T>({
       definition: {
@@ -297,7 +304,13 @@ export class SimulatedNode<T extends HostTypes> {
       application: undefined,
       parameters: {},
     };
-    const setup = { definition, cluster, terms: [], judge, allowsUnderstudy: understudies };
+    const setup = {
+      definition,
+      cluster,
+      terms: [],
+      judge,
+      allowsUnderstudy: understudies || hostFailsAt !== undefined,
+    };
     return new Node(setup, this.#environment(), this.#listener());
   }
 
@@ -313,8 +326,8 @@ export class SimulatedNode<T extends HostTypes> {
     };
     return {
       transport: this.#transport,
-      // The number is stored on the simulated disk, so a new wire version would change the runs of saved seeds.
-      wireVersion: 1,
+      // The number is stored on the simulated disk, so earlier runs depend on it.
+      wireVersion: this.#parts.productionSettings ? wireVersion : 1,
       machine: {
         read: () => machine.read(this.life, this.#recovered?.recoveredClock.mayLeap === true),
         monotonicMs: clock.nowMs,
@@ -334,7 +347,8 @@ export class SimulatedNode<T extends HostTypes> {
 
   #probes(): Probes<T> {
     const { me, store } = this;
-    const { upgrades, onInput } = this.#parts;
+    const { upgrades, onInput, hostFailsAt } = this.#parts;
+    const runsHostCode = (): boolean => !(this.#node.judge.actor instanceof ProtocolRunner);
     return {
       onChecking: ({ run }) => store?.defense?.checks(run),
       onRecovered: (recovered) => this.#judgeRecovery(recovered),
@@ -343,7 +357,8 @@ export class SimulatedNode<T extends HostTypes> {
         else store.rejoinsIn(state);
       },
       onWalBegun: (kept) => this.#report(store?.begins(kept) ?? holds),
-      aroundLoop: (loop) => this.#checked(loop),
+      aroundLoop: (loop) =>
+        this.#checked(hostFailsAt === undefined ? loop : failingAt(loop, hostFailsAt, runsHostCode)),
       onInput,
       onAgreed: (version) => this.#report(upgrades?.agrees(me, version) ?? holds),
       onRunning: (birth) => this.#runs(birth),
@@ -351,14 +366,17 @@ export class SimulatedNode<T extends HostTypes> {
   }
 
   #listener(): NodeListener {
-    const { me, onExcluded, onViolation } = this.#parts;
+    const { me, understudies, onExcluded, onViolation } = this.#parts;
     const ignore = (): void => undefined;
     const expelled = (evidence: Readonly<Record<string, unknown>>): void =>
       this.#report(violated('INVARIANT', 'a node with the right cluster ID and version is admitted', evidence));
     return {
       onRefused: ({ violation, goesOn }) => {
         if (violation.code === 'JOURNAL_NOT_WRITTEN') this.#endByDisk();
-        else if (!goesOn) onViolation(me, violation, this.#refusedStep);
+        else if (goesOn && isInjected(violation)) {
+          this.#hostFailed = true;
+          this.#conductJudge = undefined;
+        } else if (!goesOn || !understudies) onViolation(me, violation, this.#refusedStep);
       },
       onCannotStart: (why) => {
         this.#report(this.store?.mayRefuse(why) ?? violated('NOT_RECOVERED', 'a node in memory starts', { why }));

@@ -31,6 +31,8 @@ import type { WithSystemOptions } from './system-options.js';
 export interface ClientIo<M> {
   readonly me: EndPoint;
   readonly random: Random;
+  /** Whether to use congestion control and batching, as real clients do. Runs saved up to 0.3.0 had neither. */
+  readonly productionSettings?: boolean | undefined;
   nowMs(): number;
   /** Returns false if the message was refused. Only the in-process host (`beside`) can refuse. */
   send(target: EndPoint, message: M): boolean;
@@ -211,6 +213,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly steering?: Steering | undefined;
   /** Generates the unauthorized sender's messages. */
   readonly strangers: fc.Arbitrary<T['message']>;
+  /** Replaces `strangers` in runs that were saved up to release 0.3.0. */
+  readonly earlierStrangers?: fc.Arbitrary<T['message']> | undefined;
   /** Tags that nodes accept from any library. The unauthorized sender does not forge these: keys must keep it out. */
   readonly libraryMessages?: readonly string[] | undefined;
   /** Coverage goals: the situations that a campaign must reach to be meaningful. */

@@ -43,8 +43,10 @@ export interface UsedClient<M, A> extends DrivenClient<M> {
 /** Configures the users of one client. `A` is the request type, `O` the outcome type, and `C` the client type. */
 export interface UsersParts<M, A, O, C extends UsedClient<M, A>> {
   readonly habits: UserHabits;
-  /** Creates a client. It must close the previous client, `before`. */
-  readonly client: (effects: ClientEffects<M, O>, random: Random, before: C | undefined) => C;
+  /** Creates a client. It must close the previous client, `before`. With `paced`, use congestion control. */
+  readonly client: (effects: ClientEffects<M, O>, random: Random, before: C | undefined, paced?: boolean) => C;
+  /** For a client that batches requests: sends those for which it called `effects.defer`. */
+  readonly flush?: ((client: C, nowMs: number) => void) | undefined;
   readonly next: (random: Random) => A;
   /**
    * Records the start of a request by `user`, which has no other in flight. Returns a function that records the
@@ -157,7 +159,14 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
   };
 
   #newClient(before: C | undefined): C {
-    const { send, random } = this.#io;
+    const { send, random, productionSettings = false } = this.#io;
+    const { flush } = this.#parts;
+    // A turn of a busy event loop takes a few milliseconds, and collects the requests of several users.
+    const defer = (): void =>
+      this.#io.after(random.pick([0, 0, 3]), () => {
+        flush?.(client, this.#io.nowMs());
+        this.#wake(client);
+      });
     const effects: ClientEffects<M, O> = {
       send: (targets, message) => {
         this.#lastTargets = targets;
@@ -165,8 +174,10 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
         return targets.map((target) => send(target, message)).every(Boolean);
       },
       settled: this.#settled,
+      ...(productionSettings && flush && { defer }),
     };
-    return this.#parts.client(effects, random, before);
+    const client = this.#parts.client(effects, random, before, productionSettings);
+    return client;
   }
 }
 

@@ -16,6 +16,7 @@ import { versionSource } from '../../spec/version-source.js';
 import { actionNamesOf } from './action-names.js';
 import { boundedRate } from './clock-bound.js';
 import { ClusterLifecycle } from './cluster-lifecycle.js';
+import { encrypted, rekeyMsMax } from './encrypted-network.js';
 import { endless, whereItWas } from './endless.js';
 import { Environment, stranger } from './environment.js';
 import {
@@ -59,6 +60,9 @@ const overheardMax = 8;
 
 /** The cluster is idle after this much simulated time without a host step. Fault timers alone would run forever. */
 const idleMsMax = 10_000;
+
+/** Bounds the wait for session keys if hosts keep stepping while hardly any time passes. */
+const graceStepsMax = 20_000;
 
 /** Runs one seed. Throws `OutOfTime` if the run passes its deadline. */
 export const simulate = async <T extends SystemTypes>(
@@ -116,6 +120,7 @@ class Run<T extends SystemTypes> {
     this.#network = this.#networkOfRun(strengths.loss > 0 || strengths.partition > 0);
     this.#environment = new Environment({
       codec,
+      productionSettings: setup.productionSettings,
       network: this.#network,
       time: this.#time,
       onSend: (packet) => {
@@ -164,7 +169,11 @@ class Run<T extends SystemTypes> {
       if (this.#triggers?.takes(datagram) !== true && this.#guided?.takes(datagram) !== true)
         this.#faults.send(datagram);
     };
-    return this.#setup.isLight ? new LightNetwork(send, mayDrop) : new SimulatedNetwork(send);
+    const { isLight, hasKeys, participants, cluster } = this.#setup;
+    if (isLight) return new LightNetwork(send, mayDrop);
+    const network = new SimulatedNetwork(send);
+    const listeners = [...participants, ...cluster.clients.flatMap(({ bind }) => bind ?? [])];
+    return hasKeys ? encrypted(network, listeners, this.#random.fork()) : network;
   }
 
   #declareGoals(possibleFaults: readonly FaultName[]): void {
@@ -288,6 +297,8 @@ class Run<T extends SystemTypes> {
         conductOf: (host) => this.checks.conductOf(me, host),
         isJustified: (packet) => this.checks.isJustified(packet),
         understudies: options.understudies === true,
+        productionSettings: this.#setup.productionSettings,
+        hostFailsAt: this.#setup.hostFailsAt[cluster.hosts.indexOf(me)],
         handsOver: () => handOvers === true && !this.#faults.healed,
         onViolation: (host, violation, record) => this.checks.onViolation(host, violation, record),
       });
@@ -379,6 +390,7 @@ class Run<T extends SystemTypes> {
     const fired = allFaultNames.filter((name) => this.#faults.fired[name] > 0);
     // A switchover drops packets even if no machine has rebooted.
     if (this.#setup.start === 'full') fired.push('reboot');
+    if (this.#setup.hasKeys) fired.push('loss');
     // A node with a damaged disk may stay down permanently.
     if ([...this.#nodes.values()].some(({ isGone }) => isGone)) fired.push('crash');
     if (this.checks.hasFailed || !claimsLiveness(this.#setup.system.claims, fired)) return;
@@ -395,6 +407,9 @@ class Run<T extends SystemTypes> {
 
   *#awaitProgress(progress: Progress, before = { steps: 0, ms: 0 }): Generator<Pace, void> {
     const [fromSteps, fromMs] = [this.#steps, this.#time.nowMs];
+    // The system's deadlines assume a working network, so they start once lost session keys have been replaced.
+    const graceMs = this.#setup.hasKeys ? rekeyMsMax : 0;
+    let graceSteps = 0;
     let seenSteps = -1;
     let reached = false;
     yield* this.#runWhile(() => {
@@ -402,7 +417,10 @@ class Run<T extends SystemTypes> {
       // timer may still lead to progress.
       if (seenSteps !== this.#steps || this.#idle) reached = progress.reached();
       seenSteps = this.#steps;
-      const late = this.#steps - fromSteps > progress.withinSteps || this.#time.nextMs - fromMs > progress.withinMs;
+      if (this.#time.nowMs - fromMs < graceMs) graceSteps = Math.min(this.#steps - fromSteps, graceStepsMax);
+      const late =
+        this.#steps - fromSteps - graceSteps > progress.withinSteps ||
+        this.#time.nextMs - fromMs - graceMs > progress.withinMs;
       return !reached && !late;
     });
     const [steps, ms] = [this.#steps - fromSteps, this.#time.nowMs - fromMs];
@@ -484,8 +502,9 @@ class Run<T extends SystemTypes> {
   async #openStranger(): Promise<void> {
     const { fired, strengths } = this.#faults;
     if (strengths.stranger === 0) return;
+    const { strangers, earlierStrangers = strangers } = this.#setup.system;
     await this.#environment.openStranger({
-      messages: this.#setup.system.strangers,
+      messages: this.#setup.productionSettings ? strangers : earlierStrangers,
       inputs: this.#versions?.inputs,
       maySend: ({ tag }) => this.#setup.system.libraryMessages?.includes(tag) !== true,
       overheard: this.#overheard,

@@ -183,6 +183,7 @@ const campaignOf = (
     ...selectFaults(faults),
     everyCrashPoint,
     holdVersion: flags.holdVersion,
+    simulatorVersion: flags.simulatorVersion,
     drawChecks: flags.thorough !== true,
     guided: isGuided(flags),
     mutations: flags.mutations,

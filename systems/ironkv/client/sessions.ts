@@ -131,7 +131,7 @@ export class Sessions {
 
   /**
    * Stops opening a session, because all requests have timed out. The next attempt goes to another host, since short
-   * timeouts leave no time for the retries that would. Simulated clients, which are not paced, keep their saved runs.
+   * timeouts leave no time for the retries that would. Only runs saved up to 0.3.0 have clients that are not paced.
    */
   endQuestion(): void {
     const { paced, reliableHost } = this.#options;

@@ -40,7 +40,7 @@ export const replicatedKv = replicated(ofGroups, {
         gatewayShare: 0,
       },
     }),
-    strangers: kvSchemaOf(2),
+    earlierStrangers: kvSchemaOf(2),
     joined: ({ joined = [] }) => joined,
     goals: [
       'executed write',

@@ -54,7 +54,7 @@ export type PerFault = Record<AnyFaultName, number>;
 /** The faults that a run may draw. */
 export interface FaultSelection {
   readonly faults: readonly FaultName[];
-  /** Whether it may also draw the `reboot` fault. The nodes of a run that does so start exactly as real nodes do. */
+  /** Whether it may also draw the `reboot` fault. */
   readonly reboots?: boolean | undefined;
 }
 

@@ -29,12 +29,32 @@ type NameChange = ReadonlyMap<string, Inode | undefined>;
 /** The randomness needed to simulate a power failure. */
 export type Chances = Pick<Random, 'int' | 'chance'>;
 
+/** The errors with which each kind of call may fail at any time. */
+export const sporadicErrors = {
+  stat: ['EIO'],
+  list: ['EIO', 'EMFILE'],
+  mkdir: ['EIO', 'ENOSPC'],
+  open: ['EIO', 'EMFILE'],
+  read: ['EIO'],
+  write: ['EIO', 'ENOSPC', 'EDQUOT', 'EROFS'],
+  sync: ['EIO', 'ENOSPC'],
+  close: ['EIO'],
+  rename: ['EIO', 'ENOSPC'],
+  remove: ['EIO', 'EROFS'],
+} as const;
+
+type Call = keyof typeof sporadicErrors;
+
 /** Hooks that control a disk's latency and errors. */
 export interface DiskManners {
   /** Calls back when a sync has ended. */
   readonly afterSync: (callback: () => void) => void;
   /** The error code with which a call fails, or `undefined` if it succeeds. */
   readonly refusal: (call: 'write' | 'sync') => 'EIO' | 'ENOSPC' | undefined;
+  /** Like `refusal`, but for every kind of call. */
+  readonly sporadicError?: (call: Call) => string | undefined;
+  /** How many of `length` bytes a read or a write transfers. By default, all. */
+  readonly transferred?: (length: number) => number;
   /** Called before and after each mutating call, except `preallocate`. */
   readonly onCall?: (call: string, when: 'before' | 'after') => void;
 }
@@ -68,16 +88,20 @@ export class SimulatedDisk implements Disk {
   }
 
   exists(path: string): boolean {
+    this.#mayFail('stat');
     return this.#now.has(path);
   }
 
   names(folder: string): readonly string[] {
+    this.#mayFail('list');
     return [...this.#now.keys()]
       .filter((path) => dirname(path) === folder)
       .map((path) => path.slice(folder.length + 1));
   }
 
-  makeFolder(): void {}
+  makeFolder(): void {
+    this.#mayFail('mkdir');
+  }
 
   syncFolder(): void {
     this.#changing('syncFolder', () => {
@@ -88,6 +112,7 @@ export class SimulatedDisk implements Disk {
   }
 
   open(path: string, how: 'r' | 'w' | 'wx'): number {
+    this.#mayFail('open');
     const file = ++this.#files;
     const found = this.#now.get(path);
     if (how === 'r') {
@@ -105,19 +130,23 @@ export class SimulatedDisk implements Disk {
   }
 
   size(file: number): number {
+    this.#mayFail('stat');
     const { length, zerosEnd } = this.#inode(file);
     return Math.max(length, zerosEnd);
   }
 
   read(file: number, bytes: Uint8Array, from: number, length: number, position: number): number {
     const inode = this.#inode(file);
-    const end = Math.min(position + length, this.size(file));
-    if (end <= position) return 0;
-    bytes.set(inode.bytes.subarray(position, end), from);
-    return end - position;
+    this.#mayFail('read');
+    const available = Math.min(length, Math.max(inode.length, inode.zerosEnd) - position);
+    if (available <= 0) return 0;
+    const read = this.#transferred(available);
+    bytes.set(inode.bytes.subarray(position, position + read), from);
+    return read;
   }
 
-  write(file: number, bytes: Uint8Array, from: number, length: number): number {
+  write(file: number, bytes: Uint8Array, from: number, wanted: number): number {
+    const length = this.#transferred(wanted);
     const inode = this.#inode(file);
     this.#changing('write', () => {
       this.#refuse('write');
@@ -133,7 +162,7 @@ export class SimulatedDisk implements Disk {
   overwrite(file: number, bytes: Uint8Array, position: number): void {
     const inode = this.#inode(file);
     if (position >= inode.length) {
-      this.write(file, bytes, 0, bytes.length);
+      for (let at = 0; at < bytes.length; ) at += this.write(file, bytes, at, bytes.length - at);
       return;
     }
     this.#changing('write', () => {
@@ -147,7 +176,7 @@ export class SimulatedDisk implements Disk {
   preallocate(file: number, written: number, length: number): void {
     const inode = this.#inode(file);
     this.#refuse('write');
-    inode.zerosEnd = written + length;
+    inode.zerosEnd = written + this.#transferred(length);
     if (inode.zerosEnd > inode.bytes.length) inode.bytes = Buffer.concat([inode.bytes], 2 * inode.zerosEnd);
     inode.bytes.fill(0, written, inode.zerosEnd);
   }
@@ -172,12 +201,15 @@ export class SimulatedDisk implements Disk {
   }
 
   close(file: number): void {
+    // As on Linux, the descriptor is released even if the call fails.
     this.#open.delete(file);
+    this.#mayFail('close');
   }
 
   rename(from: string, to: string): void {
     const inode = this.#now.get(from);
     if (inode === undefined) throw failure('ENOENT');
+    this.#mayFail('rename');
     this.#changing('rename', () =>
       this.#name(
         new Map([
@@ -190,6 +222,7 @@ export class SimulatedDisk implements Disk {
 
   remove(path: string): void {
     if (!this.#now.has(path)) throw failure('ENOENT');
+    this.#mayFail('remove');
     this.#changing('remove', () => this.#name(new Map([[path, undefined]])));
   }
 
@@ -279,6 +312,16 @@ export class SimulatedDisk implements Disk {
   #refuse(call: 'write' | 'sync'): void {
     const code = this.manners.refusal(call);
     if (code !== undefined) throw failure(code);
+    this.#mayFail(call);
+  }
+
+  #mayFail(call: Call): void {
+    const code = this.manners.sporadicError?.(call);
+    if (code !== undefined) throw failure(code);
+  }
+
+  #transferred(length: number): number {
+    return length > 1 ? (this.manners.transferred?.(length) ?? length) : length;
   }
 
   #changing(call: string, change: () => void): void {

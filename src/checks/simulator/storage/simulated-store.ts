@@ -36,7 +36,7 @@ import {
   syncDelayMs,
   type Witnesses,
 } from './simulated-defense.js';
-import { type DiskFault, type DiskManners, SimulatedDisk } from './simulated-disk.js';
+import { type DiskFault, type DiskManners, goodManners, SimulatedDisk, sporadicErrors } from './simulated-disk.js';
 import { storageGoals } from './storage-goals.js';
 import { damageWal } from './wal-damage.js';
 
@@ -64,6 +64,8 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   readonly crashPoints: 'all' | 'some' | 'none';
   /** Returns the protocol version that the members have agreed on. Absent if the simulator does not drive upgrades. */
   readonly agreedVersion?: (() => number) | undefined;
+  /** Whether reads and writes may be short. */
+  readonly productionSettings?: boolean;
   readonly withoutChecks: readonly OptionalCheck[];
   /** Present if the node guards its storage against data loss. */
   readonly guarded?: GuardedStoreParts<T['state']> | undefined;
@@ -95,6 +97,9 @@ const syncMs = { good: { from: 0.05, to: 3 }, stalled: { from: 50, to: 800 } } a
 /** The fraction of disk calls at which crash recovery is tested, when sampling. */
 const sampledCalls = 1 / 100;
 
+/** The fraction of reads and writes that are short, and of all calls that fail on a flaky disk. */
+const [shortCalls, failingCalls] = [1 / 16, 1 / 32];
+
 const folder = '/node';
 
 /**
@@ -114,8 +119,8 @@ export class SimulatedStore<T extends HostTypes> {
   lastReadingMs = 0;
   /** The number of crash recoveries tested. */
   crashPoints = 0;
-  /** The active disk fault. */
-  fault: DiskFault | undefined;
+  /** The active disk fault. On a `flaky` disk, any call may fail. */
+  fault: DiskFault | 'flaky' | undefined;
   /** Whether stored data was damaged, which allows the node to refuse to start. */
   isSpoiled = false;
   /** Absent unless the store is guarded. */
@@ -171,7 +176,11 @@ export class SimulatedStore<T extends HostTypes> {
   }
 
   get #identity(): Identity | undefined {
+    // Faults must not hit the simulator's own reads.
+    const { manners } = this.#disk;
+    this.#disk.manners = goodManners;
     const identity = readIdentity(this.#disk, folder);
+    this.#disk.manners = manners;
     return E.isRight(identity) ? identity.right : undefined;
   }
 
@@ -334,7 +343,7 @@ export class SimulatedStore<T extends HostTypes> {
   }
 
   #manners(after: ProcessParts<T['action']>['after']): DiskManners {
-    const { random, crashPoints, withoutChecks } = this.#parts;
+    const { random, crashPoints, withoutChecks, productionSettings } = this.#parts;
     const afterPowerLoss = (): SimulatedDisk =>
       withoutChecks.includes('torn writes') ? cleared(this.#disk) : this.#disk.afterPowerLoss(random);
     return {
@@ -343,6 +352,9 @@ export class SimulatedStore<T extends HostTypes> {
         after(random.between(from, to), callback);
       },
       refusal: (call) => (this.fault === (call === 'sync' ? 'EIO' : 'ENOSPC') ? this.fault : undefined),
+      sporadicError: (call) =>
+        this.fault === 'flaky' && random.chance(failingCalls) ? random.pick(sporadicErrors[call]) : undefined,
+      transferred: (length) => (productionSettings && random.chance(shortCalls) ? random.int(1, length - 1) : length),
       onCall: (_, when) => {
         if (!this.isIntact || !(crashPoints === 'all' || random.chance(sampledCalls))) return;
         if (when === 'after') this.#crashOn(this.#disk, afterPowerLoss());

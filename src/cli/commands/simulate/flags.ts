@@ -7,6 +7,7 @@ import { allFaultsOf, safeFaults } from '../../../checks/simulator/faults/faults
 import type { Mutation } from '../../../checks/simulator/guidance/mutation.js';
 import type { RunOptions } from '../../../checks/simulator/run-result.js';
 import type { Claims } from '../../../checks/simulator/simulated-system.js';
+import { currentSimulatorVersion, simulatorVersionOf } from '../../../checks/simulator/simulator-version.js';
 import { stepMsMaxDefault } from '../../../checks/simulator/watchdog.js';
 import { networkNames, networks } from '../../../protocol/network.js';
 import { UsageError, wholeFlag } from '../../../system/tools/outcome.js';
@@ -34,6 +35,7 @@ export interface CampaignFlags extends SystemOptionFlags, FaultFlags, TierFlags 
   readonly guidance?: boolean | undefined;
   readonly mutations?: readonly Mutation[] | undefined;
   readonly holdVersion?: number | undefined;
+  readonly simulatorVersion?: number | undefined;
 }
 
 const faultList = (text: string): readonly AnyFaultName[] => {
@@ -94,6 +96,7 @@ export const sameRun = (run: RunOptions, claims: Claims): string => {
     ...(simulatedMs === undefined ? [] : [`--simulated-ms ${simulatedMs}`]),
     ...(rate === undefined ? [] : [`--rate ${rate}`]),
     ...(holdVersion === undefined ? [] : [`--hold-version ${holdVersion}`]),
+    ...(simulatorVersionOf(run) < currentSimulatorVersion ? [`--simulator-version ${simulatorVersionOf(run)}`] : []),
     ...(run.everyCrashPoint === true ? ['--every-crash-point'] : []),
     ...faultFlagsOf(run),
     ...systemOptionFlags(run),
@@ -149,6 +152,11 @@ export const withCampaignFlags = (command: Command): Command =>
     .option('--changes', 'short for --option changes: add, remove and replace members throughout')
     .option('--hand-overs', 'short for --option handOvers: leaders transfer leadership periodically')
     .option('--hold-version <n>', 'do not switch to a protocol version above n', wholeFlag('--hold-version', 1))
+    .option(
+      '--simulator-version <n>',
+      'use 1 for a seed that release 0.3.0 reported',
+      wholeFlag('--simulator-version', 1, currentSimulatorVersion),
+    )
     .option('--shard <i/n>', 'run the i-th of n parts of the seeds', shardFlag)
     .option('--jobs <n>', 'worker threads (default: one per core)', wholeFlag('--jobs', 1, 256))
     .option('--time-limit <s>', 'stop after this many seconds, with exit code 4', wholeFlag('--time-limit', 1))

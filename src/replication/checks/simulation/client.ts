@@ -55,7 +55,7 @@ export const usersOf = (
   const { requestBytesMax, app, nextValue, history, membersMs = Infinity } = parts;
   return habits.map((one) => ({
     habits: one,
-    client: (effects, random, before) => {
+    client: (effects, random, before, paced = false) => {
       if (before?.busy === true) return before;
       before?.close();
       const drawn = {
@@ -64,8 +64,9 @@ export const usersOf = (
         token: () => 2 * random.int(0, Math.floor(natMax / 2)),
       };
       const replicas = [...parts.replicas, ...(parts.joined?.() ?? [])];
-      return new ClientCore({ ...one, replicas, requestBytesMax, opener, membersMs, ...drawn }, effects);
+      return new ClientCore({ ...one, replicas, requestBytesMax, opener, membersMs, paced, ...drawn }, effects);
     },
+    flush: (client, nowMs) => client.flush(nowMs),
     next: (random) => {
       const value = nextValue(random);
       return random.chance(readShareOf(app, value, one.readsBypassLog)) ? { reads: value } : value;

@@ -166,8 +166,9 @@ class Watchers implements ClientProgram<ServiceMessage> {
     const waiting = new Map<number, (outcome: Outcome) => void>();
     // The tokens of unauthorized senders are odd.
     const drawn = { random: () => io.random.next(), token: () => 2 * io.random.int(0, 2 ** 50) };
+    const timing = { retryMs: 60, retryMsMax: 200, membersMs: 100, paced: io.productionSettings === true };
     const core: ClientCore = new ClientCore(
-      { replicas, ordered: false, requestBytesMax, window, retryMs: 60, retryMsMax: 200, membersMs: 100, ...drawn },
+      { replicas, ordered: false, requestBytesMax, window, ...timing, ...drawn },
       {
         send: (targets, message) => targets.map((target) => io.send(target, message)).every(Boolean),
         defer: () =>

@@ -42,10 +42,10 @@ export const usersOf = (
     const sequence = one.ordered ? new Sequence() : undefined;
     return {
       habits: one,
-      client: (effects, random, before) => {
+      client: (effects, random, before, paced = false) => {
         before?.close();
         const drawn = { random: () => random.next(), nonce: () => random.int(0, wireMax.nonce) };
-        return new ClientCore({ ...one, ...shared, ...reliable, ...drawn }, effects);
+        return new ClientCore({ ...one, ...shared, ...reliable, ...drawn, paced }, effects);
       },
       next: nextCommand,
       record: ({ me, nowMs }, user, command, deadlineMs) =>

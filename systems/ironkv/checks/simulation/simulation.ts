@@ -23,7 +23,7 @@ import { type HostState, type Move, versionOf } from '../../protocol/protocol.js
 import { ironkvCluster, ironkvDefinition, type KvTypes } from '../../refinement/host.js';
 import { protocolVersionOf } from '../../shared/commands.js';
 import type { Configuration } from '../../shared/configuration.js';
-import { clientKinds, firstKvSchema, textOfSession } from '../../shared/messages.js';
+import { clientKinds, firstKvSchema, kvSchema, textOfSession } from '../../shared/messages.js';
 import { isWrite } from '../../spec.js';
 import { SimulatedAdministrator } from './administrator.js';
 import { clientMachine, type MachineParts } from './client.js';
@@ -287,8 +287,8 @@ export const ironkvSimulation: SimulatedSystem<KvTypes> = {
   model: ironkvCluster,
   conduct: ironkvConduct,
   detours: ironkvDetours,
-  // Another kind of message would change what every recorded seed draws.
-  strangers: arbitraryOf(firstKvSchema),
+  strangers: arbitraryOf(kvSchema),
+  earlierStrangers: arbitraryOf(firstKvSchema),
   goals,
   reached,
 };

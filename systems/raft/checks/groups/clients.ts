@@ -42,6 +42,7 @@ export class RoutedClient implements ClientProgram<ReplicatedMessage> {
     this.#client.start({
       me: io.me,
       random: io.random,
+      productionSettings: io.productionSettings,
       nowMs: () => io.nowMs(),
       after: (delayMs, then) => io.after(delayMs, then),
       send: (target, message) => {

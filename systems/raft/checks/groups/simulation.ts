@@ -38,6 +38,8 @@ export interface GroupSimulationOptions<C = unknown> {
   readonly goals?: readonly string[];
   /** The inner messages that unauthorized senders draw from; by default all. A change alters every recorded run. */
   readonly strangers?: Schema<InnerMessage>;
+  /** Replaces `strangers` in runs that were saved up to release 0.3.0. */
+  readonly earlierStrangers?: Schema<InnerMessage>;
 }
 
 type InnerSimulation = Pick<
@@ -203,7 +205,7 @@ const ownEvents = ({ before, step, after, sends }: Transition<ReplicatedTypes>):
 
 /** The inner system's actions happen within `apply`, so only its other exceptions carry over. */
 const exceptionsAround = ({ exceptions = {} }: InnerSimulation): InnerSimulation['exceptions'] => {
-  const { uncompared = {}, differentialTests } = exceptions;
+  const { uncompared = {}, differentialTests, understudy } = exceptions;
   return {
     discards: {
       drop: 'A follower refers a client once per step. The protocol cannot see steps, so a host obligation checks this.',
@@ -213,6 +215,7 @@ const exceptionsAround = ({ exceptions = {} }: InnerSimulation): InnerSimulation
       ...Object.fromEntries(Object.entries(uncompared).map(([path, reason]) => [`machine.inner.${path}`, reason])),
     },
     ...(differentialTests !== undefined && { differentialTests }),
+    ...(understudy !== undefined && { understudy }),
   };
 };
 
@@ -230,6 +233,7 @@ export const groupSimulation = (
     conduct: memberConduct,
     exceptions: exceptionsAround(simulated),
     ...(steering.strangers && { strangers: arbitraryOf(envelopeOf(steering.strangers).schema) }),
+    ...(steering.earlierStrangers && { earlierStrangers: arbitraryOf(envelopeOf(steering.earlierStrangers).schema) }),
     draw: (random, options) => drawCluster(inner, simulated, steering, [random, options]),
     goals: [
       'apply',
