@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/index.js';
-import { campaignOnly, isCampaign } from '../campaign-size.js';
+import { campaignOnly } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually, serviceCluster } from './releases.js';
 
@@ -100,12 +100,10 @@ it.each([['raft', []], ...campaignOnly(['ironrsm', ['--check', 'off']])])(
   },
 );
 
-it.runIf(isCampaign)(
-  'requests on both sides of the stack limit leave the replicas equal, also in a replay',
-  async () => {
-    const module = bench.file(
-      'deep.mjs',
-      `import { S, service } from 'ironkeel';
+it('requests on both sides of the stack limit leave the replicas equal, also in a replay', async () => {
+  const module = bench.file(
+    'deep.mjs',
+    `import { S, service } from 'ironkeel';
 const depth = (n) => (n === 0 ? 0 : 1 + depth(n - 1));
 const args = { n: S.int(0, 2e6) };
 export default service({ name: 'deep', init: 0, requests: {
@@ -113,30 +111,29 @@ export default service({ name: 'deep', init: 0, requests: {
   recurse: { args, apply: (count, { n }) => [count + 1 + depth(n) - n, 'ok'] },
   reject: { apply: async () => { throw new Error('late'); } },
   count: { returns: S.nat, read: (count) => count } } });`,
-    );
-    const cluster = await serviceCluster(bench, 'raft');
-    await cluster.serve('abc', module);
-    await Promise.all(Object.values(cluster.nodes).map((node) => node.printed('"event":"quota"')));
-    const client = await clientOf(cluster.config(module));
-    await expect(client.reject()).rejects.toThrow('must not be asynchronous');
-    let succeeded = 0;
-    for (const request of ['spread', 'recurse']) {
-      let [low, high] = [0, 2 ** 18];
-      while (high - low > 1) {
-        const n = (low + high) / 2;
-        const outcome = await client[request]({ n }).catch(({ message }) => message);
-        expect(outcome).toMatch(/^ok$|overflowed the call stack/);
-        [low, high, succeeded] = outcome === 'ok' ? [n, high, succeeded + 1] : [low, n, succeeded];
-      }
-      expect(low).toBeGreaterThan(9000);
+  );
+  const cluster = await serviceCluster(bench, 'raft');
+  await cluster.serve('abc', module);
+  await Promise.all(Object.values(cluster.nodes).map((node) => node.printed('"event":"quota"')));
+  const client = await clientOf(cluster.config(module));
+  await expect(client.reject()).rejects.toThrow('must not be asynchronous');
+  let succeeded = 0;
+  for (const request of ['spread', 'recurse']) {
+    let [low, high] = [0, 2 ** 18];
+    while (high - low > 1) {
+      const n = (low + high) / 2;
+      const outcome = await client[request]({ n }).catch(({ message }) => message);
+      expect(outcome).toMatch(/^ok$|overflowed the call stack/);
+      [low, high, succeeded] = outcome === 'ok' ? [n, high, succeeded + 1] : [low, n, succeeded];
     }
-    expect(
-      Object.values(cluster.nodes)
-        .map(({ stderr }) => stderr)
-        .join(),
-    ).toMatch(/requestFailed.*at depth/);
-    await cluster.stop('abc');
-    await cluster.serve('abc', module);
-    expect(await client.count()).toBe(succeeded);
-  },
-);
+    expect(low).toBeGreaterThan(9000);
+  }
+  expect(
+    Object.values(cluster.nodes)
+      .map(({ stderr }) => stderr)
+      .join(),
+  ).toMatch(/requestFailed.*at depth/);
+  await cluster.stop('abc');
+  await cluster.serve('abc', module);
+  expect(await client.count()).toBe(succeeded);
+});
