@@ -7,7 +7,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { checkLevelOf } from '../src/cli/commands/serve.js';
+import { checkLevelOf } from '../src/cli/commands/serve/flags.js';
 import type { NodeProcess } from '../src/harness/processes/node-process.js';
 import { type NodeReport, ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { E } from '../src/spec/prelude.js';

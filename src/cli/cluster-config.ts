@@ -1,4 +1,4 @@
-/** Loads and validates the cluster configuration that `--config` names. */
+/** Loads and validates a cluster configuration, and the system that it names. */
 import { dirname, join } from 'node:path';
 import { E } from '../spec/prelude.js';
 import {
@@ -11,7 +11,6 @@ import {
 } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
 import { UsageError } from '../system/tools/outcome.js';
-import { environmentValue } from './environment-flags.js';
 import { deployedSystemOf } from './systems/deployed.js';
 import { loadSystem, moduleOf, systemNames } from './systems/systems.js';
 
@@ -20,14 +19,6 @@ export interface LoadedCluster {
   readonly config: ClusterConfig;
   readonly system: System;
 }
-
-/** The value of `--config`, for decisions that come before the flags are parsed. */
-export const configPathIn = (argv: readonly string[]): string | undefined => {
-  const words = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
-  const place = words.findLastIndex((word) => word === '--config' || word.startsWith('--config='));
-  const given = words[place] === '--config' ? words[place + 1] : words[place]?.slice('--config='.length);
-  return given ?? environmentValue('--config');
-};
 
 /** The text of the configuration at `path`. Throws a `UsageError`. */
 export const configText = (path: string): string => {

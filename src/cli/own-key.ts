@@ -1,10 +1,9 @@
-/** Loads this process's secret key, for clusters that use keys. */
+/** Loads the cluster configuration and the secret key of a command that connects to a cluster. */
 import type { NameOptions } from '../network/names/options.js';
 import type { ClientKeys } from '../network/sealed/key-ring.js';
-import { E } from '../spec/prelude.js';
-import { nodeKeyFile, readKeyFile } from '../system/key-file.js';
 import { UsageError } from '../system/tools/outcome.js';
-import { type LoadedCluster, loadCluster, nodeIn } from './cluster-config.js';
+import { type LoadedCluster, loadCluster } from './cluster-config.js';
+import { keyIn, noKeys, withKeys } from './secret-key.js';
 
 /** The `--key` flag of every command that connects to a cluster. */
 export const keyFlag = ['--key <file>', 'secret key of this client, if the cluster uses keys'] as const;
@@ -14,20 +13,6 @@ export interface ClientClusterFlags {
   readonly config: string;
   readonly key?: string;
 }
-
-const keyIn = (file: string): NonNullable<ClientKeys['own']> => {
-  const own = readKeyFile(file);
-  if (E.isLeft(own)) throw new UsageError(`${own.left}.`);
-  return own.right;
-};
-
-const withKeys = (loaded: LoadedCluster, keys: Pick<ClientKeys, 'own' | 'onNews'>): LoadedCluster => {
-  const { config } = loaded;
-  return config.keys === undefined ? loaded : { ...loaded, config: { ...config, keys: { ...config.keys, ...keys } } };
-};
-
-const noKeys = (file: string): UsageError =>
-  new UsageError(`--key was given, but ${file} has no node keys. Remove --key.`);
 
 /** Prints each problem with a host name once, however many sockets the command opens. */
 const warningOfNames = ({ config: { nodes } }: LoadedCluster): NameOptions => {
@@ -61,22 +46,4 @@ export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): P
     printed.add(message);
   };
   return withKeys(loaded, { own, onNews });
-};
-
-/** Adds the node's secret key to `loaded`. Throws a `UsageError` if it does not match the configured public key. */
-export const asNode = (
-  loaded: LoadedCluster,
-  { config: file, node: id, key }: ClientClusterFlags & { readonly node: string },
-  onNews: ClientKeys['onNews'],
-): LoadedCluster => {
-  const { keys } = loaded.config;
-  if (keys === undefined) {
-    if (key !== undefined) throw noKeys(file);
-    return loaded;
-  }
-  const keyFile = key ?? nodeKeyFile(file, id);
-  const own = keyIn(keyFile);
-  const isRight = keys.members.get(nodeIn(loaded.config, file, id).address) === own.publicKey.toString('base64');
-  if (isRight) return withKeys(loaded, { own, onNews });
-  throw new UsageError(`The secret key in ${keyFile} does not match the public key of node "${id}" in ${file}.`);
 };

@@ -4,11 +4,13 @@ import type { System } from '../system/define-system.js';
 import { ModuleFault } from '../system/modules.js';
 import type { CommandContext, CommandFlag, SystemCommand } from '../system/tools/commands.js';
 import { conclude, UsageError, wholeFlag } from '../system/tools/outcome.js';
-import { configPathIn, loadCluster } from './cluster-config.js';
+import { loadCluster } from './cluster-config.js';
+import { configPathIn } from './config-flag.js';
 import { setExamples } from './help/help.js';
+import { printLine, printResult } from './output/tool-result.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from './own-key.js';
 import { systemNamed, systemNames } from './systems/systems.js';
-import { contextOf, printLine, printResult, toolsOf } from './tool-context.js';
+import { contextOf, toolsOf } from './tool-context.js';
 
 const reservedFlags: readonly string[] = ['config', 'key', 'json', 'help'];
 

@@ -1,15 +1,13 @@
-/** Builds the context for a system's tools, and prints their results. */
+/** Builds the context for a system's tools. */
 
 import { E } from '../spec/prelude.js';
 import type { Condition } from '../system/ask-conditions.js';
 import { clientSocketFor } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
 import type { ClusterMonitor, MonitorOptions } from '../system/monitoring/cluster-monitor.js';
-import type { ToolResult } from '../system/tools/answer.js';
 import type { ToolContext } from '../system/tools/context.js';
-import { type Conclusion, exitCodes, UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/tools/outcome.js';
 import type { SystemTools } from '../system/tools/tools.js';
-import { printableLines } from '../text/printable.js';
 import type { LoadedCluster } from './cluster-config.js';
 
 /** The tools of `system`. */
@@ -51,21 +49,4 @@ export const openMonitor = async (
   if (E.isRight(opened)) return opened.right;
   await shards?.close();
   throw new UsageError(`Cannot open a client socket: ${opened.left}.`);
-};
-
-/** Writes `text` to stdout, and ends the line unless `text` does. */
-export const printLine = (text: string): void => {
-  process.stdout.write(text.endsWith('\n') ? text : `${text}\n`);
-};
-
-/** Prints the text of a tool's result, and returns what `conclude` needs. Exit code 2 is thrown as a `UsageError`. */
-export const printResult = (
-  { exitCode = exitCodes.ok, text, fields = {} }: ToolResult,
-  json: boolean,
-): Pick<Conclusion, 'exitCode' | 'fields'> => {
-  if (exitCode === exitCodes.usage) throw new UsageError(text ?? 'The request was refused.');
-  if (text !== undefined && exitCode !== exitCodes.ok) process.stderr.write(`ironkeel: ${printableLines(text)}\n`);
-  // A stored value that is piped to another program stays as it is.
-  else if (text !== undefined && !json) process.stdout.write(`${process.stdout.isTTY ? printableLines(text) : text}\n`);
-  return { exitCode, fields };
 };

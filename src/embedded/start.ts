@@ -1,5 +1,8 @@
 /** Runs the node of `ironkeel serve` without taking over the process. */
-import { type NodeOwner, prepareNode, type ServeFlags } from '../cli/commands/serve.js';
+
+import type { ServeFlags } from '../cli/commands/serve/flags.js';
+import type { NodeOwner } from '../cli/commands/serve/node-server.js';
+import { prepareNode } from '../cli/commands/serve/prepare.js';
 import { serviceOf } from '../cli/operations.js';
 import { logWriter } from '../cli/output/log.js';
 import { NodeEvents } from '../system/monitoring/events.js';

@@ -4,7 +4,7 @@ import { E } from '../../spec/prelude.js';
 import { isSpecPath, readConfig } from '../../system/cluster-file/cluster-file.js';
 import { isModulePath } from '../../system/modules.js';
 import { parseYaml } from '../../text/yaml.js';
-import { configPathIn } from '../cluster-config.js';
+import { configPathIn } from '../config-flag.js';
 import { isBuiltIn } from '../systems/systems.js';
 
 export { main } from '../main.js';

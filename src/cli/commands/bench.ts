@@ -6,12 +6,12 @@ import { recordBytes, recordsDefault, workloadOf } from '../../harness/bench/wor
 import { valueBytesMax } from '../../replication/shared/applications/kv-commands.js';
 import type { LoadFlag, LoadSettings } from '../../system/tools/bench.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { printLine } from '../output/tool-result.js';
 import { benchSubjects, loadSystem } from '../systems/systems.js';
-import { printLine } from '../tool-context.js';
 import { registerCompare } from './bench/compare.js';
 import { type BenchedSystem, benchedSystem, runBenchmark } from './bench/run-bench.js';
 import { runHelp, runnerOf } from './run-flag.js';
-import { checkLevelOf } from './serve.js';
+import { checkLevelOf } from './serve/flags.js';
 
 interface BenchFlags {
   readonly system?: string;

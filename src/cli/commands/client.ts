@@ -4,8 +4,9 @@ import { bytesOf, type ToolResult } from '../../system/tools/answer.js';
 import { conclude, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import type { LoadedCluster } from '../cluster-config.js';
 import { chosenOperation, operationsOf, serviceOf, timeoutMsDefault } from '../operations.js';
+import { printResult } from '../output/tool-result.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from '../own-key.js';
-import { contextOf, printResult } from '../tool-context.js';
+import { contextOf } from '../tool-context.js';
 
 interface ClientFlags extends ClientClusterFlags {
   readonly timeout?: number;

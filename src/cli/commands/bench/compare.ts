@@ -15,7 +15,7 @@ import { loadCluster } from '../../cluster-config.js';
 import { svgOf } from '../../output/plot.js';
 import { benchSubjects } from '../../systems/systems.js';
 import { contextOf } from '../../tool-context.js';
-import { checkLevelOf } from '../serve.js';
+import { checkLevelOf } from '../serve/flags.js';
 import { assertRedisPrograms, loadRedis, type RedisFigures, type RedisLoad, startRedis } from './redis-programs.js';
 import { benchedSystem } from './run-bench.js';
 

@@ -17,7 +17,7 @@ import type { LoadedCluster } from '../../cluster-config.js';
 import { followCertificate } from './certificates.js';
 import { connectionBudget, type Descriptors, lowLimitWarning } from './connection-budget.js';
 import { listenAddress } from './host-names.js';
-import { nodeEvents } from './node-process.js';
+import { nodeEvents } from './process-log.js';
 
 /** The flags of the gateway. */
 export interface GatewayFlags {

@@ -8,7 +8,7 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 import { setAsideAmong } from '../../../storage/set-aside.js';
 import type { NodeObserver } from '../../../system/monitoring/node-observer.js';
 import type { NodeStats, ObservedNode } from '../../../system/serve.js';
-import { droppedOutputLines } from './node-process.js';
+import { droppedOutputLines } from './process-log.js';
 
 /** The sources of a node's metrics. */
 export interface Measured {

@@ -3,11 +3,10 @@
  * command's modules and the cluster configuration are loaded, so it imports little.
  */
 import { parseArgs } from 'node:util';
-import { type Log, type LogLevel, NodeEvents } from '../../../system/monitoring/events.js';
+import type { Log } from '../../../system/monitoring/events.js';
 import { exitCodes } from '../../../system/tools/outcome.js';
 import { environmentValue } from '../../environment-flags.js';
-import { BoundedOutput } from '../../output/bounded-output.js';
-import { logWriter } from '../../output/log.js';
+import { boundOutputs, nodeEvents, startLog } from './process-log.js';
 
 /** How long an exiting node waits for the readers of its output. */
 const flushMsMax = 1_000;
@@ -19,23 +18,9 @@ export interface ProcessEnd {
   readonly fail: (error: unknown) => void;
 }
 
-let outputs: readonly BoundedOutput[] = [];
 let startupHandler: (() => void) | undefined;
 let hangUpHandler: (() => void) | undefined;
 let missedHangUp = false;
-let endLog: (() => void) | undefined;
-
-/** The events of the node that this process runs. */
-export const nodeEvents = new NodeEvents();
-
-/** Writes the events from `minimum` upwards to stderr, in place of an earlier such setting. */
-export const startLog = (node: string, minimum: LogLevel): void => {
-  endLog?.();
-  endLog = nodeEvents.subscribe(logWriter(node, minimum, (line) => process.stderr.write(line)));
-};
-
-/** Lines of stdout and stderr that this process has dropped. */
-export const droppedOutputLines = (): number => outputs.reduce((sum, output) => sum + output.droppedLines, 0);
 
 /**
  * Replaces the SIGTERM handler of the startup phase. The new one is added first, so that no signal falls in between.
@@ -71,16 +56,7 @@ const logWarnings = (log: Log): void => {
 export const prepareNodeProcess = (argv: readonly string[]): ProcessEnd => {
   const { log } = nodeEvents;
   startLog(nodeIdIn(argv), 'info');
-  outputs = (['stdout', 'stderr'] as const).map(
-    (stream) =>
-      new BoundedOutput(process[stream], (lines) =>
-        log('warn', 'logDropped', {
-          message: `${lines} lines were dropped because ${stream} was not writable`,
-          stream,
-          lines,
-        }),
-      ),
-  );
+  const outputs = boundOutputs();
   logWarnings(log);
   // The kernel ignores a signal to PID 1 that has no handler. A starting node has acknowledged nothing, and every step
   // of startup is safe against a crash, so it can exit at once.

@@ -1,0 +1,36 @@
+/** The settings of a served node. `serve()` translates its options into these flags. */
+import type { CheckLevel } from '../../../system/serve.js';
+import { UsageError } from '../../../system/tools/outcome.js';
+import type { EtcdFlags } from './etcd-port.js';
+import type { GatewayFlags } from './gateway-port.js';
+
+/** The flags of `ironkeel serve`. */
+export interface ServeFlags extends GatewayFlags, EtcdFlags {
+  readonly config: string;
+  readonly node: string;
+  readonly dataDir?: string;
+  readonly inMemory?: boolean;
+  readonly forget?: boolean;
+  readonly join?: boolean;
+  readonly check: string;
+  readonly traceDir: string;
+  readonly metrics?: string;
+  readonly journal?: string;
+  readonly run?: string;
+  readonly onViolation: string;
+  readonly key?: string;
+  readonly trustNetwork?: boolean;
+  readonly holdVersion?: number;
+  readonly acceptChangedCode?: boolean;
+  readonly maxMemory?: number;
+  readonly logLevel: string;
+}
+
+/** The default of `--resp-timeout`, after which an unanswered Redis command fails. */
+export const respTimeoutMsDefault = 30_000;
+
+/** Parses `--check`. */
+export const checkLevelOf = (text: string): CheckLevel => {
+  if (text === 'inline' || text === 'off') return text;
+  throw new UsageError(`--check takes inline or off, not "${text}".`);
+};

@@ -1,0 +1,404 @@
+/** Runs a node with its ports and its log, for `ironkeel serve` and for programs that embed a node. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { EtcdPort } from '../../../etcd/server/port.js';
+import type { RespGateway, RespPort } from '../../../gateway/server.js';
+import { packageVersion } from '../../../harness/package-root.js';
+import { systemDisk } from '../../../host/disk.js';
+import { folderProblem, privateFileMode, reportsResourceFault } from '../../../host/folder.js';
+import type { Violation } from '../../../spec/check.js';
+import { E } from '../../../spec/prelude.js';
+import { hasIdentity } from '../../../storage/identity.js';
+import { groupWarnings } from '../../../system/cluster-file/groups.js';
+import type { Runner } from '../../../system/define-system.js';
+import type { Log, NodeEvents } from '../../../system/monitoring/events.js';
+import { NodeObserver } from '../../../system/monitoring/node-observer.js';
+import {
+  type CheckLevel,
+  InitViolation,
+  type NodeStats,
+  type RefusedStep,
+  type ServedNode,
+  type ServeOptions,
+  type TakenPart,
+} from '../../../system/serve.js';
+import { type ExitCode, exitCodes, UsageError } from '../../../system/tools/outcome.js';
+import { dataDirOf, type LoadedCluster, nodeIn } from '../../cluster-config.js';
+import { violationWords } from '../../output/violation-words.js';
+import { asNode } from '../../secret-key.js';
+import { connectionBudget, processDescriptors } from './connection-budget.js';
+import { drained } from './drain.js';
+import { openEtcdPort, versionMinOf } from './etcd-port.js';
+import { respTimeoutMsDefault, type ServeFlags } from './flags.js';
+import { openGatewayPort } from './gateway-port.js';
+import { assertDistinctAddresses, logNameEvents } from './host-names.js';
+import { openMetricsPort } from './metrics-flag.js';
+import type { MetricsPort } from './metrics-port.js';
+import { TakingPart, withPlaces } from './taking-part.js';
+import { trustedNetwork } from './trust.js';
+
+type ClusterNode = LoadedCluster['config']['nodes'][number];
+
+const groupOf = ({ group }: ClusterNode): { readonly group?: string } => (group === undefined ? {} : { group });
+
+const aboutOf = ({ config, system }: LoadedCluster, node: ClusterNode) => ({
+  version: packageVersion(),
+  cluster: config.cluster,
+  system: system.name,
+  node: node.id,
+  ...groupOf(node),
+});
+
+/** A node that has recovered its data. */
+interface StartedNode {
+  readonly node: ServedNode;
+  readonly config: LoadedCluster['config'];
+  /** Stops it once its requests are answered, or at once if called again. */
+  readonly drain: (why: string) => void;
+  readonly stop: (why: string) => void;
+}
+
+/** What runs a node: this command, which has the process to itself, or a program that embeds the node. */
+export interface NodeOwner {
+  readonly events: NodeEvents;
+  /** Comes before `onReady`, because a supervisor may stop a node as soon as it is ready. */
+  readonly onStarted: (started: StartedNode) => void;
+  readonly onReady: (node: ServedNode, place: ClusterNode) => void;
+  readonly onStopped: (stats: NodeStats | undefined) => Promise<void>;
+}
+
+/** Manages a node's life cycle, from opening its ports to its exit code. */
+export class NodeServer {
+  readonly #log: Log;
+  readonly #owner: NodeOwner;
+  readonly #flags: ServeFlags;
+  readonly #check: CheckLevel;
+  readonly #runner: Runner;
+  #node: ServedNode | undefined;
+  #port: RespPort | undefined;
+  #gateway: RespGateway | undefined;
+  #etcd: EtcdPort | undefined;
+  #observer: NodeObserver | undefined;
+  #metrics: MetricsPort | undefined;
+  #takingPart: TakingPart | undefined;
+  #stopping = false;
+  #ending = false;
+  #end: (code: ExitCode) => void = () => undefined;
+
+  constructor(flags: ServeFlags, check: CheckLevel, runner: Runner, owner: NodeOwner) {
+    this.#owner = owner;
+    this.#log = owner.events.log;
+    this.#flags = flags;
+    this.#check = check;
+    this.#runner = runner;
+  }
+
+  /** Serves until the node stops, and returns the exit code. */
+  async run(described: LoadedCluster): Promise<ExitCode> {
+    const loaded = asNode(described, this.#flags, ({ what, source, message }) =>
+      this.#log('warn', 'key', { message, what, source }),
+    );
+    const { config, system } = loaded;
+    const trusted = trustedNetwork(config, this.#flags);
+    const node = nodeIn(config, this.#flags.config, this.#flags.node);
+    this.#assertTraces();
+    const ended = new Promise<ExitCode>((resolve) => {
+      this.#end = resolve;
+    });
+    const { journal, metrics, forget, join, config: file } = this.#flags;
+    const inMemory = this.#flags.inMemory === true;
+    const dataDir = inMemory ? undefined : dataDirOf(this.#flags, config.cluster);
+    const hasData = dataDir !== undefined && hasIdentity(systemDisk, dataDir);
+    const takingPart = new TakingPart({ config, file, id: node.id, inMemory, system }, this.#log, hasData);
+    this.#takingPart = takingPart;
+    const observer = this.#observe(loaded, node, dataDir, takingPart);
+    this.#warn(loaded, node, trusted);
+    const { times } = observer;
+    const descriptors = processDescriptors();
+    // Ports first: an in-memory node that has joined its cluster cannot start again after it fails to get one.
+    const onAnswered = (ms: number): void => times.command.add(ms);
+    const gatewayParts = { loaded, dataDir, runner: this.#runner, descriptors, log: this.#log, onAnswered };
+    const port = await openGatewayPort(this.#flags, gatewayParts);
+    this.#port = port;
+    port?.loading(takingPart.waitingWords);
+    try {
+      this.#etcd = await openEtcdPort(this.#flags, gatewayParts, node.address);
+      if (metrics !== undefined) {
+        const measured = { about: aboutOf(loaded, node), me: node.address, observer, gateway: port?.counts, dataDir };
+        this.#metrics = await openMetricsPort(metrics, measured, connectionBudget(descriptors).metrics, this.#log);
+      }
+      await assertDistinctAddresses(config, node, dataDir, join === true);
+      const serving: ServeOptions = {
+        me: node.address,
+        names: { onEvent: logNameEvents(this.#log) },
+        check: this.#check,
+        journal,
+        join: join === true,
+        times,
+        report: observer.report,
+        dataDir,
+        understudy: this.#flags.onViolation === 'understudy',
+        onRefused: (refused) => this.#refused(refused),
+        objection: () => takingPart.objection(forget === true),
+        onBirth: (taken) => {
+          takingPart.enter(taken);
+          // Deferred, because the node may still be starting during this callback.
+          setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
+        },
+        onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
+        onLeft: () => this.#stop('removed from the cluster, which no longer needs this node'),
+        onParameters: (now) => this.#compareParameters(loaded, now),
+        ...this.#bootstrapOptions(takingPart),
+        memoryBytesMax: this.#flags.maxMemory,
+        ...this.#versionOptions(takingPart),
+        versionMin: versionMinOf(config.application),
+        ...this.#storageOptions(),
+        onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
+        onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
+      };
+      const started = await system.serve(config, serving, this.#runner);
+      if (E.isLeft(started))
+        throw new UsageError(`The node "${node.id}" cannot start: ${withPlaces(started.left, system)}.`);
+      this.#node = started.right;
+    } catch (error) {
+      takingPart.end();
+      observer.stop();
+      await Promise.all([port?.close(), this.#etcd?.close(), this.#metrics?.close()]);
+      if (!(error instanceof InitViolation)) throw error;
+      this.#tell(`Node ${node.id} did not start`, error.violation, 0);
+      return exitCodes.violation;
+    }
+    this.#announce(this.#node, loaded);
+    return ended;
+  }
+
+  #warn({ config, system }: LoadedCluster, node: ClusterNode, trusted: string | undefined): void {
+    if (trusted !== undefined) this.#log('warn', 'trustNetwork', { message: trusted });
+    for (const message of groupWarnings(config.nodes.filter(({ group }) => group === node.group)))
+      this.#log('warn', 'groupOfTwo', { message });
+    for (const message of system.warnings?.(config.nodes.length) ?? []) this.#log('warn', 'specWarning', { message });
+  }
+
+  #observe(
+    { config }: LoadedCluster,
+    node: ClusterNode,
+    dataDir: string | undefined,
+    takingPart: TakingPart,
+  ): NodeObserver {
+    this.#observer = new NodeObserver({
+      nodes: config.nodes,
+      me: node.address,
+      release: packageVersion(),
+      dataDir,
+      events: this.#owner.events,
+      waitingFor: () => takingPart.waitingWords,
+      gatewayLoading: () => this.#port?.whyLoading ?? this.#etcd?.whyUnready,
+    });
+    return this.#observer;
+  }
+
+  #bootstrapOptions(
+    takingPart: TakingPart,
+  ): Pick<ServeOptions, 'onReturning' | 'onExcluded' | 'onWaiting'> & Partial<ServeOptions> {
+    const updateGateway = (): void => this.#port?.loading(takingPart.waitingWords);
+    return {
+      onRecovered: (isRestart) => {
+        takingPart.recovered(isRestart);
+        updateGateway();
+      },
+      onReturning: () => {
+        takingPart.returning();
+        updateGateway();
+      },
+      onWaiting: (waiting) => {
+        takingPart.waiting(waiting);
+        updateGateway();
+      },
+      onExcluded: (refusal, mayJoin) => this.#excluded(takingPart.excluded(refusal, mayJoin)),
+      onOtherBirth: (members) => this.#excluded(takingPart.ofOtherBirth(members)),
+      onOtherBuild: (source, version) => takingPart.otherBuild(source, version),
+    };
+  }
+
+  #storageOptions(): Partial<ServeOptions> {
+    return {
+      onNoRestore: () => {
+        const message =
+          'The system has no restore function, so the protocol runs in place of the host code after this restart. Add restore to run the host code.';
+        this.#log('warn', 'noRestore', { message });
+      },
+      onUnlocked: (message) => this.#log('warn', 'unlocked', { message }),
+      onStorageSetAside: ({ cause, finding, directory }) => {
+        const message = `${finding}. The files are now in ${directory}. The node rejoins as a new incarnation and copies the data from its peers.`;
+        this.#log('error', 'storageSetAside', { message, cause, directory });
+      },
+      onStorageRolledBack: (finding) => {
+        const message = `${finding}. The node stops, and treats this storage as lost when you restart it.`;
+        this.#log('error', 'storageRolledBack', { message });
+        this.#finish(exitCodes.internal);
+      },
+    };
+  }
+
+  #versionOptions(takingPart: TakingPart): Partial<ServeOptions> {
+    return {
+      holdVersion: this.#flags.holdVersion,
+      acceptChangedCode: this.#flags.acceptChangedCode,
+      onCodeChanged: (message) => this.#log('warn', 'codeChanged', { message }),
+      onMigrated: (versions) => this.#log('info', 'migrated', versions),
+      onTooOld: (found) => this.#excluded(takingPart.tooOld(found)),
+      onOutdatedPeer: (found) => takingPart.outdatedPeer(found),
+    };
+  }
+
+  /** Opens the gateways and reports readiness, once the node has joined its cluster. */
+  async #ready({ config, system }: LoadedCluster, node: ClusterNode, taken: TakenPart, port?: RespPort): Promise<void> {
+    if (port !== undefined) await this.#openGateway(port);
+    const served = this.#node && (await this.#etcd?.serve(this.#node));
+    if (served !== undefined && E.isLeft(served)) throw new UsageError(`The gateway cannot start: ${served.left}.`);
+    if (this.#ending || this.#stopping) return;
+    if (this.#node !== undefined) this.#observer?.enter(this.#node);
+    const { address } = node;
+    const { cluster, application } = config;
+    this.#log('info', 'ready', {
+      address,
+      ...(port !== undefined && { resp: port.port }),
+      ...(this.#etcd !== undefined && { etcd: this.#etcd.port }),
+      cluster,
+      system: system.name,
+      ...groupOf(node),
+      application,
+      ...taken,
+      run: this.#runner,
+      check: this.#check,
+      pid: process.pid,
+    });
+    if (this.#node !== undefined) this.#owner.onReady(this.#node, node);
+  }
+
+  /** Logs the parameters that were changed at run time, and so differ from the configuration file. */
+  #compareParameters({ config, system }: LoadedCluster, now: Readonly<Record<string, number>>): void {
+    const inFile = (name: string): number | undefined => config.parameters[name] ?? system.parameters[name]?.[0];
+    const changed = Object.keys(now).filter((name) => now[name] !== inFile(name));
+    if (changed.length === 0) return;
+    const words = changed.map((name) => `${name} is ${now[name]} (${inFile(name)} in ${this.#flags.config})`);
+    const message = `parameters that were changed at run time override the configuration file: ${words.join('; ')}`;
+    this.#log('info', 'parameters', { message, ...now });
+  }
+
+  /** Checks `--trace-dir` at startup. Otherwise a bad directory would be noticed only when a trace is lost. */
+  #assertTraces(): void {
+    const { traceDir } = this.#flags;
+    const problem = this.#check === 'off' ? undefined : folderProblem(traceDir);
+    if (problem === undefined) return;
+    throw new UsageError(
+      `Cannot write violation traces to ${traceDir}: ${problem}. Choose another directory with --trace-dir.`,
+    );
+  }
+
+  #announce(node: ServedNode, { config }: LoadedCluster): void {
+    // A node can fail before `serve` has returned it, and `#finish` could not close it then.
+    if (this.#ending) void node.close();
+    this.#owner.onStarted({ node, config, drain: (why) => this.#drain(why), stop: (why) => this.#stop(why) });
+  }
+
+  async #openGateway(port: RespPort): Promise<void> {
+    const store = await this.#node?.openRespStore?.(this.#flags.respTimeout ?? respTimeoutMsDefault);
+    if (store === undefined) throw new Error('a gateway was requested for a system that has none');
+    if (E.isLeft(store)) throw new UsageError(`The gateway cannot start: ${store.left}.`);
+    this.#gateway = port.serve(store.right);
+  }
+
+  #tell(what: string, violation: Violation, step: number, trace?: string): void {
+    const { code, rule, evidence } = violation;
+    const message = `${what}: ${violationWords(violation)}.`;
+    this.#log('error', 'violation', { message, code, rule, step, evidence, trace });
+  }
+
+  #refused({ violation, step, trace, goesOn }: RefusedStep): void {
+    const then = goesOn ? '; the protocol takes over from the host code, and the node keeps serving' : '';
+    const { node } = this.#flags;
+    if (step === 0)
+      this.#tell(
+        `Node ${node} could not ${violation.code === 'JOURNAL_NOT_WRITTEN' ? 'store' : 'restore'} its state${then}`,
+        violation,
+        step,
+      );
+    else {
+      const what = `Step ${step} of node ${node} was refused, and none of its packets were sent${then}`;
+      this.#tell(what, violation, step, this.#saved(step, trace));
+    }
+    if (goesOn) return;
+    // A disk failure is not a bug in the host code, so it has a different exit code.
+    this.#finish(violation.code === 'JOURNAL_NOT_WRITTEN' ? exitCodes.internal : exitCodes.violation);
+  }
+
+  /** Stops the node if it cannot become ready, for example because a gateway fails to open. */
+  readonly #failed = (error: unknown): void => {
+    this.#excluded(error instanceof Error ? error.message : String(error));
+  };
+
+  /** Logs why the node cannot serve, such as lost state or mismatched settings, and stops it. */
+  #excluded(message: string): void {
+    this.#log('error', 'excluded', { message });
+    this.#node?.halt();
+    this.#finish(reportsResourceFault(message) ? exitCodes.internal : exitCodes.usage);
+  }
+
+  /** Saves a trace, and returns its path or why there is none. A failed write must not mask the violation. */
+  #saved(step: number, trace: RefusedStep['trace']): string {
+    const path = join(this.#flags.traceDir, `ironkeel-${this.#flags.node}-step-${step}.trace.json`);
+    try {
+      const text = trace();
+      if (text === undefined) return 'none: refinement checking was off';
+      writeFileSync(path, text, { mode: privateFileMode });
+      return path;
+    } catch (error) {
+      return `none: ${error instanceof Error ? error.message : String(error)}`;
+    }
+  }
+
+  /** Stops the node after it has answered its accepted requests. A second call stops it at once. */
+  #drain(why: string): void {
+    const node = this.#node;
+    if (node === undefined || this.#ending) return;
+    if (this.#stopping) {
+      this.#stop(why);
+      return;
+    }
+    this.#stopping = true;
+    this.#log('info', 'stopping', { why });
+    this.#observer?.stop();
+    const draining = drained({ node, gateway: this.#port ?? this.#etcd, isOver: () => this.#ending });
+    void draining.then(() => this.#stop(why));
+  }
+
+  #stop(why: string): void {
+    const node = this.#node;
+    if (node === undefined || this.#ending) return;
+    this.#observer?.stop();
+    if (!this.#stopping) this.#log('info', 'stopping', { why });
+    const last = node.halt();
+    if (E.isLeft(last)) {
+      const what = `The final state comparison of node ${this.#flags.node} failed`;
+      this.#tell(what, last.left, node.stats().steps);
+    }
+    this.#finish(node.stats().violations > 0 ? exitCodes.violation : exitCodes.ok);
+  }
+
+  #finish(code: ExitCode): void {
+    if (this.#ending) return;
+    this.#ending = true;
+    this.#takingPart?.end();
+    this.#observer?.stop();
+    const stats = this.#node?.stats();
+    this.#log(code === exitCodes.ok ? 'info' : 'error', 'stopped', { exitCode: code, ...stats });
+    const closed = Promise.all([
+      this.#gateway?.close(),
+      this.#etcd?.close(),
+      this.#node?.close(),
+      this.#metrics?.close(),
+    ]);
+    void closed.then(() => this.#owner.onStopped(stats)).then(() => this.#end(code));
+  }
+}

@@ -1,0 +1,35 @@
+/** The log and the output streams of a process that runs only one node. */
+import { type LogLevel, NodeEvents } from '../../../system/monitoring/events.js';
+import { BoundedOutput } from '../../output/bounded-output.js';
+import { logWriter } from '../../output/log.js';
+
+let outputs: readonly BoundedOutput[] = [];
+let endLog: (() => void) | undefined;
+
+/** The events of the node that this process runs. */
+export const nodeEvents = new NodeEvents();
+
+/** Writes the events from `minimum` upwards to stderr, in place of an earlier such setting. */
+export const startLog = (node: string, minimum: LogLevel): void => {
+  endLog?.();
+  endLog = nodeEvents.subscribe(logWriter(node, minimum, (line) => process.stderr.write(line)));
+};
+
+/** Lines of stdout and stderr that this process has dropped. */
+export const droppedOutputLines = (): number => outputs.reduce((sum, output) => sum + output.droppedLines, 0);
+
+/** Makes stdout and stderr drop lines when they are not writable, and logs each loss. Call it once. */
+export const boundOutputs = (): readonly BoundedOutput[] => {
+  const { log } = nodeEvents;
+  outputs = (['stdout', 'stderr'] as const).map(
+    (stream) =>
+      new BoundedOutput(process[stream], (lines) =>
+        log('warn', 'logDropped', {
+          message: `${lines} lines were dropped because ${stream} was not writable`,
+          stream,
+          lines,
+        }),
+      ),
+  );
+  return outputs;
+};

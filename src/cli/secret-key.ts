@@ -1,0 +1,41 @@
+/** Adds this process's secret key to a loaded cluster configuration. */
+import type { ClientKeys } from '../network/sealed/key-ring.js';
+import { E } from '../spec/prelude.js';
+import { nodeKeyFile, readKeyFile } from '../system/key-file.js';
+import { UsageError } from '../system/tools/outcome.js';
+import { type LoadedCluster, nodeIn } from './cluster-config.js';
+
+/** Reads a secret key. Throws a `UsageError`. */
+export const keyIn = (file: string): NonNullable<ClientKeys['own']> => {
+  const own = readKeyFile(file);
+  if (E.isLeft(own)) throw new UsageError(`${own.left}.`);
+  return own.right;
+};
+
+/** Adds `keys` to the configuration, if the cluster uses keys. */
+export const withKeys = (loaded: LoadedCluster, keys: Pick<ClientKeys, 'own' | 'onNews'>): LoadedCluster => {
+  const { config } = loaded;
+  return config.keys === undefined ? loaded : { ...loaded, config: { ...config, keys: { ...config.keys, ...keys } } };
+};
+
+/** The error for a key that was given although the configuration in `file` has none. */
+export const noKeys = (file: string): UsageError =>
+  new UsageError(`--key was given, but ${file} has no node keys. Remove --key.`);
+
+/** Adds the node's secret key to `loaded`. Throws a `UsageError` if it does not match the configured public key. */
+export const asNode = (
+  loaded: LoadedCluster,
+  { config: file, node: id, key }: { readonly config: string; readonly node: string; readonly key?: string },
+  onNews: ClientKeys['onNews'],
+): LoadedCluster => {
+  const { keys } = loaded.config;
+  if (keys === undefined) {
+    if (key !== undefined) throw noKeys(file);
+    return loaded;
+  }
+  const keyFile = key ?? nodeKeyFile(file, id);
+  const own = keyIn(keyFile);
+  const isRight = keys.members.get(nodeIn(loaded.config, file, id).address) === own.publicKey.toString('base64');
+  if (isRight) return withKeys(loaded, { own, onNews });
+  throw new UsageError(`The secret key in ${keyFile} does not match the public key of node "${id}" in ${file}.`);
+};
