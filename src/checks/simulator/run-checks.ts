@@ -11,6 +11,7 @@ import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { blamed, tookWithoutRight } from './blame.js';
 import { ConductJudge } from './conduct.js';
+import { DecisionJudge } from './decisions.js';
 import { DefaultObligations } from './default-obligations.js';
 import { DetoursOfRun } from './detours.js';
 import { checksProvedModules } from './drawn-checks.js';
@@ -46,6 +47,7 @@ export interface RunChecksParts<T extends SystemTypes> {
 /** Keeps the first violation of a run. */
 export class RunChecks<T extends SystemTypes> {
   readonly judge: ClusterJudge<T>;
+  readonly decisions: DecisionJudge<T> | undefined;
   readonly activity: RunActivity<T>;
   readonly store: StoreChecks<T> | undefined;
   readonly #setup: RunSetup<T>;
@@ -76,7 +78,8 @@ export class RunChecks<T extends SystemTypes> {
     const isCovered = safeFaults(system.claims, allowed).length === allowed.length;
     if (system.proofs && (setup.steering.provedModules ?? (isCovered && checksProvedModules(options))))
       this.#record = new RunRecord();
-    this.activity = new RunActivity(system, cluster);
+    this.decisions = DecisionJudge.of(system.decisions, options);
+    this.activity = new RunActivity(system, cluster, this.decisions?.checked);
     const { protocol, codec } = system.definition.refinement;
     this.judge = new ClusterJudge(system.model(constants), protocol, constants, setup.participants, codec.encode);
     const detours = setup.checks.includes('differentialTests') && !setup.isLight ? system.detours : undefined;
@@ -115,6 +118,8 @@ export class RunChecks<T extends SystemTypes> {
 
   /** Called after the cluster's judge has accepted a step. Checks the whole cluster periodically. */
   accepted(transition: Transition<T>): Check {
+    const decided = this.decisions?.observe(transition) ?? holds;
+    if (E.isLeft(decided)) return decided;
     this.store?.observe(transition);
     this.#transitions++;
     if (this.#transitions < this.#nextFullJudgement) return holds;

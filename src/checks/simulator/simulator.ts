@@ -289,6 +289,7 @@ class Run<T extends SystemTypes> {
         onReturn: (host, state) => {
           if (start === 'full') this.#lifecycle.births.forgets(host);
           this.checks.judge.returns(host, state);
+          this.checks.decisions?.returns(host);
         },
         onInput: (packet) => this.checks.admits(packet, me),
         onExcluded: (host) => this.#lifecycle.births.excludes(host),

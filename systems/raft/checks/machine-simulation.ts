@@ -3,6 +3,7 @@ import { drawNumbers, serviceUsers } from '../../../src/checks/index.js';
 import { type AskArguments, type ClientParts, endPoint, networks, type SimulationParts } from '../../../src/index.js';
 import type { MachineTypes } from '../refinement/machine-types.js';
 import type { MachineConstants, MachineMessage } from '../shared/machine.js';
+import { raftDecisions } from './decisions/decisions.js';
 import { drawCoreParameters, withinCapacity } from './draw.js';
 import { coreEvents, coreTriggers, reachedBy } from './goals.js';
 import { thenAgreement } from './progress.js';
@@ -38,4 +39,5 @@ export const machineSimulation = <A>(
   goalsOfFaults: { promote: 'forget' },
   triggers: coreTriggers,
   reached: reachedBy,
+  decisions: raftDecisions<MachineTypes<A>['state']>({ parametersOf: ({ constants }) => constants.parameters }),
 });

@@ -12,6 +12,7 @@ import { votersIn } from '../refinement/history.js';
 import type { ReplicaTypes } from '../refinement/replica-types.js';
 import { defaultParameters, raftSchemaOf } from '../shared/replica.js';
 import { replicaConduct } from './conduct.js';
+import { raftDecisions } from './decisions/decisions.js';
 import { drawCoreParameters, withinCapacity } from './draw.js';
 import { coreEvents, coreTriggers, reachedBy } from './goals.js';
 
@@ -68,6 +69,11 @@ export const replicaSimulation = serviceSimulation<ReplicaTypes>({
   triggers: coreTriggers,
   reached,
   conduct: replicaConduct,
+  decisions: raftDecisions<ReplicaTypes['state']>({
+    parametersOf: ({ constants }) => constants.configuration.parameters,
+    readsOf: ({ reads }) => reads.queue,
+    answersIn: (_, sends) => sends.filter(({ message }) => message.tag === 'answer').length,
+  }),
   exceptions: {
     discards: {
       dropRetry:

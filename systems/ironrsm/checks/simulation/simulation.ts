@@ -13,6 +13,7 @@ import { ironrsmDefinition } from '../../refinement/host.js';
 import type { RsmTypes } from '../../refinement/types.js';
 import { defaultParameters, type Parameters } from '../../shared/configuration.js';
 import { firstRsmSchema } from '../../shared/messages.js';
+import { ironrsmDecisions } from '../decisions/decisions.js';
 import { ironrsmConduct } from './conduct.js';
 import { ironrsmDetours } from './detours.js';
 import { ironrsmGoals, reached } from './goals.js';
@@ -39,6 +40,7 @@ const engine: SimulatedEngine<RsmTypes> = {
   proposedIn: (message) => (message.tag === '2a' ? [message] : []),
   progress: answersAndAgreement,
   conduct: ironrsmConduct,
+  decisions: ironrsmDecisions,
   detours: ironrsmDetours,
   goalsOfFaults: {
     'forgetful replica let in again': 'forget',

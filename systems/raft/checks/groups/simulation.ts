@@ -21,6 +21,7 @@ import { votersIn } from '../../refinement/history.js';
 import type { Group, GroupParameters } from '../../shared/groups/constants.js';
 import { envelopeOf, type InnerMessage, type ReplicatedMessage } from '../../shared/groups/messages.js';
 import type { Entry } from '../../shared/messages.js';
+import { raftDecisions } from '../decisions/decisions.js';
 import { drawCoreParameters } from '../draw.js';
 import { reachedBy } from '../goals.js';
 import { RoutedClient } from './clients.js';
@@ -231,6 +232,11 @@ export const groupSimulation = (
   return {
     claims,
     conduct: memberConduct,
+    decisions: raftDecisions<Member>({
+      parametersOf: ({ constants }) => constants.parameters,
+      readsOf: ({ reads }) => reads,
+      answersIn: (action) => Number(action === 'answerRead'),
+    }),
     exceptions: exceptionsAround(simulated),
     ...(steering.strangers && { strangers: arbitraryOf(envelopeOf(steering.strangers).schema) }),
     ...(steering.earlierStrangers && { earlierStrangers: arbitraryOf(envelopeOf(steering.earlierStrangers).schema) }),
