@@ -231,6 +231,7 @@ export {
   type UsersParts,
 } from './simulator/simulated-users.js';
 export { type Found, OutOfTime, type RunOptions, type RunResult, simulate } from './simulator/simulator.js';
+export { hasProductionSettings } from './simulator/simulator-version.js';
 export {
   drawNumbers,
   type NumberChoice,

@@ -73,6 +73,9 @@ const newProgram = async (argv: readonly string[]): Promise<Command> => {
     .exitOverride();
   const [called = ''] = argv;
   if (called === '--version' || called === '-V') return program;
+  // V8 counts only the code that it compiles from now on, and the command itself loads some that may be reported.
+  if (called === 'simulate' && argv.some((word) => word.startsWith('--coverage')))
+    await (await import('../checks/simulator/line-coverage/recorder.js')).recordCoverage();
   const needsAll = called === 'completion';
   if (Object.hasOwn(commands, called) && !needsAll) {
     await (await commands[called]?.())?.(program, argv);

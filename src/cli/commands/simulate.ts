@@ -9,6 +9,7 @@ import {
 } from '../../checks/simulator/campaign/campaign.js';
 import { tuneEngineForSimulation } from '../../checks/simulator/engine.js';
 import { type AnyFaultName, selectedFaults, selectFaults } from '../../checks/simulator/faults/faults.js';
+import { type ExecutedScript, recordCoverage } from '../../checks/simulator/line-coverage/recorder.js';
 import type { Claims } from '../../checks/simulator/simulated-system.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
@@ -29,8 +30,17 @@ import {
 } from './counterexamples/save-counterexample.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { checksLine, coverageLines, scopeLines } from './simulate/coverage-lines.js';
+import { type CoverageScope, coverageScope } from './simulate/coverage-scope.js';
 import { faultOptionsFor } from './simulate/fault-flags.js';
-import { type CampaignFlags, faultsFor, isGuided, sameRun, stepsFor, withCampaignFlags } from './simulate/flags.js';
+import {
+  type CampaignFlags,
+  faultsFor,
+  isGuided,
+  repeated,
+  sameRun,
+  stepsFor,
+  withCampaignFlags,
+} from './simulate/flags.js';
 import { runCampaign } from './simulate/run-campaign.js';
 import { parseSystemOptions } from './simulate/system-options.js';
 import { tiersFor } from './simulate/tier-flag.js';
@@ -53,6 +63,8 @@ export interface SimulateFlags extends CampaignFlags {
   readonly shrink?: boolean | undefined;
   /** The CPU time limit for shrinking, in seconds. */
   readonly shrinkLimit?: number | undefined;
+  readonly coverage?: boolean | undefined;
+  readonly coverageInclude?: readonly string[] | undefined;
   readonly json: boolean | undefined;
 }
 
@@ -219,7 +231,8 @@ export const planSimulation = async (system: string, flags: SimulateFlags) => {
   const systemOptions = parseSystemOptions(await systemNamed(system), flags);
   const faults = faultsFor(flags, simulation.claims);
   const ofFaults = faultOptionsFor(flags, faults, simulation.events ?? []);
-  const directory = flags.thorough === true ? undefined : cacheDirectory('self-tests');
+  // The self-tests execute code too, so a cached pass would change the coverage.
+  const directory = flags.thorough === true || flags.coverage === true ? undefined : cacheDirectory('self-tests');
   const selfTestCache = directory === undefined ? undefined : { directory, subject: named };
   const shared = { ...campaignOf(flags, seed, faults), ...ofFaults, systemOptions, selfTestCache };
   const options = { ...shared, ...tiersFor(flags, shared, steering !== undefined && steering.mixed !== true) };
@@ -228,10 +241,23 @@ export const planSimulation = async (system: string, flags: SimulateFlags) => {
   return { named, simulation, seed, options };
 };
 
+/** Prints and returns the line coverage of this thread and its workers. */
+const reportCoverage = async (scope: CoverageScope, ofWorkers: readonly ExecutedScript[]) => {
+  const finish = await recordCoverage();
+  const scripts = [...(await finish()), ...ofWorkers];
+  const { lineCoverageOf, lineCoverageText } = await import('./simulate/line-coverage.js');
+  const coverage = lineCoverageOf(scripts, scope);
+  process.stdout.write(lineCoverageText(coverage));
+  return coverage;
+};
+
 /** Runs a campaign, prints its report and sets the exit code. `replay --seed` also uses it. */
 export const runSimulation = async (command: string, system: string, flags: SimulateFlags): Promise<void> => {
   const { named, simulation, seed, options } = await planSimulation(system, flags);
-  const result = await orFailure(command, flags, runCampaign(named, simulation, options, flags.jobs));
+  const scope = flags.coverage ? coverageScope(system, flags.application, flags.coverageInclude ?? []) : undefined;
+  const executed: ExecutedScript[] = [];
+  const running = runCampaign(named, simulation, options, flags.jobs, scope && executed);
+  const result = await orFailure(command, flags, running);
   if (result === undefined) return;
   const { found: violations, foundIn, selfTestsCached, ...sums } = result;
   // Not part of the report, which is the same whenever the command is repeated.
@@ -239,9 +265,10 @@ export const runSimulation = async (command: string, system: string, flags: Simu
     process.stderr.write('self-tests skipped: this build has passed them before\n');
   const replay = foundIn && replayCommand(system, flags, foundIn, simulation.claims);
   const { report, save } = await counterexampleOf(system, flags, result);
+  const lineCoverage = scope && violations.length === 0 ? await reportCoverage(scope, executed) : undefined;
   tell(system, result, seed, replay, report);
   const found = violations.map((violation) => ({ ...violation, replay }));
-  const fields = { system, seed, ...sums, violations: found.length, found };
+  const fields = { system, seed, ...sums, violations: found.length, found, ...(lineCoverage && { lineCoverage }) };
   const saved = save?.();
   conclude({
     command,
@@ -274,10 +301,20 @@ export const registerSimulate = (program: Command): void => {
       `CPU seconds to spend on shrinking (default: ${shrinkSecondsForTerminal}, or ${shrinkSecondsDefault} with --out)`,
       wholeFlag('--shrink-limit', 1),
     )
+    .option('--coverage', 'list the source lines of the protocol, the host and the application that never ran')
+    .option(
+      '--coverage-include <path>',
+      'also report the coverage of this file or directory; may be repeated',
+      repeated,
+    )
     .option('--json', 'print one JSON object as the last line')
     .action(async (subject: string, given: SimulateFlags) => {
+      const coverage = given.coverage === true || given.coverageInclude !== undefined;
+      if (coverage && given.plant !== undefined)
+        throw new UsageError('--coverage cannot be combined with --plant, whose patches have no source lines.');
+      if (coverage) await recordCoverage();
       const { system, application } = await subjectNamed(subject, given.application);
-      const flags = { ...given, application };
+      const flags = { ...given, application, coverage };
       await simulationNamed(system, runnerOf(flags.run), flags.application);
       if (flags.run === 'protocol' && flags.out !== undefined)
         throw new UsageError('--out records steps of the host code, so it cannot be combined with --run protocol.');

@@ -1,5 +1,5 @@
 /** The system `raft` under simulation, with the replication library's clients and operator. */
-import { storageGoals } from '../../../src/checks/index.js';
+import { hasProductionSettings, storageGoals } from '../../../src/checks/index.js';
 import type { Transition } from '../../../src/refinement/index.js';
 import {
   drawServiceParameters,
@@ -15,6 +15,7 @@ import { replicaConduct } from './conduct.js';
 import { raftDecisions } from './decisions/decisions.js';
 import { drawCoreParameters, withinCapacity } from './draw.js';
 import { coreEvents, coreTriggers, reachedBy } from './goals.js';
+import { withTransfers } from './transfers.js';
 
 const reached = (t: Transition<ReplicaTypes>): readonly string[] => {
   const [before, after] = [t.before.raft, t.after.raft];
@@ -28,8 +29,7 @@ const reached = (t: Transition<ReplicaTypes>): readonly string[] => {
   ];
 };
 
-/** The `simulation` part of the system. */
-export const replicaSimulation = serviceSimulation<ReplicaTypes>({
+const sharedSimulation = serviceSimulation<ReplicaTypes>({
   schema: raftSchemaOf(1),
   defaultParameters,
   hasExactTtls: true,
@@ -81,3 +81,17 @@ export const replicaSimulation = serviceSimulation<ReplicaTypes>({
     },
   },
 });
+
+/** The `simulation` part of the system. */
+export const replicaSimulation: typeof sharedSimulation = async (application) => {
+  const simulation = await sharedSimulation(application);
+  return {
+    ...simulation,
+    draw: (random, options) => {
+      const cluster = simulation.draw(random, options);
+      const mayTransfer = hasProductionSettings(options) && cluster.isolatesLeader !== true;
+      const [share, pauseMsMax] = options.tier === 'light' ? [0.4, 40] : [0.2, 400];
+      return mayTransfer && random.chance(share) ? withTransfers(cluster, pauseMsMax) : cluster;
+    },
+  };
+};

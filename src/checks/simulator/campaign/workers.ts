@@ -1,6 +1,7 @@
 /** Campaigns on several worker threads. Which thread runs which seed, and how fast, does not change the result. */
-import { Worker } from 'node:worker_threads';
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import { Guide } from '../guidance/guide.js';
+import type { ExecutedScript } from '../line-coverage/recorder.js';
 import type { RunOptions, RunResult } from '../run-result.js';
 import type { Patience } from '../watchdog.js';
 import { CampaignFailure, type CampaignOptions, seedsOf } from './campaign.js';
@@ -18,17 +19,20 @@ const graceMs = 2_000;
 
 /**
  * Runs a campaign on `jobs` threads. `simulation` is that of `source`: a seed that violates is run again in this
- * thread.
+ * thread. With `executed`, the workers record their coverage, and add it there unless they found a violation.
  */
 export const campaignInWorkers = async (
   simulation: Simulation,
   source: SimulationSource,
   options: CampaignOptions,
   jobs: number,
+  executed?: ExecutedScript[],
 ): Promise<CampaignResult> => {
-  const crew = new Crew(simulation, options);
+  const crew = new Crew(simulation, options, executed !== undefined);
   try {
-    return await crew.work(source, jobs);
+    const result = await crew.work(source, jobs);
+    if (result.found.length === 0) executed?.push(...(await crew.coverage()));
+    return result;
   } finally {
     await crew.dismiss();
   }
@@ -45,6 +49,8 @@ class Crew {
   /** Plain seeds, each replaced by the guide's plan when it is handed out. */
   #runs: RunOptions[] = [];
   readonly #guide: Guide | undefined;
+  /** A port to each worker, if they record coverage. */
+  readonly #coveragePorts: MessagePort[] | undefined;
   #sums: CampaignSums;
   #nextPlace = 0;
   /** The lowest place that violated: later ones need not run. */
@@ -54,7 +60,8 @@ class Crew {
   #end: (result: CampaignResult) => void = () => undefined;
   #fail: (error: unknown) => void = () => undefined;
 
-  constructor(simulation: Simulation, options: CampaignOptions) {
+  constructor(simulation: Simulation, options: CampaignOptions, recordsCoverage: boolean) {
+    this.#coveragePorts = recordsCoverage ? [] : undefined;
     this.#simulation = simulation;
     this.#options = options;
     this.#guide = options.guided === true ? new Guide() : undefined;
@@ -79,14 +86,32 @@ class Crew {
     });
   }
 
+  coverage(): Promise<readonly ExecutedScript[]> {
+    const ask = (port: MessagePort): Promise<readonly ExecutedScript[]> =>
+      new Promise((resolve) => port.once('message', resolve).postMessage('finish'));
+    return new Promise((resolve, reject) => {
+      this.#fail = reject;
+      Promise.all((this.#coveragePorts ?? []).map(ask)).then((all) => resolve(all.flat()), reject);
+    });
+  }
+
   async dismiss(): Promise<void> {
     const workers = [...this.#atHand.keys()];
     for (const worker of workers) worker.removeAllListeners();
     await Promise.all(workers.map((worker) => worker.terminate()));
   }
 
+  #newWorker(start: WorkerStart): Worker {
+    if (this.#coveragePorts === undefined)
+      return new Worker(new URL('./worker.js', import.meta.url), { workerData: start });
+    const { port1, port2: coveragePort } = new MessageChannel();
+    this.#coveragePorts.push(port1);
+    const options = { workerData: { ...start, coveragePort }, transferList: [coveragePort] };
+    return new Worker(new URL('../line-coverage/worker.js', import.meta.url), options);
+  }
+
   #hire(start: WorkerStart): void {
-    const worker = new Worker(new URL('./worker.js', import.meta.url), { workerData: start });
+    const worker = this.#newWorker(start);
     this.#atHand.set(worker, ['its start']);
     worker.on('message', (answer: WorkerAnswer) => {
       this.#take(worker, answer).catch(this.#fail);
@@ -147,6 +172,9 @@ class Crew {
     while (orders.length < ordersAhead && this.#nextPlace <= this.#violatedPlace) {
       const place = this.#nextPlace;
       const plain = this.#runs[place];
+      // A spare run that turns out to be unneeded would make the coverage depend on the number of threads.
+      const isSpare = plain !== undefined && plain.seed >= this.#options.seed + this.#options.runs;
+      if (this.#coveragePorts !== undefined && isSpare && place > this.#sums.runs) return;
       const run = plain === undefined || this.#guide === undefined ? plain : this.#guide.plan(place, plain);
       if (run === undefined) return;
       this.#runs[place] = run;

@@ -104,7 +104,8 @@ export const sameRun = (run: RunOptions, claims: Claims): string => {
   ].join(' ');
 };
 
-const repeated = (text: string, earlier: readonly string[] = []): readonly string[] => [...earlier, text];
+/** Collects the values of a flag that may be repeated. */
+export const repeated = (text: string, earlier: readonly string[] = []): readonly string[] => [...earlier, text];
 
 /** Adds the flags to a command. */
 export const withCampaignFlags = (command: Command): Command =>

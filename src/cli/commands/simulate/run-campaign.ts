@@ -8,6 +8,7 @@ import {
 } from '../../../checks/simulator/campaign/campaign.js';
 import type { Simulation } from '../../../checks/simulator/campaign/simulation.js';
 import { campaignInWorkers } from '../../../checks/simulator/campaign/workers.js';
+import type { ExecutedScript } from '../../../checks/simulator/line-coverage/recorder.js';
 import { ProgressLine } from '../../output/progress.js';
 import type { simulationNamed } from '../../systems/systems.js';
 
@@ -42,6 +43,7 @@ export const runCampaign = async (
   simulation: Simulation,
   options: CampaignOptions,
   jobs: number | undefined,
+  executedByWorkers?: ExecutedScript[],
 ): Promise<CampaignResult> => {
   const threads = jobsFor(options, jobs);
   const line = new ProgressLine();
@@ -49,7 +51,8 @@ export const runCampaign = async (
   const module = new URL('../../systems/systems.js', import.meta.url).href;
   try {
     if (threads === 1) return await campaign(simulation, watched);
-    return await campaignInWorkers(simulation, { module, name: 'simulationNamed', args: named }, watched, threads);
+    const source = { module, name: 'simulationNamed', args: named };
+    return await campaignInWorkers(simulation, source, watched, threads, executedByWorkers);
   } finally {
     line.clear();
   }

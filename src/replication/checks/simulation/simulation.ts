@@ -197,6 +197,10 @@ const scenarioOf = (chosen: Scenario, { tier, seed = 1, workloadVersion = reader
   return isDefault && tier === 'light' && workloadVersion >= readersWorkload && seed % 6 === 0 ? withReaders : chosen;
 };
 
+/** The faults of a light run last a fraction of a second, in which a slow operator would complete no change. */
+const drawOperatorPauseMs = (random: Random, options: DrawOptions): number =>
+  options.tier === 'light' && hasProductionSettings(options) ? random.int(2, 40) : random.int(20, 400);
+
 const withServiceChecks = (cluster: Cluster, random: Random): Cluster => {
   const { app } = cluster.constants;
   const service = serviceOf(app);
@@ -251,7 +255,7 @@ const drawCluster = (
   const operators = changes
     ? [
         new Operator({
-          ...{ bind: administrator, hosts, losses, pauseMsMax: random.int(20, 400) },
+          ...{ bind: administrator, hosts, losses, pauseMsMax: drawOperatorPauseMs(random, options) },
           limitsShare: scenario.limitsShare,
           drawLimits: (drawing) => drawLimits(drawing, parameters),
         }),

@@ -41,6 +41,8 @@ export class TermJournal {
   vote: string | undefined;
   /** The leader's last message to this process. */
   heard: { readonly leader: EndPoint; readonly atMs: number } | undefined;
+  /** When the leadership transfer in progress began. */
+  transferSinceMs: number | undefined;
   sentRound = 0;
 }
 
@@ -107,6 +109,7 @@ const noteStep = (step: RaftStep): void => {
   const { journal, me, action, after, source, sent, nowMs } = step;
   if (action === 'reboot') journal.heard = undefined;
   if (source !== undefined && hearsLeader(step)) journal.heard = { leader: source, atMs: nowMs };
+  journal.transferSinceMs = after.lead?.handover ? (journal.transferSinceMs ?? nowMs) : undefined;
   if (after.role === 'candidate') journal.vote ??= nameOf(me);
   for (const { target, message: m } of sent) {
     if (m.tag === 'voted') journal.vote ??= nameOf({ address: target, life: m.candidateLife });

@@ -76,4 +76,13 @@ export const memberRules: readonly DecisionRule<RaftStep>[] = [
       return match !== log.last && { to, match, last: log.last };
     },
   },
+  {
+    name: 'a leader aborts a transfer at its first heartbeat after an election timeout',
+    source: 'Ongaro, 2014, section 3.10',
+    isDuty: true,
+    brokenBy: ({ action, nowMs, parameters, journal: { transferSinceMs: sinceMs = nowMs } }) =>
+      action === 'heartbeat' &&
+      nowMs > sinceMs &&
+      nowMs - sinceMs >= parameters.electionTimeoutMs && { sinceMs, nowMs },
+  },
 ];

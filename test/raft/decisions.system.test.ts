@@ -1,0 +1,66 @@
+/** Each of Raft's decision rules reports the mistake that it is meant for. */
+import { describe } from 'vitest';
+import { type RaftStep, sentOf } from '../../systems/raft/checks/decisions/journal.js';
+import { votersIn } from '../../systems/raft/refinement/history.js';
+import { raftSystem } from '../../systems/raft/system.js';
+import { decisionCases, type Mistakes } from '../checks/simulator/decision-cases.js';
+
+const unacknowledged = { 'journal.acknowledged': new Map() };
+const silent = { sent: [] };
+const isLeading = (s: RaftStep): boolean => s.after.role === 'leader';
+const appends = (s: RaftStep): boolean => s.received?.tag === 'append' && s.after.log.last > s.before.log.last;
+const changes = (s: RaftStep): boolean => isLeading(s) && s.after.configs.length > s.before.configs.length;
+const heardNow = (s: RaftStep) => ({ 'previous.heard': { leader: 'another', atMs: s.nowMs } });
+
+const mistakes: Mistakes<RaftStep> = {
+  'adopts a higher term': (s) => s.after.term > s.before.term && { after: s.before },
+  'a term changes only': (s) => s.received?.tag === 'preVote' && { 'after.term': s.received.term },
+  'earlier term has no effect': (s) => s.received?.tag === 'voted' && { 'received.term': s.before.term - 1 },
+  'answered with the current term': (s) => sentOf(s, 'outdated') && silent,
+  'a restart keeps': (s) => s.action === 'reboot' && { 'after.votedFor': null },
+  'times out only after': (s) => s.action === 'timeout' && heardNow(s),
+  'a pre-vote changes neither': (s) => sentOf(s, 'preVoted') && { 'after.heardMs': s.nowMs },
+  'majority of pre-votes': (s) => s.action === 'campaign' && { 'previous.preVotes': new Set() },
+  'does not campaign': (s) => s.action === 'campaign' && { 'me.life': s.me.life + 1 },
+  'reports its own last entry': (s) => sentOf(s, 'requestVote') && { 'sent.0.message.lastTerm': s.after.term },
+  'at least as up to date': (s) => sentOf(s, 'voted') && { 'received.lastTerm': 0, 'received.lastIndex': 1e6 },
+  'records its first vote': (s) => sentOf(s, 'voted') && { 'after.votedFor': null },
+  'ignores other candidates': (s) => sentOf(s, 'preVoted') && heardNow(s),
+  'is free to vote': (s) => sentOf(s, 'voted') && silent,
+  'votes of a majority': (s) => s.action === 'becomeLeader' && { 'journal.votes': new Set() },
+  'a new leader appends': (s) => s.action === 'becomeLeader' && { 'after.log': s.before.log },
+  'an append carries': (s) => s.action === 'replicate' && { 'sent.0.message.commit': s.after.log.last },
+  'previous entry matches': (s) => appends(s) && { 'received.prevTerm': s.after.term + 1 },
+  'at the first conflict': (s) => sentOf(s, 'appended') && { 'after.log.last': s.before.log.last - 1 },
+  'acknowledges only': (s) => appends(s) && { 'after.log': s.before.log },
+  'rejects any other': (s) => sentOf(s, 'rejected') && silent,
+  'credits a follower': (s) => s.received?.tag === 'appended' && unacknowledged,
+  'an answer to a probe': (s) => s.received?.tag === 'appended' && { after: s.before },
+  'a majority has acknowledged': (s) => s.action === 'commit' && { 'after.commit': s.after.log.last },
+  'commits by counting': (s) => s.action === 'commit' && { 'after.term': s.after.term + 1 },
+  'commits no further': (s) => appends(s) && { 'after.commit': s.after.log.last },
+  'applies only the next': (s) => s.action === 'execute' && { 'before.commit': s.before.applied },
+  'term in which it arrived': (s) => s.answered.length > 0 && { answered: [undefined] },
+  'commit index at its arrival': (s) => s.answered.length > 0 && { 'answered.0.commit': s.before.applied + 1 },
+  'confirm a round': (s) => s.answered.length > 0 && { 'answered.0.sentRound': s.before.round },
+  'compacts only': (s) => s.action === 'compact' && { 'before.applied': s.after.log.base - 1 },
+  'a snapshot names': (s) => s.action === 'takeSnapshot' && { 'after.outbound.config.index': s.after.applied + 1 },
+  'neither fetches nor installs': (s) => s.action === 'install' && { 'before.log': { ...s.after.log } },
+  'fetches an offered': (s) => s.received?.tag === 'snapshot' && silent,
+  'assembles a snapshot': (s) => s.received?.tag === 'piece' && { 'received.index': s.received.index - 1 },
+  'a complete snapshot': (s) => s.action === 'install' && { 'after.log.baseTerm': 0 },
+  'previous change is committed': (s) => changes(s) && { 'before.configs.0.index': s.before.commit + 1 },
+  'entry of its term is committed': (s) => changes(s) && { 'before.term': s.before.term + 1 },
+  'at most one voter': (s) => changes(s) && { 'after.configs.1.members.voters': votersIn(s.before).slice(2) },
+  'has caught up': (s) => s.action === 'promote' && unacknowledged,
+  'its removal is committed': (s) => changes(s) && { action: 'abdicate', before: s.after },
+  'applied its own removal': (s) => isLeading(s) && { 'me.address': 'removed' },
+  'aborts a transfer': (s) =>
+    s.action === 'urge' && { action: 'heartbeat', nowMs: s.nowMs + s.parameters.electionTimeoutMs },
+  'appends nothing during': (s) => s.action === 'urge' && { 'after.log.last': s.before.log.last + 1 },
+  'has the whole log': (s) => s.action === 'urge' && unacknowledged,
+};
+
+const system = await raftSystem.simulated();
+
+describe('the decision checks of Raft', () => decisionCases(system, [0, 3, 9, 12], mistakes));
