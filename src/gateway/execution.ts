@@ -1,10 +1,11 @@
 /** Executes plans on the store, and turns their outcomes into Redis replies. */
-import type { Command, Expected, Outcome } from '../key-value/commands.js';
+import { type Command, type Expected, isRead, type Outcome } from '../key-value/commands.js';
 import type { Plan } from './plans.js';
 import { array, errorReply, nil, type Reply } from './resp-reply.js';
 import { replyBytes } from './slots.js';
 import {
   type Condition,
+  partlyFailed,
   type RespStore,
   type StoreFailure,
   type StoreSession,
@@ -59,6 +60,12 @@ export const tooLargeReply = errorReply(
   'ERR the reply would be larger than this gateway allows; ask for fewer keys at a time',
 );
 
+/** Clients recognize a full store by Redis's exact error. */
+const errorOfPart = ({ commands }: Plan, failure: StoreFailure): Reply =>
+  commands.length === 1 || commands.every(isRead) || failure.error === storeIsFull.error
+    ? storeError(failure)
+    : errorReply(`ERR ${partlyFailed(failure.error.message)}`);
+
 /** Sends the commands as separate requests. The first failure becomes the whole reply. */
 const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: ExecutionIo, done: (reply: Reply) => void) => {
   const outcomes = new Array<Outcome>(plan.commands.length);
@@ -75,7 +82,7 @@ const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: Executio
   for (const [i, command] of plan.commands.entries()) {
     session.request(command, (settlement) => {
       if (failed === undefined) {
-        if (settlement.tag === 'failed') failed = storeError(settlement);
+        if (settlement.tag === 'failed') failed = errorOfPart(plan, settlement);
         else keep(settlement.outcome, i);
         // Free the values, since the reply is now an error.
         if (failed !== undefined) outcomes.length = 0;

@@ -14,6 +14,10 @@ export const storeIsFull: StoreFailure = {
   error: { message: "OOM command not allowed when used memory > 'maxmemory'." },
 };
 
+/** The error of a command that writes key by key. That of one key may say "not executed", although others were. */
+export const partlyFailed = (message: string): string =>
+  message.endsWith('is unknown') ? message : `${message}; whether the command's other keys were changed is unknown`;
+
 /** How a command ended. */
 export type StoreSettlement = { readonly tag: 'outcome'; readonly outcome: Outcome } | StoreFailure;
 

@@ -167,8 +167,10 @@ export class ScriptScheduler {
     if (replies.size === 0) return 'wroteNothing';
     const writes = writesOf(written);
     const conditions = read.observations.map(({ condition }) => condition);
-    // Several keys may have been read at different moments, so even a result without writes must be validated.
-    if (writes.length > 0 || watched.length > 0 || conditions.length > 1) {
+    // Several keys may have been read at different moments, so even a result without writes must be validated. A
+    // sharded store also reads a key's value and its TTL separately.
+    const isOneRead = conditions.length <= 1 && !(at.store.apart === true && read.observations[0]?.value);
+    if (writes.length > 0 || watched.length > 0 || !isOneRead) {
       const ended = await commit(at, writes, conditions, watched);
       if (ended === 'conflict') return 'wroteNothing';
       if (ended !== 'committed') {

@@ -42,6 +42,9 @@ const weightedVersion = 4;
 
 const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { message } });
 
+/** The executed request may have been only a read or a failed commit of the Redis command, or refused by the quota. */
+const replyGone = failed('REPLY_GONE: the reply is no longer stored; whether the command took effect is unknown');
+
 const sentences = {
   MALFORMED: 'the replicas could not decode the command',
   REPLY_TOO_LARGE: 'the reply would be larger than the store allows',
@@ -81,7 +84,7 @@ const rsmSession = (
       return;
     }
     const onEnd = (ended: Outcome): void => {
-      if (ended.tag === 'failed') settled(E.left(ended));
+      if (ended.tag === 'failed') settled(E.left(ended.error.tag === 'ReplyGone' ? replyGone : ended));
       else {
         const reply = operationReplyCodec.decode(ended.value);
         if (E.isLeft(reply)) settled(E.left(failed('the reply cannot be decoded')));

@@ -5,6 +5,7 @@
 
 import {
   type Condition,
+  partlyFailed,
   type StoreFailure,
   type StoreSession,
   type StoreSettlement,
@@ -155,7 +156,8 @@ export class KvRespSession implements StoreSession {
       const ended = await Promise.all(keys.map((key) => this.#settlement({ tag: 'delete', key })));
       for (const one of ended) if (one.tag === 'failed') problem = one.error.message;
     });
-    return why ?? problem;
+    const failure = why ?? problem;
+    return failure && partlyFailed(failure);
   };
 
   /** Status requests bypass the session, so earlier commands must finish first. Calls must not overlap. */

@@ -1,6 +1,15 @@
 /** Generates a simulated cluster's parameters and its clients' requests from the seed. */
+
+import { drawKeyCommand, drawValue } from '../../../checks/key-value/commands.js';
 import type { Random } from '../../../checks/simulator/random.js';
-import { encodeCommand, type KvCommand, type KvKeyCommand } from '../../shared/applications/kv-commands.js';
+import { positions } from '../../../protocol/maps/persistent-map.js';
+import {
+  encodeCommand,
+  type KvCommand,
+  type KvKeyCommand,
+  type KvOperation,
+  operationCodec,
+} from '../../shared/applications/kv-commands.js';
 import { defaultServiceParameters, type Limits, type ServiceParameters } from '../../shared/configuration.js';
 import type { Sizes } from '../../shared/sizes.js';
 import type { KvWorkload } from './steering.js';
@@ -50,6 +59,28 @@ export const kvCommands =
         return encodeCommand(kind === 0 ? { tag: 'increment', key, by: -7 } : counted(key));
     }
   };
+
+/** Any operation except `clear`, which the per-key history cannot record. Redis clients send that one. */
+export const anyOperation = (random: Random): KvOperation => {
+  const upTo = <A>(max: number, draw: (key: Uint8Array) => A): A[] =>
+    Array.from({ length: random.int(0, max) }, () => draw(random.pick(keys)));
+  if (random.chance(0.6)) return drawKeyCommand(random, random.pick(keys));
+  const expected = upTo(1, (key) => ({ key, value: random.pick([null, drawValue(random)]) }));
+  const commands = upTo(3, (key) => drawKeyCommand(random, key));
+  return random.pick<KvOperation>([
+    { tag: 'all', expected, commands },
+    { tag: 'allIf', versions: upTo(1, (key) => ({ key, version: random.int(0, 3) })), expected, commands },
+    { tag: 'versions', keys: upTo(2, (key) => key), weighted: random.chance(0.5) },
+    { tag: 'size' },
+    { tag: 'keys', from: random.pick([0, 0, random.int(0, positions - 1)]), count: random.pick([1, 1000]) },
+  ]);
+};
+
+/** `next`, with `anyOperation` for a third of its commands. */
+export const withAnyOperation =
+  (next: (random: Random) => Uint8Array) =>
+  (random: Random): Uint8Array =>
+    random.chance(1 / 3) ? operationCodec.encode(anyOperation(random)) : next(random);
 
 /** Some expire before the next request, and some outlast the run. */
 const ttlsMs = [0, 5, 50, 500, 60_000];

@@ -18,7 +18,7 @@ import type { Configuration } from '../../shared/configuration.js';
 import type { ServiceMessage } from '../../shared/messages.js';
 import { operationsIn } from '../../spec.js';
 import type { KeyVersions } from './key-versions.js';
-import { type AppendedIn, LogOrder, type ProposedIn } from './log-order.js';
+import { type AppendedIn, type ApplicationStep, LogOrder, type ProposedIn } from './log-order.js';
 import { dependsOnLog } from './module-application.js';
 import { type Recording, recordingOf } from './recording.js';
 
@@ -26,6 +26,13 @@ import { type Recording, recordingOf } from './recording.js';
 export interface Asked {
   /** Records the outcome that the client saw. */
   readonly settled: (outcome: Outcome, nowMs: number) => Ending;
+}
+
+/** Follows a history's requests and their executions. */
+interface HistoryObserver {
+  /** Returns the function to call if the client reports that the operation was not executed. */
+  readonly asked: (client: EndPoint, operation: Uint8Array) => () => void;
+  readonly executed: (step: ApplicationStep) => void;
 }
 
 const countRule = 'the counter includes every acknowledged increment, and otherwise only those with unknown outcomes';
@@ -38,6 +45,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
   readonly #recorder: HistoryRecorder<Call, Result>;
   readonly #versions: KeyVersions | undefined;
   readonly #keepsDeadlines: boolean;
+  #observer: HistoryObserver | undefined;
   #requests = 0;
   /** An application that takes the time has no calls in the history, so its replies are counted here. */
   #timedReplies: number | undefined;
@@ -60,11 +68,18 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
     this.#recorder = new HistoryRecorder(() => this.#nowMs * 1e6);
   }
 
+  /** Sets the one observer. */
+  observe(observer: HistoryObserver): void {
+    this.#observer = observer;
+    this.#order.onStep = observer.executed;
+  }
+
   /** Records that a client is about to send `operation`, which executes at most once. */
   asked(client: EndPoint, operation: Uint8Array, nowMs: number): Asked {
     const calls = this.#recording.calls(operation);
     if (calls === undefined) throw new Error('a simulated client sent an invalid command');
     const ids = calls.map((call) => this.#called(client, call, nowMs));
+    const notExecuted = this.#observer?.asked(client, operation);
     return {
       settled: (outcome, laterMs) => {
         this.#nowMs = laterMs;
@@ -75,6 +90,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
           // This includes a request that was executed but whose reply is gone.
           else this.#gaveUp(id);
         }
+        if (outcome.tag !== 'reply' && outcome.error.known === 'not executed') notExecuted?.();
         if (outcome.tag !== 'reply') return outcome.error.known === 'not executed' ? 'not executed' : 'unknown';
         this.#versions?.answered(operation, outcome.value);
         if (this.#timedReplies !== undefined) this.#timedReplies++;

@@ -66,7 +66,8 @@ export class KeyVersions {
       if (isSwitched === (answer.tag === 'refused'))
         this.#found('key versions are served exactly from the switch on', { isSwitched, reply: answer.tag });
       if (command.tag === 'versions' && answer.tag === 'versions') this.#judgeIssue(command.keys, answer.versions);
-      if (command.tag === 'allIf' && answer.tag === 'all') this.#judgeCommit(command.versions, answer.replies !== null);
+      if (command.tag === 'allIf' && answer.tag === 'all' && command.expected.length === 0)
+        this.#judgeCommit(command.versions, answer.replies !== null);
     }
     if ('key' in command) this.#follow(command, answer, timeMs);
     else if ('commands' in command && answer.tag === 'all')

@@ -30,7 +30,20 @@ export type ProposedIn<M = { readonly tag: string }> = (message: M) => readonly 
 /** The proposals that a step added to its replica's own log. */
 export type AppendedIn<S = ServiceReplica> = (before: S, after: S) => readonly Proposal[];
 
+/** A step of the application: a request, a read that bypassed the log, or a step without operations, such as a tick. */
+export interface ApplicationStep {
+  /** The sender of a request in the log. */
+  readonly client?: EndPoint;
+  readonly before: unknown;
+  readonly after: unknown;
+  readonly operations: readonly Uint8Array[];
+  /** Empty if the request was not executed. */
+  readonly replies: readonly Uint8Array[];
+  readonly timeMs: number;
+}
+
 export class LogOrder {
+  onStep: ((step: ApplicationStep) => void) | undefined;
   readonly #appendedIn: AppendedIn | undefined;
   readonly #proposedIn: ProposedIn;
   readonly #recording: Recording;
@@ -84,8 +97,15 @@ export class LogOrder {
       if (m.tag !== 'answer' || m.value === null) continue;
       for (let at = waiting.first; at < after.reads.queue.first; at++) {
         const read = waiting.items.get(at);
-        if (read?.client === target && read.reader === m.reader && read.number === m.number)
-          this.#executed(target, read.value, m.value, () => this.#placeOfRead(opsComplete, readName(target, m)));
+        if (read?.client !== target || read.reader !== m.reader || read.number !== m.number) continue;
+        this.#executed(target, read.value, m.value, () => this.#placeOfRead(opsComplete, readName(target, m)));
+        const [{ app }, operations, replies] = [
+          before.executor.machine,
+          operationsIn(read.value),
+          operationsIn(m.value),
+        ];
+        // Such a reply must not depend on the time.
+        this.onStep?.({ before: app, after: app, operations, replies, timeMs: 0 });
       }
     }
   }
@@ -108,8 +128,20 @@ export class LogOrder {
         this.#executed(step.client, step.value, reply, () => ({ place: place++, since }));
     // Keys expire by the application's time, which leaves out the leaps of the log's clock.
     this.#judgeVersions(taken, applicationTime(fold));
+    if (this.onStep !== undefined) this.#report(taken, applicationTime(fold));
     this.#fold = fold;
     this.#opn++;
+  }
+
+  #report(taken: readonly Taken[], timeMs: number): void {
+    let before = this.#fold.app;
+    for (const { step, reply, app: after } of taken) {
+      if (step.tag === 'execute' && reply !== undefined) {
+        const [operations, replies] = [operationsIn(step.value), operationsIn(reply)];
+        this.onStep?.({ client: step.client, before, after, operations, replies, timeMs });
+      } else if (after !== before) this.onStep?.({ before, after, operations: [], replies: [], timeMs });
+      before = after;
+    }
   }
 
   #judgeVersions(taken: readonly Taken[], timeMs: number): void {

@@ -1,4 +1,5 @@
 /** Reconstructs the client history of a schedule from its packets alone. */
+
 import type { HistoryVerdict } from '../../../checks/linearizability/index.js';
 import type { ScheduledClients } from '../../../checks/simulator/simulated-system.js';
 import { closedError } from '../../../client/failure.js';
@@ -6,6 +7,7 @@ import { equalBytes } from '../../../spec/bytes.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { failed } from '../../client/outcome.js';
+import { encodeCommand, kv } from '../../shared/applications/kv.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { type Message, parted, type ServiceMessage } from '../../shared/messages.js';
 import { readName } from '../../spec.js';
@@ -22,6 +24,8 @@ interface Known {
 const nameOf = (client: EndPoint, m: Message<'request' | 'reply' | 'read' | 'answer'>): string =>
   'session' in m ? `${m.session}.${m.seqno}` : readName(client, m);
 
+const clear = encodeCommand({ tag: 'clear' });
+
 /** The outcome of a read that needs the log: not executed. Its client resends it as a request. */
 const notRead = failed(closedError(false));
 
@@ -33,14 +37,19 @@ const notRead = failed(closedError(false));
 export class RsmScheduledClients implements ScheduledClients<ServiceMessage> {
   readonly #history: RsmClientHistory;
   readonly #known = new Map<string, Known>();
+  readonly #isKv: boolean;
+  /** The history has no call that removes every key, so it cannot explain the replies after one. */
+  #isCleared = false;
 
   constructor(configuration: Configuration) {
     this.#history = new RsmClientHistory(configuration);
+    this.#isKv = configuration.app.name === kv.name;
   }
 
   sends({ source, message }: Packet<ServiceMessage>): boolean {
     if (message.tag !== 'request' && message.tag !== 'read') return true;
     const { value } = message;
+    this.#isCleared ||= this.#isKv && parted(value).some((operation) => equalBytes(operation, clear));
     const name = nameOf(source, message);
     const before = this.#known.get(name);
     if (before === undefined) {
@@ -57,7 +66,7 @@ export class RsmScheduledClients implements ScheduledClients<ServiceMessage> {
   }
 
   receives({ target, message }: Packet<ServiceMessage>): boolean {
-    if (message.tag !== 'reply' && message.tag !== 'answer') return false;
+    if (this.#isCleared || (message.tag !== 'reply' && message.tag !== 'answer')) return false;
     const known = this.#known.get(nameOf(target, message));
     if (known === undefined || known.asked.length === 0 || known.client !== target) return false;
     const replies = message.value === null ? undefined : parted(message.value);

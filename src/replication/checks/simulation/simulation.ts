@@ -1,6 +1,7 @@
 /** Any engine under simulation: small clusters, clients with sessions, and an operator. */
 
 import type { PlainConstants } from '../../../checks/counterexamples/plain-constants.js';
+import { hasRedisClients } from '../../../checks/redis/cluster.js';
 import { arbitraryOf } from '../../../checks/simulator/arbitrary.js';
 import { drawsProbe } from '../../../checks/simulator/probed-cluster.js';
 import type { Healed, Progress } from '../../../checks/simulator/progress.js';
@@ -24,11 +25,11 @@ import { serviceOf } from '../../service/application.js';
 import type { AnyApplication } from '../../shared/application.js';
 import { counter } from '../../shared/applications/counter.js';
 import { kv } from '../../shared/applications/kv.js';
-import type { Configuration, ServiceParameters } from '../../shared/configuration.js';
+import { type Configuration, defaultServiceParameters, type ServiceParameters } from '../../shared/configuration.js';
 import type { ServiceMessage } from '../../shared/messages.js';
 import { servicePlain } from '../plain-constants.js';
 import { clientMachine, type MachineParts, type SessionHabits } from './client.js';
-import { drawLimits, drawSizes, increment, keys, kvCommands, requestsOf } from './draw.js';
+import { drawLimits, drawSizes, increment, keys, kvCommands, requestsOf, withAnyOperation } from './draw.js';
 import { RsmClientHistory } from './history.js';
 import { KeyVersions } from './key-versions.js';
 import type { AppendedIn, ProposedIn } from './log-order.js';
@@ -38,6 +39,7 @@ import { dependsOnLog, simulatedApplication } from './module-application.js';
 import { Operator } from './operator.js';
 import type { OrderBook } from './order-book.js';
 import { serviceProgress } from './progress.js';
+import { withReplyChecks } from './reply-checks.js';
 import { RsmScheduledClients } from './scheduled-clients.js';
 import { withServiceMonitor } from './service-monitor.js';
 import type { RsmSteering } from './steering.js';
@@ -191,10 +193,35 @@ const withReaders: Scenario = {
   parameters: { sessionsMax: 64 },
 };
 
+/** The only clients are those of Redis gateways, which need a session for each connection. */
+const withRedis: Scenario = {
+  app: 'kv',
+  machines: 0,
+  sessions: 0,
+  wellBehaved: true,
+  parameters: { sessionsMax: 64, requestBytesMax: defaultServiceParameters.requestBytesMax },
+};
+
 /** If nothing was chosen, one light seed in six has readers. These seeds check no liveness, and draw no bounds. */
-const scenarioOf = (chosen: Scenario, { tier, seed = 1, workloadVersion = readersWorkload }: DrawOptions): Scenario => {
-  const isDefault = Object.values(chosen).every((value) => value === undefined);
-  return isDefault && tier === 'light' && workloadVersion >= readersWorkload && seed % 6 === 0 ? withReaders : chosen;
+const scenarioOf = (chosen: Scenario, options: DrawOptions): Scenario => {
+  const { tier, seed = 1, workloadVersion = readersWorkload } = options;
+  if (Object.values(chosen).some((value) => value !== undefined)) return chosen;
+  if (tier === 'light' && workloadVersion >= readersWorkload && seed % 6 === 0) return withReaders;
+  return hasRedisClients(options) ? withRedis : chosen;
+};
+
+const requestsFor = (
+  { app, parameters }: Configuration,
+  scenario: Scenario,
+  versions: KeyVersions | undefined,
+  options: DrawOptions,
+): MachineParts['nextValue'] => {
+  if (app.requests) return requestsOf(app.requests);
+  if (app === counter) return increment;
+  const plain = kvCommands(parameters.requestBytesMax, scenario);
+  if (versions === undefined) return plain;
+  if (scenario.oneKey === true) return versions.mixedInto(plain, keys.slice(0, 1));
+  return versions.mixedInto(hasProductionSettings(options) ? withAnyOperation(plain) : plain, keys);
 };
 
 /** The faults of a light run last a fraction of a second, in which a slow operator would complete no change. */
@@ -215,6 +242,7 @@ const drawCluster = (
 ): Cluster => {
   const wanted = systemOptionsOf(options) as RsmSteering;
   const scenario = scenarioOf({ ...fixed, ...wanted }, options);
+  const hasRedis = scenario === withRedis;
   // Few runs are long enough to shrink to one member and grow again.
   const least = wanted.changes === true && options.forgets !== true ? 1 : 3;
   const size = options.nodes ?? (scenario === withReaders ? 3 : random.pick([least, 3, 3, 4, 5]));
@@ -228,19 +256,15 @@ const drawCluster = (
     ...share,
     ...scenario.parameters,
     ...drawNumbers(random, options.parameters),
+    ...(hasRedis && withRedis.parameters),
   };
   const application: AnyApplication = scenario.application ?? (counts ? counter : kv);
   const founded: Configuration = { replicas, app: application, parameters };
   const usesVersions = application === kv && options.holdVersion !== 1 && scenario.workload === undefined;
-  const versions = usesVersions ? new KeyVersions() : undefined;
+  const versions = usesVersions && !hasRedis ? new KeyVersions() : undefined;
   const { proposedIn, keepsDeadlines, appendedIn } = engine;
   const history = new RsmClientHistory(founded, versions, proposedIn as ProposedIn, keepsDeadlines, appendedIn);
-  const plainValue = application.requests
-    ? requestsOf(application.requests)
-    : counts
-      ? increment
-      : kvCommands(parameters.requestBytesMax, scenario);
-  const nextValue = versions?.mixedInto(plainValue, scenario.oneKey === true ? keys.slice(0, 1) : keys) ?? plainValue;
+  const nextValue = requestsFor(founded, scenario, versions, options);
   const { requestBytesMax } = parameters;
   const file = { replicas, joined: () => joined, app: application, requestBytesMax };
   const parts: MachineParts = { ...file, nextValue, history, membersMs: 100 };
@@ -263,7 +287,7 @@ const drawCluster = (
     : [];
   const [operator] = operators;
   const constants = changes ? { ...founded, joined, administrators: [administrator] } : founded;
-  const cluster: Cluster = {
+  const plain: Cluster = {
     constants: { ...constants, sizes: drawSizes(random) },
     ...{ hosts, history, clients: [...clients, ...misusers, ...operators] },
     losses: operator && losses,
@@ -283,8 +307,9 @@ const drawCluster = (
       counts: () => ({ ...operator?.book.counts, ...versions?.counts }),
     },
   };
+  const cluster = hasProductionSettings(options) ? withReplyChecks(plain, history, random, hasRedis) : plain;
   if (application !== kv) return withServiceChecks(cluster, random);
-  if (drawsProbe(random, options)) return probed(cluster, parts, options, engine.hasExactTtls);
+  if (!hasRedis && drawsProbe(random, options)) return probed(cluster, parts, options, engine.hasExactTtls);
   return { ...cluster, hasQuotas: scenario.workload === undefined && drawsQuotas(random, options, quotaVersion) };
 };
 

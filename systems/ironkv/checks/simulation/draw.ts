@@ -1,4 +1,6 @@
 /** Generates a simulated cluster from a seed: small limits, keys at range bounds, and a wide mix of commands. */
+
+import { drawKeyCommand } from '../../../../src/checks/key-value/commands.js';
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import { drawNumbers, type ParameterChoices } from '../../../../src/checks/simulator/steering.js';
 import { bytesOfKey, type Command } from '../../shared/commands.js';
@@ -150,6 +152,15 @@ const drawCase = (random: Random, workload: KvSteering['workload']): number => {
   if (workload === 'gets and sets') return random.pick([0, 8]);
   return workload === 'valid writes' ? random.int(4, 11) : random.int(0, 17);
 };
+
+/** `next`, with scans and with every option of the single-key commands. Redis clients send all kinds of transactions. */
+export const withAnyCommand =
+  (next: (random: Random) => Command, keys: readonly string[]) =>
+  (random: Random): Command => {
+    if (random.chance(0.7)) return next(random);
+    const key = bytesOfKey(random.pick(keys));
+    return random.chance(0.15) ? { tag: 'keys', key, count: random.pick([1, 3, 1000]) } : drawKeyCommand(random, key);
+  };
 
 /** A source of commands on the keys. */
 export const commandsOn = (

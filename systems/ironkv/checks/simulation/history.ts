@@ -77,6 +77,8 @@ export class Sequence {
 
 /** Records the requests of clients, and those of unauthorized senders, whose replies are not observed. */
 export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
+  /** Called with each write. It returns the function to call if the client reports that it was not executed. */
+  onWrite: ((client: EndPoint, command: Command) => () => void) | undefined;
   readonly #valueBytesMax: number;
   readonly #recorder: HistoryRecorder<Call, Result>;
   readonly #strangers = new Set<string>();
@@ -104,7 +106,9 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
     this.#nowMs = nowMs;
     const ids = this.#call(source, lane, command);
     for (const id of ids) sequence?.asked(id);
+    const notExecuted = isWrite(command) ? this.onWrite?.(source, command) : undefined;
     return (settlement, laterMs) => {
+      if (settlement.tag === 'failed' && settlement.error.known === 'not executed') notExecuted?.();
       this.#nowMs = laterMs;
       const results = settlement.tag === 'outcome' ? resultsOf(command, settlement.outcome) : [];
       const endings = ids.map((id, i) => this.#ended(id, settlement, { result: results[i], deadlineMs, sequence }));

@@ -3,6 +3,8 @@
  * goals of a campaign.
  */
 
+import { hasRedisClients, withRedisClients } from '../../../../src/checks/redis/cluster.js';
+import { redisSplitPoints } from '../../../../src/checks/redis/workload.js';
 import { arbitraryOf } from '../../../../src/checks/simulator/arbitrary.js';
 import { drawsProbe } from '../../../../src/checks/simulator/probed-cluster.js';
 import type { Healed, Progress } from '../../../../src/checks/simulator/progress.js';
@@ -13,6 +15,7 @@ import type {
   SimulatedCluster,
   SimulatedSystem,
 } from '../../../../src/checks/simulator/simulated-system.js';
+import { hasProductionSettings } from '../../../../src/checks/simulator/simulator-version.js';
 import { drawNumber } from '../../../../src/checks/simulator/steering.js';
 import { quotaVersion } from '../../../../src/key-value/quota.js';
 import { crash, networks } from '../../../../src/protocol/network.js';
@@ -29,13 +32,15 @@ import { SimulatedAdministrator } from './administrator.js';
 import { clientMachine, type MachineParts } from './client.js';
 import { ironkvConduct } from './conduct.js';
 import { ironkvDetours } from './detours.js';
-import { commandsOn, drawHabits, drawKeys, drawParameters, drawSizes, ofConnection } from './draw.js';
+import { commandsOn, drawHabits, drawKeys, drawParameters, drawSizes, ofConnection, withAnyCommand } from './draw.js';
 import { KvClientHistory } from './history.js';
 import { SessionInventor } from './inventor.js';
 import { KeyVersions } from './key-versions.js';
 import { Misuser } from './misuser.js';
 import { answersAndDeliveries } from './progress.js';
+import { redisBackend, redisParameters } from './redis.js';
 import { SimulatedRegistrar } from './registrar.js';
+import { withReplyChecks } from './reply-checks.js';
 import type { KvSteering } from './steering.js';
 import { probed } from './ttl-probe.js';
 
@@ -195,8 +200,30 @@ const drawAdministrators = (
       }),
   );
 
+const drawMachines = (
+  random: Random,
+  options: DrawOptions,
+  { hosts, parameters }: Configuration,
+  parts: MachineParts,
+  commandsBeside: (host: EndPoint) => MachineParts['nextCommand'],
+): readonly ReturnType<typeof clientMachine>[] => {
+  const steering = (options.systemOptions ?? {}) as KvSteering;
+  const length = steering.machines ?? random.int(1, 3);
+  const machines = Array.from({ length }, () => random.int(1, parameters.sessionsMax < 8 ? 1 : 2));
+  return machines.map((sessions) => {
+    const beside = random.chance(steering.gatewayShare ?? gatewayShare) ? random.pick(hosts) : undefined;
+    const habits = Array.from({ length: sessions }, () =>
+      drawHabits(random, parameters, thinkMsMaxOf(machines, options, random, steering), steering),
+    );
+    if (beside === undefined) return clientMachine(parts, habits);
+    const connections = habits.map((one) => ofConnection(one, parameters, random, steering));
+    return clientMachine({ ...parts, nextCommand: commandsBeside(beside), beside }, connections);
+  });
+};
+
 const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> => {
   const steering: KvSteering = (options.systemOptions ?? {}) as KvSteering;
+  const hasRedis = hasRedisClients(options) && Object.values(steering).every((value) => value === undefined);
   const size = options.nodes ?? random.pick([2, 2, 3, 3, 4]);
   const hosts = Array.from({ length: size }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));
   const administrators = Array.from({ length: random.int(1, 2) }, (_, i) => endPoint(`10.9.9.8:${9001 + i}`));
@@ -207,51 +234,39 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
     hosts,
     ...(spares.length > 0 && { joined: spares }),
     administrators: changes ? [...administrators, registrar] : administrators,
-    parameters: drawParameters(random, options.parameters),
+    parameters: drawParameters(random, { ...options.parameters, ...(hasRedis && redisParameters) }),
   };
-  const { keys, bounds } = drawKeys(random, steering);
+  const { keys, bounds } = hasRedis ? { keys: [], bounds: redisSplitPoints } : drawKeys(random, steering);
   const { parameters } = constants;
   const history = new KvClientHistory(parameters.valueBytesMax);
   // With enough spares, all initial hosts may leave before another joins. Clients then need a spare that stays.
   const heirs = spares.length >= size ? spares.slice(0, 1) : [];
   const versions = options.holdVersion === 1 || steering.workload !== undefined ? undefined : new KeyVersions();
-  const plainCommand = commandsOn(keys, parameters, steering);
-  const parts: MachineParts = {
-    hosts: [...hosts, ...heirs],
-    nextCommand: versions?.mixedInto(plainCommand, keys) ?? plainCommand,
-    history,
-  };
-  const length = steering.machines ?? random.int(1, 3);
-  const clients = Array.from({ length }, () => random.int(1, parameters.sessionsMax < 8 ? 1 : 2)).map(
-    (sessions, _, machines) => {
-      const beside = random.chance(steering.gatewayShare ?? gatewayShare) ? random.pick(hosts) : undefined;
-      const habits = Array.from({ length: sessions }, () =>
-        drawHabits(random, parameters, thinkMsMaxOf(machines, options, random, steering), steering),
-      );
-      if (beside === undefined) return clientMachine(parts, habits);
-      const connections = habits.map((one) => ofConnection(one, parameters, random, steering));
-      const nextCommand = versions?.mixedInto(plainCommand, keys, beside) ?? plainCommand;
-      return clientMachine({ ...parts, nextCommand, beside }, connections);
-    },
-  );
-  const isMisused = steering.misuser !== undefined || random.chance(0.6);
+  const usual = commandsOn(keys, parameters, steering);
+  const next = hasProductionSettings(options) && steering.workload === undefined ? withAnyCommand(usual, keys) : usual;
+  const commandsBeside = (host?: EndPoint) => versions?.mixedInto(next, keys, host) ?? next;
+  const parts: MachineParts = { hosts: [...hosts, ...heirs], nextCommand: commandsBeside(), history };
+  const gateways = hasRedis ? [...new Set([random.pick(hosts), random.pick(hosts)])] : [];
+  const clients = hasRedis ? [] : drawMachines(random, options, constants, parts, commandsBeside);
+  const isMisused = steering.misuser !== undefined || (!hasRedis && random.chance(0.6));
   const misusers = isMisused ? [new Misuser(parts, parameters, steering.misuser)] : [];
   const orderers = drawAdministrators(random, steering, administrators, [...hosts, ...spares], bounds);
-  const inventors = random.chance(steering.attackedShare ?? attackedShare)
-    ? [
-        new SessionInventor({
-          hosts,
-          keys,
-          parameters,
-          pauseMsMax: random.pick([10, 50, 200]),
-          inventsHighest: steering.inventsHighest,
-        }),
-      ]
-    : [];
+  const inventors =
+    !hasRedis && random.chance(steering.attackedShare ?? attackedShare)
+      ? [
+          new SessionInventor({
+            hosts,
+            keys,
+            parameters,
+            pauseMsMax: random.pick([10, 50, 200]),
+            inventsHighest: steering.inventsHighest,
+          }),
+        ]
+      : [];
   const all = [...hosts, ...spares];
   // Keep one known host. Simulated clients learn hosts only from redirects, so an idle one could lose them all.
   const founder = random.pick(hosts);
-  const staying = [heirs[0] ?? founder, ...clients.flatMap(({ beside }) => beside ?? [])];
+  const staying = [heirs[0] ?? founder, ...gateways, ...clients.flatMap(({ beside }) => beside ?? [])];
   const registrars = changes
     ? [new SimulatedRegistrar({ bind: registrar, hosts: all, staying, pauseMsMax: random.pick([20, 100, 400]) })]
     : [];
@@ -259,7 +274,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   const progress = (healed: Healed<HostState>): Progress => answersAndDeliveries(resting, healed);
   // Drawn after the rest of the cluster, so that they do not change its draws.
   const sized = { ...constants, sizes: drawSizes(random) };
-  const cluster = {
+  const plain = {
     constants: sized,
     hosts: all,
     clients: [...resting, ...misusers],
@@ -267,7 +282,9 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
     history,
     tally: versions,
   };
-  if (drawsProbe(random, options)) return probed(cluster, parts, options);
+  const checked = hasProductionSettings(options) ? withReplyChecks(plain, history) : plain;
+  const cluster = hasRedis ? withRedisClients(checked, redisBackend(constants, gateways)) : checked;
+  if (!hasRedis && drawsProbe(random, options)) return probed(cluster, parts, options);
   return { ...cluster, hasQuotas: steering.workload === undefined && drawsQuotas(random, options, quotaVersion) };
 };
 

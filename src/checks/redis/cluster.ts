@@ -1,0 +1,150 @@
+/** Connects Redis gateways and their clients to a simulated cluster. */
+import type { OpenDoor } from '../../client/gateway-sessions.js';
+import type { RespStore } from '../../gateway/store.js';
+import type { Codec } from '../../network/codec/codec.js';
+import type { Transport } from '../../network/transport.js';
+import type { HostTypes } from '../../refinement/system-types.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { Packet } from '../../spec/packet.js';
+import { E } from '../../spec/prelude.js';
+import { type ReplyCheck, withReplyCheck } from '../key-value/reply-check.js';
+import { followedBy } from '../simulator/progress.js';
+import type { Random } from '../simulator/random.js';
+import type { ClientIo, ClientProgram, DrawOptions, SimulatedCluster } from '../simulator/simulated-system.js';
+import { answersTo } from '../simulator/simulated-users.js';
+import { hasProductionSettings } from '../simulator/simulator-version.js';
+import { SimulatedLoop } from './simulated-loop.js';
+import { RedisWorkload } from './workload.js';
+
+/**
+ * Whether a store's run has Redis clients in place of its own. The seed's remainders by 3, 5 and 8 select checks and
+ * tiers, so this uses 7. Runs with wrong dates need the TTL probe instead.
+ */
+export const hasRedisClients = (options: DrawOptions): boolean =>
+  hasProductionSettings(options) &&
+  (options.seed ?? 1) % 7 === 5 &&
+  options.wrongDates !== true &&
+  (options.rate ?? options.clients ?? options.requests) === undefined;
+
+/** What a gateway's sessions run on. */
+export interface GatewayIo<M> {
+  readonly me: EndPoint;
+  readonly transport: Transport<M>;
+  readonly openDoor: OpenDoor<M>;
+  readonly timeoutMs: number;
+  readonly random: Random;
+  /** Production's retry times exceed a whole light run. */
+  readonly retries: { readonly retryMs: number; readonly retryMsMax: number; readonly random: () => number };
+}
+
+/** A store's gateways. `states` has the durable state of each host that has taken a step. */
+export interface RedisBackend<T extends HostTypes> {
+  readonly codec: Codec<T['message']>;
+  /** The host of each gateway. */
+  readonly hosts: readonly EndPoint[];
+  /** Whether a gateway reaches its host within the process. The simulator then never restarts that host. */
+  readonly isInProcess: boolean;
+  readonly hasVersions: (states: ReadonlyMap<EndPoint, T['state']>) => boolean;
+  readonly open: (io: GatewayIo<T['message']>, states: ReadonlyMap<EndPoint, T['state']>) => RespStore;
+}
+
+/** Presents the simulator's client socket, which already has a transport, as the transport of a gateway. */
+class GatewaySocket<M> {
+  readonly opener = '';
+  readonly inbox: { readonly packet: Packet<M> }[] = [];
+  readonly io: ClientIo<M>;
+  readonly #codec: Codec<M>;
+  listener = (): void => undefined;
+
+  constructor(io: ClientIo<M>, codec: Codec<M>) {
+    this.io = io;
+    this.#codec = codec;
+  }
+
+  send(target: EndPoint, bytes: Uint8Array): void {
+    const message = this.#codec.decode(bytes);
+    if (E.isLeft(message)) throw new Error(message.left);
+    this.io.send(target, message.right);
+  }
+
+  onMessages(listener: () => void): void {
+    this.listener = listener;
+  }
+
+  onBirth(): void {}
+  know(): void {}
+  flush(): void {}
+}
+
+const gatewayIoOf = <M>(socket: GatewaySocket<M>, me: EndPoint): GatewayIo<M> => {
+  const { random, send } = socket.io;
+  return {
+    me,
+    random,
+    transport: socket as unknown as Transport<M>,
+    openDoor: () => ({ put: (message) => send(me, message), close: () => undefined }),
+    timeoutMs: random.pick([300, 1000, 10_000]),
+    retries: { retryMs: random.int(20, 60), retryMsMax: 200, random: () => random.next() },
+  };
+};
+
+/** The verdict and counts of workloads. */
+export const redisCheck = (name: string, workloads: readonly RedisWorkload[]): ReplyCheck => {
+  const sum = (field: keyof RedisWorkload['counts']): number =>
+    workloads.reduce((n, { counts }) => n + counts[field], 0);
+  return {
+    judge: () => workloads.map((workload) => workload.judge()).find(Boolean),
+    counts: () => ({ [name]: sum('compared'), [`${name}: search abandoned`]: sum('outOfBudget') }),
+  };
+};
+
+/** `cluster` with gateways. After the heal, every connection must get its replies. */
+export const withRedisClients = <T extends HostTypes>(
+  cluster: SimulatedCluster<T>,
+  { codec, hosts, isInProcess, hasVersions, open }: RedisBackend<T>,
+): SimulatedCluster<T> => {
+  const states = new Map<EndPoint, T['state']>();
+  const sockets: GatewaySocket<T['message']>[] = [];
+  const workloads: RedisWorkload[] = [];
+  let loop: SimulatedLoop | undefined;
+  let isResting = false;
+  const begin = (on: SimulatedLoop, random: Random): void => {
+    const stores = sockets.map((socket, i) => open(gatewayIoOf(socket, hosts[i] as EndPoint), states));
+    const parts = { loop: on, random, stores, hasVersions: () => hasVersions(states), hasExactClock: false };
+    workloads.push(new RedisWorkload({ ...parts, isResting: () => isResting }));
+  };
+  const programOf = (host: EndPoint, i: number): ClientProgram<T['message']> => ({
+    beside: isInProcess ? host : undefined,
+    start: (io) => {
+      if (sockets.push(new GatewaySocket(io, codec)) < hosts.length || io.suspend === undefined) return;
+      const started = new SimulatedLoop(io);
+      loop = started;
+      started.setTimeout(() => begin(started, io.random.fork()), 1);
+    },
+    receive: (packet) => {
+      if (sockets[i]?.inbox.push({ packet }) === 1) loop?.setImmediate(() => sockets[i]?.listener());
+    },
+  });
+  const withClients: SimulatedCluster<T> = {
+    ...cluster,
+    clients: [...cluster.clients, ...hosts.map(programOf)],
+    tally: {
+      observe: (transition, isPartitioned) => {
+        cluster.tally?.observe(transition, isPartitioned);
+        states.set(transition.host, transition.after);
+      },
+      counts: () => cluster.tally?.counts() ?? {},
+    },
+    progress: (healed) => {
+      isResting = true;
+      const replies = answersTo([], {
+        reached: () => loop?.isStopped ?? true,
+        waitingFor: () => workloads.map(({ waiting }) => `Redis connections without a reply to ${waiting.join(', ')}`),
+      });
+      const own = cluster.progress?.(healed);
+      return own ? followedBy(replies, () => own) : replies;
+    },
+  };
+  const check = redisCheck("reply compared with Redis's model", workloads);
+  return withReplyCheck(withClients, { ...check, completed: () => ({ redis: workloads[0]?.counts.compared ?? 0 }) });
+};

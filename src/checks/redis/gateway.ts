@@ -1,0 +1,65 @@
+/** The real Redis gateway, with in-memory sockets and with its Lua interpreter on this thread. */
+import { Server } from 'node:net';
+import { connectionLimits } from '../../gateway/connection.js';
+import { Interpreter } from '../../gateway/lua/interpreter/interpreter.js';
+import { scriptLimits } from '../../gateway/lua/jobs.js';
+import type { ScriptRunner } from '../../gateway/lua/workers.js';
+import { RespPort } from '../../gateway/server.js';
+import type { RespStore } from '../../gateway/store.js';
+import { passwordHash } from '../../gateway/users.js';
+import type { EventLoop } from '../../network/event-loop.js';
+import type { Random } from '../simulator/random.js';
+import type { RedisClient } from './client.js';
+import { passwords } from './model/connection.js';
+
+/** Runs can share it, because it resets its memory before each script. */
+let interpreter: Interpreter | undefined;
+
+const runnerOn = (loop: EventLoop): ScriptRunner => ({
+  run: (job, refusal) =>
+    new Promise((resolve) =>
+      loop.setImmediate(() => {
+        interpreter ??= new Interpreter(scriptLimits.memoryBytesMax);
+        resolve(refusal() ?? interpreter.perform(job));
+      }),
+    ),
+  killSlow: () => false,
+  close: async () => undefined,
+});
+
+const users = new Map(Object.entries(passwords).map(([name, password]) => [name, passwordHash(Buffer.from(password))]));
+
+/** Its limits are often small, so that short pipelines wait for room. */
+export class SimulatedGateway {
+  /** It never listens. */
+  readonly #server = new Server();
+  readonly #port: RespPort;
+  readonly #clients: RedisClient[] = [];
+
+  constructor(store: RespStore, loop: EventLoop, random: Random, hasUsers: boolean) {
+    const limits = {
+      ...connectionLimits,
+      commandsMax: random.pick([3, 16, connectionLimits.commandsMax]),
+      heldBytesMax: random.chance(0.2) ? 1 : connectionLimits.heldBytesMax,
+    };
+    this.#port = new RespPort(this.#server, limits, { users: hasUsers ? users : undefined }, runnerOn(loop));
+    this.#port.serve(store);
+  }
+
+  /** The memory that is still charged to connections although all have closed. */
+  get leakedBytes(): number {
+    return this.#clients.every(({ isClosed }) => isClosed) ? this.#port.heldBytes : 0;
+  }
+
+  accept(client: RedisClient): void {
+    this.#clients.push(client);
+    this.#server.emit('connection', client.socket);
+  }
+
+  /** The node loses its quorum for a moment, so the gateway closes each connection after its last reply. */
+  drain(): void {
+    for (const client of this.#clients) client.mayBeCut = true;
+    this.#port.quorumChanged(false);
+    this.#port.quorumChanged(true);
+  }
+}

@@ -1,0 +1,49 @@
+/** The commands of a connection, and what their replies say about their effect. */
+import { nameOf } from './model/dispatch.js';
+import type { Resp, Words } from './wire.js';
+
+/** A command. `sent` and `answered` count the events of its group of connections. */
+export interface Operation {
+  readonly words: Words;
+  readonly dateMs: number;
+  readonly sent: number;
+  answered: number;
+  reply: Resp | undefined;
+}
+
+/** `refused`: the store failed, and the error rules out an effect. `unknown` includes a missing reply. */
+export type Outcome = 'answered' | 'refused' | 'unknown';
+
+/** Reads an error as a client would. */
+export const outcomeOf = ({ words, reply }: Operation, isSharded: boolean): Outcome => {
+  if (reply === undefined) return 'unknown';
+  if (typeof reply !== 'string' || !reply.startsWith('-')) return 'answered';
+  if (/^-LOADING|the script was not run|cannot be counted/.test(reply)) return 'refused';
+  // A sharded store executes MSET key by key, and some keys may have fitted.
+  if (reply.startsWith('-OOM')) return isSharded && nameOf(words) === 'mset' ? 'unknown' : 'refused';
+  if (reply.includes('is unknown')) return 'unknown';
+  return /was not (sent|executed)|nothing was (executed|written)/.test(reply) ? 'refused' : 'answered';
+};
+
+/** Whether a final read did not reach the store, for example because its connection was still inside MULTI. */
+const isLocal = ({ reply }: Operation): boolean => typeof reply === 'string' && /^[+-]/.test(reply);
+
+/** Each unknown outcome can double the search. */
+const unknownMax = 4;
+
+/**
+ * The first command that may take effect out of order, after which the model cannot follow the keys. A command that
+ * timed out is ordered only before those that its client sends after the error, and only within one log. Scripts commit
+ * in sessions of their own.
+ */
+export const firstUnordered = (operations: readonly Operation[], isSharded: boolean): Operation | undefined => {
+  const failed = operations.filter((one) => one.reply !== undefined && outcomeOf(one, isSharded) === 'unknown');
+  const [first] = failed;
+  if (isSharded || failed.length > unknownMax || failed.some(({ words }) => /^(eval|exec)/.test(nameOf(words))))
+    return first;
+  const isOvertaken = ({ sent, answered }: Operation): boolean =>
+    operations.some(
+      (later) => later.sent > sent && !failed.includes(later) && (later.sent < answered || isLocal(later)),
+    );
+  return failed.find(isOvertaken);
+};

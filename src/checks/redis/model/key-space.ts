@@ -1,0 +1,50 @@
+/** The commands on the whole key space. */
+import { between, type Expected, integerOf, like, refuse, unordered } from './expected.js';
+import type { Commands, Context, Modeled } from './state.js';
+
+/** Classes and escapes in the drawn patterns mean the same in a regular expression. */
+const matching = (c: Context, glob: string): Expected => {
+  const pattern = new RegExp(`^${glob.replace(/\\.|[*?]/g, (sign) => ({ '*': '.*', '?': '.' })[sign] ?? sign)}$`, 's');
+  return unordered(c.liveKeys.filter((key) => pattern.test(key)));
+};
+
+/** The simulated client follows the cursor, and records all pages as one reply. */
+const scan: Modeled[1] = (c, cursor, ...options) => {
+  if (cursor !== '0') refuse('invalid cursor');
+  const given: Record<string, string> = {};
+  for (let word = options.shift(); word !== undefined; word = options.shift()) {
+    const [name, value] = [word.toLowerCase(), options.shift() ?? refuse()];
+    if (name === 'count' ? integerOf(value) < 1n : name !== 'match' && name !== 'type') refuse();
+    given[name] = value;
+  }
+  return ['*', '$0', (given.type ?? 'string') === 'string' ? matching(c, given.match ?? '*') : ['*']];
+};
+
+const randomkey: Modeled[1] = (c) => {
+  const keys = c.liveKeys;
+  if (keys.length === 0) return c.bulk(undefined);
+  return { is: `one of ${JSON.stringify(keys)}`, test: (found) => keys.some((key) => found === `$${key}`) };
+};
+
+const flush = (name: string): Modeled => [
+  -1,
+  (c, ...options) => {
+    if (c.setting.hasUsers && c.session.user !== 'admin')
+      refuse(`this user has no permissions to run the '${name}' command; use 'admin'`, 'NOPERM');
+    if (options.length > 1 || options.some((option) => !/^a?sync$/i.test(option))) refuse();
+    for (const key of c.liveKeys) c.remove(key);
+    c.state.keys.clear();
+    return '+OK';
+  },
+];
+
+/** MULTI refuses all of them. */
+export const keySpaceModels: Commands = {
+  keys: [2, matching],
+  scan: [-2, scan],
+  randomkey: [1, randomkey],
+  // A sharded store does not count the keys that are moving.
+  dbsize: [1, (c) => (c.setting.isSharded ? like(/^:\d+$/) : between(c.liveKeys.length, c.state.keys.size))],
+  flushall: flush('flushall'),
+  flushdb: flush('flushdb'),
+};

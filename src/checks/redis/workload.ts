@@ -1,0 +1,110 @@
+/** The Redis gateways and clients of one store, and the verdict on their replies. */
+import type { RespStore } from '../../gateway/store.js';
+import type { Violation } from '../../spec/check.js';
+import type { Random } from '../simulator/random.js';
+import { SimulatedGateway } from './gateway.js';
+import { Group } from './group.js';
+import type { SimulatedLoop } from './simulated-loop.js';
+
+/** The store under test. */
+export interface WorkloadParts {
+  readonly loop: SimulatedLoop;
+  readonly random: Random;
+  /** One for each gateway. */
+  readonly stores: readonly RespStore[];
+  readonly hasVersions: () => boolean;
+  /** Once it is true, each group ends after the store has answered it. */
+  readonly isResting: () => boolean;
+  /** Whether the store's clock is the loop's date. The workload then has one group, which advances that date. */
+  readonly hasExactClock: boolean;
+}
+
+/** No run lasts this long, even by a clock that jumps. */
+const runMsMax = 1e9;
+
+const keyNames = ['k2', 'k*', '', 'k\r\n\0\xff', `k${'3'.repeat(130)}`];
+
+/** Places at which a sharded store should split its ranges: most between groups, and some inside one. */
+export const redisSplitPoints: readonly string[] = ['', 'a1:', 'b', 'b1:k2', 'c', 'k2'];
+
+/** Keeps some groups of connections busy, and replaces each group that ends. */
+export class RedisWorkload {
+  readonly counts = { compared: 0, outOfBudget: 0 };
+  readonly #parts: WorkloadParts;
+  readonly #hasUsers: boolean;
+  readonly #gateways: readonly SimulatedGateway[];
+  readonly #groups: Group[] = [];
+  #running: number;
+  #violation: Violation | undefined;
+
+  constructor(parts: WorkloadParts) {
+    const { random, stores, loop, hasExactClock } = parts;
+    this.#parts = parts;
+    this.#hasUsers = random.chance(0.25);
+    this.#gateways = stores.map((store) => new SimulatedGateway(store, loop, random, this.#hasUsers));
+    const isAlone = random.chance(hasExactClock ? 0.6 : 0.25);
+    this.#running = isAlone || hasExactClock ? 1 : 3;
+    for (const letter of 'abc'.slice(0, this.#running)) this.#start(letter, isAlone);
+  }
+
+  /** The commands that open connections wait for. */
+  get waiting(): readonly string[] {
+    const open = this.#groups.flatMap(({ clients }) => clients).filter(({ isClosed }) => !isClosed);
+    return open.map(({ pending }) => pending?.words[0] ?? 'the next command');
+  }
+
+  /** The first violation, if any. Call it once, at the end. */
+  judge(): Violation | undefined {
+    const { loop } = this.#parts;
+    loop.isStopped = true;
+    if (loop.error) this.fail('the Redis gateway throws no exception', { error: loop.error.stack });
+    for (const group of this.#groups) {
+      const result = group.judge();
+      const rule = 'the Redis model gives every reply, in an order that respects pipelines and real time';
+      if (result.tag === 'wrong') this.fail(rule, result.evidence);
+      else this.counts.compared += result.compared;
+      if (result.tag === 'out of budget') this.counts.outOfBudget++;
+    }
+    for (const { leakedBytes } of this.#gateways)
+      if (leakedBytes !== 0) this.fail('closed Redis connections hold no memory', { leakedBytes });
+    return this.#violation;
+  }
+
+  readonly fail = (rule: string, evidence: Record<string, unknown>): void => {
+    this.#violation ??= { code: 'NOT_LINEARIZABLE', rule, evidence };
+    this.#parts.loop.isStopped = true;
+  };
+
+  #start(letter: string, isAlone: boolean): void {
+    const { random, loop, stores, hasVersions, hasExactClock, isResting } = this.#parts;
+    const { keyBytesMax, valueBytesMax, apart: isSharded = false } = stores[0] as RespStore;
+    const prefix = isAlone ? '' : `${letter}${this.#groups.length}:`;
+    const isContended = !isAlone && (hasExactClock || letter === 'a' || random.chance(0.3));
+    const names = ['k1', ...keyNames.filter(() => random.chance(isContended ? 0.2 : 0.35))];
+    const scope = {
+      ...{ prefix, keys: names.map((name) => prefix + name), isAlone, isContended, isSharded, hasVersions },
+      ...{ keyBytesMax, valueBytesMax, hasUsers: this.#hasUsers, slackMs: hasExactClock ? 0 : runMsMax },
+      dateMs: () => loop.date,
+    };
+    // Without key versions, a rival's change to a TTL can go unnoticed.
+    if (isContended && !hasVersions() && !isResting()) {
+      loop.setTimeout(() => this.#start(letter, false), 20);
+      return;
+    }
+    const onEnd = (): void => {
+      const isLast = hasExactClock || group.mayStillFlush || (isResting() && group.wasServed);
+      if (!isLast) this.#start(letter, false);
+      else if (--this.#running === 0) loop.isStopped = true;
+    };
+    const group: Group = new Group({
+      scope,
+      random,
+      loop,
+      gateways: this.#gateways,
+      fail: this.fail,
+      isResting,
+      onEnd,
+    });
+    this.#groups.push(group);
+  }
+}

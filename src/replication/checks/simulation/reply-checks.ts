@@ -1,0 +1,74 @@
+/** Adds the checks of whole replies and reported outcomes to an engine's cluster, and the Redis gateways. */
+import { OutcomeLedger } from '../../../checks/key-value/outcome-ledger.js';
+import { withReplyCheck } from '../../../checks/key-value/reply-check.js';
+import { type RedisBackend, redisCheck, withRedisClients } from '../../../checks/redis/cluster.js';
+import type { RedisWorkload } from '../../../checks/redis/workload.js';
+import type { Random } from '../../../checks/simulator/random.js';
+import type { SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
+import { rsmSessionsOn } from '../../client/gateway.js';
+import { rsmStoreOn } from '../../client/resp-store.js';
+import { membershipOf } from '../../protocol/state.js';
+import type { ServiceTypes } from '../../refinement/types.js';
+import { type KvState, kv, stateKey } from '../../shared/applications/kv.js';
+import { serviceCodec, versionOf } from '../../shared/messages.js';
+import type { RsmClientHistory } from './history.js';
+import { KvModelCheck } from './kv-model.js';
+import { runLocalRedis } from './local-redis.js';
+
+type Cluster = SimulatedCluster<ServiceTypes>;
+
+/** Each makes about 150 commands. */
+const localRuns = 6;
+
+const activeIn = (state: ServiceTypes['state'] | undefined): number => (state ? versionOf(membershipOf(state)) : 1);
+
+const backendOf = ({ hosts, constants: { parameters } }: Cluster, drawing: Random): RedisBackend<ServiceTypes> => ({
+  codec: serviceCodec,
+  hosts: hosts.slice(0, drawing.int(1, 2)),
+  isInProcess: false,
+  hasVersions: (states) => [...states.values()].some((state) => activeIn(state) >= 2),
+  open: ({ me, transport, timeoutMs, retries, random }, states) => {
+    // The tokens of unauthorized senders are odd.
+    const chosen = { replicas: hosts, ...retries, membersMs: 100, token: () => 2 * random.int(0, 2 ** 50) };
+    const sizeOf = (key: Uint8Array): number =>
+      (states.get(me)?.executor.machine.app as KvState | undefined)?.values.get(stateKey(key))?.length ?? 0;
+    const sessions = rsmSessionsOn(transport, { timeoutMs }, parameters, chosen);
+    return rsmStoreOn(sessions, parameters.requestBytesMax, sizeOf, () => activeIn(states.get(me)));
+  },
+});
+
+const withLocalRedis = (cluster: Cluster, model: KvModelCheck): Cluster => {
+  const workloads: RedisWorkload[] = [];
+  const program: Cluster['clients'][number] = {
+    start: ({ suspend, random }) =>
+      suspend?.(async () => {
+        for (let i = 0; i < localRuns; i++) workloads.push(await runLocalRedis(random.fork(), model));
+      }),
+    receive: () => undefined,
+  };
+  const check = redisCheck("reply compared with Redis's model, without a cluster", workloads);
+  return withReplyCheck({ ...cluster, clients: [...cluster.clients, program] }, check);
+};
+
+/** `cluster`, whose history is `history`, with the checks that apply to its application. */
+export const withReplyChecks = (
+  cluster: Cluster,
+  history: RsmClientHistory,
+  random: Random,
+  hasRedis: boolean,
+): Cluster => {
+  const ledger = new OutcomeLedger();
+  const model = cluster.constants.app === kv ? new KvModelCheck() : undefined;
+  history.observe({
+    asked: (client, operation) => ledger.asked(client, operation),
+    executed: (step) => {
+      const { client, operations, replies } = step;
+      model?.observe(step);
+      if (client) for (const operation of operations.slice(0, replies.length)) ledger.executed(client, operation);
+    },
+  });
+  const withLedger = withReplyCheck(cluster, ledger);
+  if (model === undefined) return withLedger;
+  const withModel = withReplyCheck(withLedger, model);
+  return hasRedis ? withRedisClients(withLocalRedis(withModel, model), backendOf(cluster, random)) : withModel;
+};

@@ -1,0 +1,44 @@
+/** Redis gateways in the processes of simulated hosts. */
+import type { RedisBackend } from '../../../../src/checks/redis/cluster.js';
+import type { EndPoint } from '../../../../src/spec/endpoint.js';
+import { kvSessionsOn } from '../../client/gateway.js';
+import { kvStoreOn } from '../../client/resp-store.js';
+import { ownerOf } from '../../protocol/delegation-map.js';
+import { type HostState, versionOf } from '../../protocol/protocol.js';
+import type { KvTypes } from '../../refinement/types.js';
+import { type Command, textOfKey } from '../../shared/commands.js';
+import type { Configuration } from '../../shared/configuration.js';
+import { kvCodec, wireMax } from '../../shared/messages.js';
+
+/** Room for the keys, values, pipelines and sessions of Redis clients. */
+export const redisParameters = {
+  ...{ keyBytesMax: 256, valueBytesMax: 20_000, deliveryBytesPerMs: 4096 },
+  ...{ sessionsMax: 64, sessionWindowMax: { oneOf: [4, 64, 64] } },
+};
+
+const isSwitched = (state: HostState | undefined): boolean => state !== undefined && versionOf(state) >= 2;
+
+/** A gateway on each of `hosts`. It guesses from its host's durable state, which may lag. */
+export const redisBackend = (configuration: Configuration, hosts: readonly EndPoint[]): RedisBackend<KvTypes> => ({
+  codec: kvCodec,
+  hosts,
+  isInProcess: true,
+  hasVersions: (states) => hosts.every((host) => isSwitched(states.get(host))),
+  open: ({ me, transport, openDoor, timeoutMs, retries, random }, states) => {
+    const localOnly = new WeakSet<Command>();
+    const chosen = { ...retries, localOnly, nonce: () => random.int(0, wireMax.nonce) };
+    const valueAt = (key: string): Uint8Array | undefined => states.get(me)?.table.get(key);
+    const owns = (key: Uint8Array): boolean => {
+      const state = states.get(me);
+      return state !== undefined && ownerOf(state.map, textOfKey(key)) === state.index;
+    };
+    return kvStoreOn(kvSessionsOn(transport, { configuration, me, openDoor, timeoutMs }, chosen), localOnly, {
+      ...configuration.parameters,
+      nearby: { owns, valueAt },
+      sizeOf: (key) => (owns(key) ? (valueAt(textOfKey(key))?.length ?? 0) : undefined),
+      hasVersions: () => isSwitched(states.get(me)),
+      // A real gateway asks the hosts through a second socket.
+      countKeys: async () => [...states.values()].reduce((sum, { table }) => sum + table.size, 0),
+    });
+  },
+});

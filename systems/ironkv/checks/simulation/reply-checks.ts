@@ -1,0 +1,83 @@
+/** Adds the checks of whole replies and reported outcomes to a simulated cluster. */
+import { entriesOf, latin1, liveIn, TableModel } from '../../../../src/checks/key-value/model.js';
+import { OutcomeLedger } from '../../../../src/checks/key-value/outcome-ledger.js';
+import { type ReplyCheck, withReplyCheck } from '../../../../src/checks/key-value/reply-check.js';
+import type { SimulatedCluster } from '../../../../src/checks/simulator/simulated-system.js';
+import { isOutOfMemory } from '../../../../src/key-value/quota.js';
+import { codecOf } from '../../../../src/network/codec/message-codec.js';
+import { equalValues } from '../../../../src/refinement/values/index.js';
+import type { Violation } from '../../../../src/spec/check.js';
+import type { HostState } from '../../protocol/protocol.js';
+import { executedIn, type KvChange, replyIn } from '../../refinement/history/history.js';
+import type { KvTypes } from '../../refinement/types.js';
+import {
+  type Command,
+  commandSchema,
+  isRead,
+  isTogether,
+  type Outcome,
+  partsOf,
+  versionsIn,
+} from '../../shared/commands.js';
+import type { KvMessage } from '../../shared/messages.js';
+import type { KvClientHistory } from './history.js';
+
+const commandCodec = codecOf(commandSchema);
+
+/** The spec checks what depends on the host: quotas, ownership, the numbers of versions, and where a page ends. */
+const expectedOf = (table: TableModel, command: Command, found: Outcome, { watched, ends }: HostState): Outcome => {
+  if (command.tag === 'version' || isOutOfMemory(command, found)) return found;
+  if (command.tag === 'keys') {
+    const next = found.tag === 'keys' ? found.next : null;
+    const page = [...table.entries.keys()].filter((key) => next === null || key < latin1(next));
+    return { tag: 'keys', keys: page.map((key) => Buffer.from(key, 'latin1')), next };
+  }
+  if (!isTogether(command)) return table.execute(command);
+  if (found.tag === 'failed' && found.error === 'KEYS_APART') return found;
+  const versionAt = (key: string) =>
+    ends.has(key) && !table.entries.has(key) ? undefined : watched?.versions.get(key);
+  const isCurrent = versionsIn(command).every(({ key, version }) => versionAt(latin1(key)) === version);
+  const done = isCurrent && command.expected.every((one) => table.holds(one));
+  if (done) for (const part of command.commands) table.execute(part);
+  return { tag: 'done', done };
+};
+
+/** The protocol, the spec and the gateway share one implementation of the commands. The model has its own. */
+class ExecutionCheck implements ReplyCheck<HostState, KvMessage> {
+  readonly ledger = new OutcomeLedger();
+  #violation: Violation | undefined;
+  #compared = 0;
+
+  handled(change: KvChange): void {
+    const [request, reply, { before, after }] = [executedIn(change), replyIn(change), change];
+    if (!request || !reply || !before || !after) return;
+    const { command } = request.message;
+    if (!isRead(command)) this.ledger.executed(request.source, commandCodec.encode(command));
+    const timeMs = reply.time - (before.pausedMs ?? 0);
+    const named = partsOf(command).map(({ key }) => latin1(key));
+    const keys = command.tag === 'keys' ? [...before.table.keysFrom(latin1(command.key))] : named;
+    const { valueBytesMax } = before.constants.configuration.parameters;
+    const table = new TableModel(entriesOf(keys, before.table, before.ends), timeMs, valueBytesMax);
+    const expected = [expectedOf(table, command, reply.outcome, before), liveIn(table.entries, timeMs)];
+    const found = [reply.outcome, liveIn(entriesOf(keys, after.table, after.ends), timeMs)];
+    this.#compared++;
+    if (equalValues(found, expected)) return;
+    const rule = 'a command has the reply and the effect of the key-value model';
+    this.#violation ??= { code: 'NOT_LINEARIZABLE', rule, evidence: { command, timeMs, found, expected } };
+  }
+
+  judge(): Violation | undefined {
+    return this.#violation ?? this.ledger.judge();
+  }
+
+  counts(): Readonly<Record<string, number>> {
+    return { 'reply compared with the key-value model': this.#compared, ...this.ledger.counts() };
+  }
+}
+
+/** `cluster`, whose history is `history`, with these checks. */
+export const withReplyChecks = (cluster: SimulatedCluster<KvTypes>, history: KvClientHistory): typeof cluster => {
+  const check = new ExecutionCheck();
+  history.onWrite = (client, command) => check.ledger.asked(client, commandCodec.encode(command));
+  return withReplyCheck(cluster, check);
+};

@@ -1,0 +1,93 @@
+/** The Redis and key-value models against the real gateway and application, without a cluster. */
+import { afterEach, expect, test, vi } from 'vitest';
+import { RedisCommands } from '../../../src/checks/redis/commands.js';
+import type { Operation } from '../../../src/checks/redis/history.js';
+import { explain } from '../../../src/checks/redis/search.js';
+import { nullArray, nullBulk, type Resp } from '../../../src/checks/redis/wire.js';
+import { Random } from '../../../src/checks/simulator/random.js';
+import { RespConnection } from '../../../src/gateway/connection.js';
+import { commandTable } from '../../../src/gateway/dispatch.js';
+import { ClientMemory } from '../../../src/gateway/memory/client-memory.js';
+import { ReplyWriter } from '../../../src/gateway/resp-reply.js';
+import { Transaction } from '../../../src/gateway/transaction.js';
+import { KvModelCheck } from '../../../src/replication/checks/simulation/kv-model.js';
+import { runLocalRedis } from '../../../src/replication/checks/simulation/local-redis.js';
+import { sized } from '../../campaign-size.js';
+
+afterEach(() => void vi.restoreAllMocks());
+
+const firstViolation = async (seeds: number): Promise<object | undefined> => {
+  for (let seed = 1; seed <= seeds; seed++) {
+    const model = new KvModelCheck();
+    const violation = (await runLocalRedis(new Random(seed), model)).judge() ?? model.judge();
+    if (violation !== undefined) return { seed, ...violation };
+  }
+  return undefined;
+};
+
+test('the gateway and the application agree with their models', async () => {
+  expect(await firstViolation(sized(8, 1000))).toBeUndefined();
+});
+
+const limits = { keyBytesMax: 9, valueBytesMax: 9 };
+const setting = { ...limits, slackMs: 0, isSharded: false, isContended: false, hasUsers: false };
+
+test('clients draw every command, subcommand and option that the gateway serves', () => {
+  const scope = { ...setting, prefix: '', keys: ['k'], isAlone: true, hasVersions: () => true, dateMs: () => 1 };
+  const commands = new RedisCommands(new Random(1), scope, '');
+  // A client sends QUIT itself, as one way to hang up.
+  const drawn = new Set(['quit']);
+  for (let i = 0; i < 5000; i++)
+    for (const [name = '', ...args] of commands.next())
+      for (const text of [name, ...args.map((arg) => `${name} ${arg}`)]) drawn.add(text.toLowerCase());
+  const options: Record<string, string> = {
+    ...{ set: 'nx xx get keepttl ex px exat pxat', getex: 'persist ex px exat pxat', expire: 'nx xx gt lt' },
+    ...{ copy: 'replace db', scan: 'match count type', flushall: 'async sync', hello: '2 3 auth setname' },
+  };
+  const served = [...commandTable].flatMap(([name, command]) => {
+    const words = ('run' in command && command.subcommands?.keys()) || (options[name]?.split(' ') ?? []);
+    return [name, ...Array.from(words, (word) => `${name} ${word}`)];
+  });
+  expect(served.filter((text) => !drawn.has(text))).toEqual([]);
+});
+
+const fault = (): never => {
+  throw new Error('planted');
+};
+
+function closeAtOnce(this: RespConnection): number {
+  this.evict();
+  return 0;
+}
+
+test.each([
+  ['gives every reply', () => vi.spyOn(Transaction.prototype, 'watch').mockReturnValue()],
+  ['gets a reply', () => vi.spyOn(ReplyWriter.prototype, 'write').mockReturnValue()],
+  ['one reply for each', () => vi.spyOn(ReplyWriter.prototype, 'take').mockReturnValue(['+OK\r\n'.repeat(99)])],
+  ['only on request', () => vi.spyOn(RespConnection.prototype, 'heldBytes', 'get').mockImplementation(closeAtOnce)],
+  ['no exception', () => vi.spyOn(Transaction.prototype, 'begin').mockImplementation(fault)],
+  ['hold no memory', () => vi.spyOn(ClientMemory.prototype, 'bytes', 'get').mockReturnValue(1)],
+])('a faulty gateway breaks the rule "%s"', async (rule, plant) => {
+  plant();
+  expect(await firstViolation(30)).toMatchObject({ rule: expect.stringContaining(rule) });
+});
+
+const op = (line: string, reply: Resp, sent: number, answered = sent + 1): Operation => ({
+  ...{ words: line.split(' '), reply, sent, answered, dateMs: 0 },
+});
+const unknown = op('set k 1', '-ERR whether the request was executed is unknown', 0);
+const watching = (reply: Resp): Operation[] => [op('watch k', '+OK', 0), op('multi', '+OK', 4), op('exec', reply, 6)];
+
+test.each<[string, string, Operation[][]]>([
+  ['a read that overlaps a write', 'explained', [[op('set k 1', '+OK', 0, 5)], [op('get k', nullBulk, 2)]]],
+  ['a stale read', 'wrong', [[op('set k 1', '+OK', 0)], [op('get k', nullBulk, 2)]]],
+  ['a reordered pipeline', 'wrong', [[op('set k 1', '+OK', 0, 5), op('get k', nullBulk, 2, 6)]]],
+  ['a visible write with an unknown outcome', 'explained', [[unknown, op('get k', '$1', 2)]]],
+  ['such a write after a later command', 'wrong', [[unknown, op('get k', nullBulk, 2), op('get k', '$1', 4)]]],
+  ['a visible write that was "not executed"', 'wrong', [[op('set k 1', '-ERR was not sent', 0), op('get k', '$1', 2)]]],
+  ['an abort after a change', 'explained', [watching(nullArray), [op('set k 1', '+OK', 2)]]],
+  ['a commit after a change', 'wrong', [watching(['*']), [op('set k 1', '+OK', 2)]]],
+  ['an abort without a change', 'wrong', [watching(nullArray)]],
+])('%s is %s', (_, tag, connections) => {
+  expect(explain(connections, setting).tag).toBe(tag);
+});

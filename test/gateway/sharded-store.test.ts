@@ -1,0 +1,44 @@
+/** Commands that a sharded store executes as several requests. */
+import { expect, test } from 'vitest';
+import { ReadBytes } from '../../src/gateway/backing.js';
+import { execute } from '../../src/gateway/execution.js';
+import { KeyQueue } from '../../src/gateway/key-queues.js';
+import { Scripts } from '../../src/gateway/lua/scripts.js';
+import type { Step } from '../../src/gateway/lua/steps.js';
+import { planMset } from '../../src/gateway/multi-key-commands.js';
+import type { Plan } from '../../src/gateway/plans.js';
+import { array, bulk } from '../../src/gateway/resp-reply.js';
+import type { RespStore, StoreSession, StoreSettlement } from '../../src/gateway/store.js';
+import type { Outcome } from '../../src/key-value/commands.js';
+
+/** Answers requests in turn. Every condition has changed. */
+const storeOf = (...settlements: StoreSettlement[]): { store: RespStore; session: StoreSession } => {
+  const used: Partial<StoreSession> = {
+    request: (_, settled) => settled(settlements.shift() as StoreSettlement),
+    all: (_commands, _conditions, settled) => settled({ tag: 'outcomes', outcomes: null }),
+    close: () => undefined,
+  };
+  const session = used as StoreSession;
+  const limits = { keyBytesMax: 9, valueBytesMax: 9, apart: true };
+  return { session, store: { ...limits, session: () => session, sizeOf: () => 0, close: async () => undefined } };
+};
+
+const settled = (outcome: Outcome): StoreSettlement => ({ tag: 'outcome', outcome });
+
+test('an MSET that wrote one of its keys does not claim that it was not executed', async () => {
+  const at = storeOf(settled({ tag: 'done', done: true }), { tag: 'failed', error: { message: 'not executed' } });
+  const plan = planMset(['a', '1', 'b', '2'].map((word) => Buffer.from(word))) as Plan;
+  const reply = await new Promise((done) => execute(plan, { ...at, gathered: () => 0, replyBytesMax: 99 }, done));
+  expect(reply).toEqual({ tag: 'error', message: expect.stringMatching(/other keys were changed is unknown$/) });
+});
+
+test('a script that only reads starts again if its key expires between the reads of its value and its TTL', async () => {
+  const absent = settled({ tag: 'ttl', present: false, endsInMs: null });
+  const reads = [Buffer.from('old'), null].flatMap((value) => [settled({ tag: 'value', value }), absent]);
+  const queue = new KeyQueue(new Map());
+  const at = { ...storeOf(...reads), queue, reads: new ReadBytes(() => undefined) };
+  const step: Step = { keys: ['k'], run: (changes) => bulk(changes.get('k')?.value ?? null) };
+  const caller = { isClosed: () => false, earlierCommands: async () => undefined };
+  const task = { steps: [step], reply: array, watched: [], at, bytesMax: 99 };
+  expect(await new Scripts(() => queue).execute(task, caller)).toEqual(array([bulk(null)]));
+});
