@@ -34,12 +34,22 @@ const ofNode: EventLoop = {
   random: () => Math.random(),
 };
 
-/** The event loop in use. Read it at each call. */
-export let eventLoop: EventLoop = ofNode;
+let current = ofNode;
+
+/** The event loop in use. */
+export const eventLoop: EventLoop = {
+  nextTick: (callback) => current.nextTick(callback),
+  setImmediate: (callback) => current.setImmediate(callback),
+  setTimeout: (callback, ms) => current.setTimeout(callback, ms),
+  setInterval: (callback, ms) => current.setInterval(callback, ms),
+  nowMs: () => current.nowMs(),
+  dateMs: () => current.dateMs(),
+  random: () => current.random(),
+};
 
 /** Replaces the event loop, or restores Node's. */
 export const useEventLoop = (loop: EventLoop = ofNode): void => {
-  eventLoop = loop;
+  current = loop;
 };
 
 /** The event loop's clock in whole milliseconds, as client cores take it. */
