@@ -5,9 +5,7 @@ import type { Parts } from '../api/slices.js';
 import { CallAccount } from './accounts.js';
 import { Inbox } from './inbox.js';
 import { Outbox } from './outbox.js';
-import type { Exchange, Wire } from './wire.js';
-
-const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
+import { type Exchange, timeoutMsOf, type Wire } from './wire.js';
 
 /** Node fires a longer timer at once. */
 const timerMsMax = 2 ** 31 - 1;
@@ -124,7 +122,7 @@ export class ServerCall {
   }
 
   #setDeadline(timeout: string): void {
-    const ms = /^\d+.$/.test(timeout) ? Number.parseInt(timeout, 10) * (unitMs[timeout.slice(-1)] ?? NaN) : NaN;
+    const ms = timeoutMsOf(timeout);
     if (Number.isNaN(ms)) this.end(badTimeout);
     else if (ms < timerMsMax) this.#deadline = setTimeout(() => this.end(deadlineExceeded), Math.ceil(ms));
   }

@@ -16,7 +16,7 @@ export class Http2Exchange implements Exchange {
   #linger: NodeJS.Timeout | undefined;
 
   /** `onReset` is called at most once, if the client has reset the stream or is likely to. */
-  constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, connection: Account, onReset: () => void) {
+  constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, connection: Account, onReset?: () => void) {
     this.method = headers[':method'] ?? '';
     this.url = headers[':path'] ?? '';
     this.headers = headers;

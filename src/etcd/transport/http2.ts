@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import type { ClientMemory } from '../../gateway/memory/client-memory.js';
 import { Account } from './accounts.js';
 import { Http2Exchange } from './http2-exchange.js';
+import { limitsResets, ResetGuard } from './reset-guard.js';
 
 const pingPeriodMs = 120_000;
 const pingMsMax = 20_000;
@@ -17,28 +18,6 @@ const limits = {
   maxSessionInvalidFrames: unlimited,
   streamResetBurst: unlimited,
   streamResetRate: unlimited,
-};
-
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-
-/** Before 22.10, Node ignores the last two options, and fails a connection after 1,000 resets plus 33 per second. */
-const limitsResets = major < 22 || (major === 22 && minor < 10);
-
-/** Far below Node's limit, which also counts the resets of closed streams without reporting them. */
-const [resetsMax, resetsPerMs] = [400, 0.012];
-
-/**
- * Returns a function that counts a reset. Near Node's limit it sends a graceful GOAWAY, after which that limit no
- * longer applies. The connection's calls continue, and the client opens another connection for new ones.
- */
-const resetCounter = (session: ServerHttp2Session): (() => void) => {
-  let [resets, lastMs] = [0, 0];
-  return () => {
-    const nowMs = performance.now();
-    resets = Math.max(0, resets - (nowMs - lastMs) * resetsPerMs) + 1;
-    lastMs = nowMs;
-    if (limitsResets && resets > resetsMax) session.close();
-  };
 };
 
 /** Closes the connection of a client that has vanished. Node cannot ping after a GOAWAY, which leaves TCP's probes. */
@@ -60,12 +39,12 @@ export class Http2Connections {
     this.#server = createServer({ ...limits, settings: { maxConcurrentStreams } });
     this.#server.on('session', (session) => {
       const account = new Account(memory, () => session.destroy());
-      const onReset = resetCounter(session);
+      const guard = limitsResets ? new ResetGuard(() => session.close()) : undefined;
       this.#sessions.add(session);
       keepAlive(session);
       session.on('close', () => this.#sessions.delete(session));
       session.on('stream', (stream, headers) => {
-        const exchange = new Http2Exchange(stream, headers, account, onReset);
+        const exchange = new Http2Exchange(stream, headers, account, guard?.opened(headers));
         if (exchange.isOpen) serve(exchange);
       });
     });

@@ -31,6 +31,12 @@ export const reply = (exchange: Exchange, status: number, body: object | string)
 /** How long a client may go on sending after its response. Closing at once could make it lose that response. */
 export const lingerMs = 2000;
 
+const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
+
+/** The value of a `grpc-timeout` header, or `NaN` if it is malformed. */
+export const timeoutMsOf = (header: string): number =>
+  /^\d+.$/.test(header) ? Number.parseInt(header, 10) * (unitMs[header.slice(-1)] ?? NaN) : NaN;
+
 /** Turns the next chunks of one message into bytes for the client. */
 export type Encoder = (chunks: Chunks, isLast: boolean) => Uint8Array;
 
