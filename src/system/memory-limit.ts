@@ -2,6 +2,7 @@
 
 import { getHeapStatistics } from 'node:v8';
 import type { ParameterTable } from '../spec/constants.js';
+import { queueParameters } from '../spec/queue-parameters.js';
 
 const mebibyte = 2 ** 20;
 
@@ -68,9 +69,6 @@ export const memoryBudget = (limits: ProcessLimits = processLimits()): MemoryBud
     connections: Math.floor(bytes / (64 * 1024)),
   };
 };
-
-/** The node-local parameters that bound an engine's queues. */
-const queueParameters = ['heldBytesMax', 'voteBytesMax', 'retainBytesMax'];
 
 /** Lower defaults for the queues of a replication engine with these parameters, if the budget requires any. */
 export const queueDefaults = (table: ParameterTable, { queueBytes }: MemoryBudget): Record<string, number> => {

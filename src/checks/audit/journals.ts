@@ -8,6 +8,7 @@ import { foundersOf, nodesOfAll } from '../../refinement/definition.js';
 import { isAdministratorAlias } from '../../spec/administrator-aliases.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
+import { queueParameters } from '../../spec/queue-parameters.js';
 
 /** The journal of one process of a node: its files in order. */
 export interface NodeJournal {
@@ -81,6 +82,9 @@ const digestAtBirth = (header: JournalHeader): string =>
   commonDigest({
     ...header,
     nodes: foundersOf(header.nodes),
+    parameters: Object.fromEntries(
+      Object.entries(header.parameters).filter(([name]) => !queueParameters.includes(name)),
+    ),
     // Journals of earlier releases lack the aliases.
     administrators: (header.administrators ?? []).filter((address) => !isAdministratorAlias(address)).sort(),
   });
