@@ -203,6 +203,8 @@ export class RespConnection {
   }
 
   readonly #onData = (chunk: Buffer): void => {
+    // A busy node takes long to read a large request, which is not the client's fault.
+    if (chunk.length >= uploadBytesMin && !this.#parts.socket.writableNeedDrain) this.stalledSinceMs = undefined;
     this.#parser.push(chunk);
     this.#turn();
   };
@@ -318,7 +320,7 @@ export class RespConnection {
 
   #start({ args: words, bytes, skipped }: Extract<Parsed, { tag: 'command' }>): void {
     this.#parts.figures.commands++;
-    this.#upload.complete(bytes);
+    this.#upload.complete(bytes, this.#parts.all.crowded);
     const course = courseOf(words, skipped, this.#state);
     const slot = this.#newSlot(bytes + argumentBytes * words.length);
     const viewedBytes = this.#parser.takeViewedBytes();
@@ -404,6 +406,7 @@ export class RespConnection {
     const { socket } = this.#parts;
     const answered = this.#slots.take();
     if (answered.length === 0) return;
+    this.#upload.answered();
     for (const { reply, version } of answered) if (reply !== undefined) this.#writer.write(reply, version);
     const pieces = this.#writer.take();
     if (pieces.length > 1) socket.cork();

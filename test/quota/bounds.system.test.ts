@@ -1,12 +1,14 @@
 /** The parts of the memory budget, one at a time. */
 
 import { setImmediate as turn } from 'node:timers/promises';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { whyNotPartOf } from '../../src/checks/audit/journals.js';
 import { ClientMemory } from '../../src/gateway/memory/client-memory.js';
 import { Gate } from '../../src/gateway/memory/gate.js';
 import { pacedStore } from '../../src/gateway/memory/paced-store.js';
 import { Upload } from '../../src/gateway/memory/upload.js';
 import type { RespStore } from '../../src/gateway/store.js';
+import type { JournalHeader } from '../../src/host/journal/index.js';
 import { limitSlabs } from '../../src/key-value/slabs.js';
 import { fitsShare } from '../../src/network/large-messages/client-share.js';
 import { replyAdmission } from '../../src/replication/reply-admission.js';
@@ -64,6 +66,19 @@ it('a stalled upload loses its turn, and waits for another when it continues', a
   expect(stalled.mayContinue(50_000)).toBe(true);
   await new Promise<void>((resume) => expect(new Upload(gate, resume).mayContinue(50_000)).toBe(false));
   expect(stalled.mayContinue(100_000)).toBe(false);
+});
+
+it.for([true, false])('a request in a slow store keeps its turn only if memory is short: %s', async (isCrowded) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const gate = new Gate(MiB);
+  const upload = new Upload(gate, () => undefined);
+  upload.mayContinue(50_000);
+  upload.complete(MiB, isCrowded);
+  await vi.advanceTimersByTimeAsync(20_000);
+  expect(gate.isOpen).toBe(!isCrowded);
+  upload.answered();
+  expect(gate.isOpen).toBe(true);
 });
 
 it('a stalled connection is closed before a larger one that makes progress', async () => {
@@ -138,6 +153,13 @@ it("an engine's queues shrink only under a small budget", () => {
   const within = (containerBytes: number) =>
     queueDefaults(serviceParameterTable, memoryBudget({ heapLimitBytes: 4288 * MiB, nodeOptions: '', containerBytes }));
   expect([within(512 * MiB), within(Infinity)]).toEqual([{ heldBytesMax: 8 * MiB, retainBytesMax: 8 * MiB }, {}]);
+});
+
+it('an audit accepts nodes with different memory budgets, but not with different shared parameters', () => {
+  const header = (parameters: object) =>
+    ({ system: 'ironrsm', cluster: 'test', nodes: [], parameters }) as unknown as JournalHeader;
+  expect(whyNotPartOf(header({}), header({ heldBytesMax: MiB, retainBytesMax: MiB }))).toBeUndefined();
+  expect(whyNotPartOf(header({}), header({ sessionsMax: 5 }))).toContain('another cluster configuration');
 });
 
 it('the log names the node that sets the quota, and reports a full store once', () => {

@@ -77,7 +77,7 @@ export class CallAccount {
 
   /** Notes that the request is complete. */
   uploaded(bytes: number): void {
-    this.#upload?.complete(bytes);
+    this.#upload?.complete(bytes, this.connection.memory.crowded);
   }
 
   /** Notes that a large response holds this many bytes, and that its client has taken all before them. */

@@ -24,7 +24,7 @@ const weightOf = ({ stalledSinceMs }: Holder, nowMs: number): number =>
   1 + Math.min(63, Math.floor((nowMs - (stalledSinceMs ?? nowMs)) / 50));
 
 /** A client that keeps its connection waiting for longer than this is not reading or sending promptly. */
-const promptMsMax = 1000;
+const promptMsMax = 3000;
 
 /** Whether the client could hold less, by reading sooner or by sending less ahead. */
 const couldHoldLess = ({ hasBacklog = false, stalledSinceMs }: Holder, nowMs: number): boolean =>

@@ -9,8 +9,11 @@ const reservedBytesMin = 2 ** 20;
 /** A client that sends less than this in this time loses its turn, and needs a new one when it continues. */
 const [stepBytes, stepMs] = [4096, 250];
 
-/** A complete request keeps its turn until it is answered, but no longer than this. */
-const executionMsMax = 5000;
+/**
+ * A complete request keeps its turn until it is answered, but no longer than this. With little memory left, further
+ * requests would pile up before a slow store until their connections are closed.
+ */
+const executionMsMax = { roomy: 5000, crowded: 60_000 } as const;
 
 /** The requests of one connection or stream, one at a time. */
 export class Upload {
@@ -45,15 +48,15 @@ export class Upload {
   }
 
   /** Notes that a request of this size has arrived. */
-  complete(bytes: number): void {
+  complete(bytes: number, isCrowded: boolean): void {
     if (this.#isComplete || this.#bytes === 0) return;
     this.#isComplete = true;
     this.#turn.keep();
     this.#turn.resize(bytes);
-    this.#turn.lapseAfter(executionMsMax);
+    this.#turn.lapseAfter(executionMsMax[isCrowded ? 'crowded' : 'roomy']);
   }
 
-  /** Notes that all complete requests have been answered. */
+  /** Notes that the complete request has been answered. */
   answered(): void {
     if (this.#isComplete) this.end();
   }
