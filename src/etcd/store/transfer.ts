@@ -26,6 +26,8 @@ const leaseFields = message({ ttl: [1, int], endsAtMs: [2, int], extensions: [3,
 
 /** Replicas compare their leases, so a field that the sender lacks must not arrive as 0. */
 const lease: Kind<unknown> = {
+  shape: leaseFields.shape,
+  size: leaseFields.size,
   wireType: leaseFields.wireType,
   absent: undefined,
   write: leaseFields.write,
