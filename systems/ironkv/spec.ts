@@ -43,7 +43,10 @@ export interface KvSpec {
   readonly watched?: SpecVersions;
 }
 
-/** Key versions. They are issued in ascending series, by their remainder modulo `hostsMax`, so that none recurs. */
+/**
+ * Key versions. Versions with the same remainder modulo `hostsMax` form a series. Each series is issued in ascending
+ * order, so no version recurs.
+ */
 export interface SpecVersions {
   /** The version of each key that has not changed since it got one. */
   readonly current: PersistentMap<string, number>;

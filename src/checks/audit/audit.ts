@@ -79,9 +79,9 @@ export interface RunningAudit {
 
 /** How to audit. */
 export interface AuditOptions {
-  /** Steps from one check of the whole cluster from scratch to the next. */
+  /** The number of steps between full checks of the cluster. */
   readonly every: number;
-  /** Whether a journal without an end may still grow. */
+  /** Whether to wait for more records in a journal that has no end marker yet. */
   readonly follow: boolean;
   /** Called for each step, in the order in which they are judged. */
   readonly onStep?: (step: AuditedStep) => void;

@@ -16,7 +16,7 @@ export interface Retained<T extends SystemTypes> {
   readonly keepFromOutside: (needed: (packet: Packet<T['message']>) => boolean) => void;
 }
 
-/** Describes a system to the audit. The audit takes ownership of the values that it returns. */
+/** Describes a system to the audit, which takes ownership of the values that these functions return. */
 export interface AuditedSystem<T extends SystemTypes> {
   readonly definition: SystemDefinition<T>;
   readonly model: (constants: T['constants']) => ModelOf<T>;

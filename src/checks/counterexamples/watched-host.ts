@@ -87,14 +87,14 @@ class WatchingIo<M, W> implements StepIo<M, W> {
   }
 
   #received({ source, message }: Packet<M>): void {
-    // Only canonical encodings are accepted from the wire, so these are the bytes that came.
+    // The codec accepts only canonical encodings, so encoding the message again gives the received bytes.
     this.events.push({ tag: 'receive', source, bytes: this.#codec.encode(message) });
   }
 }
 
 /**
- * Makes `host` tell `onStep` of each of its steps, when it has ended and before it is judged. Mutates and returns
- * `host`. `keepsSettled` is asked at each send that is marked as settled, and says whether the mark is passed on.
+ * Makes `host` call `onStep` after each step, before the step is judged. Mutates and returns `host`. `keepsSettled` is
+ * called for each send that is marked as settled, and returns whether to keep the mark.
  */
 export const watched = <M, W, H extends Host<M, W>>(
   host: H,

@@ -1,6 +1,7 @@
 /**
- * Durable nodes as a model (docs/reduction.md, "Durability"): steps go on while earlier ones wait for the disk, reach
- * it in their order, and only then let their packets go. A crash, of any node at any moment, erases those that wait.
+ * A model of durable nodes (docs/reduction.md, "Durability"). A node keeps taking steps while earlier steps wait for
+ * the disk. Steps become durable in order, and only then release their packets. Any node may crash at any moment, which
+ * erases its unsynced steps.
  */
 import { packetKeyBy } from '../../protocol/global-state.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
@@ -9,7 +10,7 @@ import { equalValues } from '../../refinement/values/index.js';
 import type { Packet } from '../../spec/packet.js';
 import { type StateProperty, type SuccessorModel, sometimes } from './model.js';
 
-/** The state in which a node would come back, and its steps since, oldest first. */
+/** The state that a node would recover after a crash, and its unsynced steps, oldest first. */
 export interface CrashingNode<S, M> {
   readonly durable: S;
   readonly waiting: readonly Successor<S, M>[];
@@ -21,7 +22,7 @@ export interface CrashingCluster<S, M> {
   readonly sent: PersistentMap<string, Packet<M>>;
 }
 
-/** A step by its name, and where it leads. */
+/** A step's name and its result. */
 export type NamedStep<S, M> = readonly [name: string, next: Successor<S, M>];
 
 /** The definition of a crash model. */
@@ -32,7 +33,7 @@ export interface CrashModelParts<S, M> {
   /** The enabled steps of the node at this index. `sent` has all released packets, for any target. */
   readonly steps: (state: S, node: number, sent: readonly Packet<M>[]) => Iterable<NamedStep<S, M>>;
   readonly encode: (message: M) => Uint8Array;
-  /** Steps of one node that may wait for its disk. */
+  /** The maximum number of unsynced steps per node. */
   readonly waitingMax: number;
   readonly properties: readonly StateProperty<CrashingCluster<S, M>>[];
 }
@@ -40,7 +41,9 @@ export interface CrashModelParts<S, M> {
 /** The state that a node has in its memory. */
 export const inMemory = <S, M>({ durable, waiting }: CrashingNode<S, M>): S => waiting.at(-1)?.state ?? durable;
 
-/** The model; finite where the nodes' steps are. Its actions are texts, such as `sync(0)` and `crash(1)`. */
+/**
+ * Builds the model, which is finite if the nodes' steps are. Its actions are strings such as `sync(0)` and `crash(1)`.
+ */
 export const crashModel = <S, M>(parts: CrashModelParts<S, M>): SuccessorModel<CrashingCluster<S, M>, string> => {
   const { name, first, steps, waitingMax } = parts;
   const keyOf = packetKeyBy(parts.encode);

@@ -18,12 +18,12 @@ import { E } from '../../spec/prelude.js';
 import { always, type StateProperty, type SuccessorModel } from './model.js';
 import { PartPool } from './part-pool.js';
 
-/** What one host took in, step by step: the packets of each step, in order. */
+/** One host's input history: the packets that it received in each step, in order. */
 type Inputs<T extends HostTypes> = readonly (readonly Packet<T['message']>[])[];
 
 /**
- * A state of the model: the abstract state of each host without its constants, every packet sent, and how each host
- * came there.
+ * A state of the model: each host's abstract state without its constants, every sent packet, and the inputs that
+ * brought each host to its state.
  */
 export interface HostedState<T extends HostTypes> {
   readonly hosts: readonly object[];
@@ -33,7 +33,7 @@ export interface HostedState<T extends HostTypes> {
   readonly refused: { readonly host: EndPoint; readonly code: string; readonly rule: string } | null;
 }
 
-/** A step of one host, by what it takes in. */
+/** A step of one host, identified by the packets that it receives. */
 export interface HostedStep<T extends HostTypes> {
   readonly tag: 'step';
   readonly host: EndPoint;
@@ -48,7 +48,7 @@ export interface HostModelParts<T extends HostTypes> {
   readonly hosts: readonly EndPoint[];
   /** The maximum number of packets per step. Every ordered selection up to this size is tried, including none. */
   readonly receiveMax: number;
-  /** Steps of one host, at most; the clock always reads 0. */
+  /** The maximum number of steps per host. The clock always reads 0. */
   readonly stepsMax: number;
   readonly clientPackets?: readonly Packet<T['message']>[];
   readonly within?: (hosts: ReadonlyMap<EndPoint, T['state']>) => boolean;
@@ -187,7 +187,7 @@ class HostExplorer<T extends HostTypes> {
     return outcome;
   }
 
-  /** A fresh host that takes `inputs`: its state before and after the last step, and what that sent. */
+  /** Runs a fresh host on `inputs`. Returns its state before and after the last step, and that step's packets. */
   #run(me: EndPoint, inputs: Inputs<T>) {
     const { definition, constants } = this.#parts;
     const { refinement } = definition;

@@ -1,6 +1,7 @@
 /**
- * A protocol that uses an object, as a model on that object's spec. A call waits, takes effect in any way that the
- * spec allows, and its return waits until the node consumes it. Unlike packets, both then leave nothing behind.
+ * Models a protocol that uses an object, with the object replaced by its spec. A pending call takes effect in any way
+ * that the spec allows, and its return waits until the node consumes it. Unlike packets, completed calls and their
+ * returns are removed from the state.
  */
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { AtomicObject } from '../../refinement/objects/object.js';

@@ -15,14 +15,14 @@ import { running } from './watch.js';
 /** The label of steps without fairness. */
 export const unfair = -1;
 
-/** Characters of a state in the sentence about a fault. */
+/** The maximum length of a printed state in an error message. */
 const stateMax = 200;
 
 type LeadsTo<S, A> = Extract<Property<S, A>, { kind: 'leadsTo' }>;
 
 /** A graph whose edges are labelled with action instances. */
 export interface FairGraph extends Graph {
-  /** The labels of instances with strong fairness. Others have weak fairness, but for `unfair`. */
+  /** The labels of instances with strong fairness. All other labels except `unfair` have weak fairness. */
   readonly strong: ReadonlySet<number>;
 }
 

@@ -6,10 +6,10 @@
 import { totalmem } from 'node:os';
 import { spread } from './fingerprint.js';
 
-/** In place of a parent: an initial state. */
+/** The `parents` entry of an initial state. */
 export const noParent = -1;
 
-/** In place of a parent: a number that no state took. */
+/** The `parents` entry of an ID that was allocated but never used. */
 export const hole = -2;
 
 /** The top bit of `via`: this state lies beyond the bounds, and is not explored. */
@@ -25,10 +25,10 @@ export const full = -2;
 /** The memory of a table of `capacity` states; shared buffers can be handed to other threads. */
 export interface TableMemory {
   readonly capacity: number;
-  /** Two words a state. */
+  /** Two 32-bit words per state. */
   readonly keys: Uint32Array;
   readonly parents: Int32Array;
-  /** The place of the step among its parent's successors, `cutBit` and `endBit`. */
+  /** For each state, its index among its parent's successors, combined with the flags `cutBit` and `endBit`. */
   readonly via: Uint32Array;
   /** Open addressing, linear probing: the number of a state plus 1, or 0. Twice the capacity, a power of two. */
   readonly slots: Int32Array;
@@ -212,7 +212,7 @@ export class StateTable {
     return this.memory.parents[id] as number;
   }
 
-  /** The place of the step that found `id` among its parent's successors. */
+  /** The index of state `id` among its parent's successors. */
   viaOf(id: number): number {
     return ((this.memory.via[id] as number) & ~(cutBit | endBit)) >>> 0;
   }

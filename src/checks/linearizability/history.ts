@@ -1,4 +1,4 @@
-/** Recorded histories, whatever they were read from, and their check by the name of a model. */
+/** Recorded histories, independent of their file format, and their check against a named model. */
 import { E } from '../../spec/prelude.js';
 import type { CheckLimits } from './budget.js';
 import { checkLinearizability, type Linearizability } from './check.js';
@@ -17,9 +17,9 @@ export interface RecordedOperation {
   readonly client: string;
   readonly call: Call;
   readonly calledAt: number;
-  /** Without one the outcome is unknown for ever. */
+  /** `undefined` if the outcome is unknown. */
   readonly answer: { readonly time: number; readonly result: Result } | undefined;
-  /** Without an answer: it took effect by this time, or never. */
+  /** For an unanswered operation: the time by which it took effect, if it ever did. */
   readonly givenUp?: number;
   /** The line of its call in the file it was read from. */
   readonly line: number | undefined;
@@ -32,7 +32,7 @@ export interface RecordedHistory {
   /** The model that the recorder names. */
   readonly model: string | undefined;
   readonly operations: readonly RecordedOperation[];
-  /** How many more there were that are known not to have happened. */
+  /** The number of further operations that are known not to have taken effect. */
   readonly failed: number;
   /** Whether an absent key reads as the empty string, as in Porcupine's histories, rather than as nil. */
   readonly absentReadsEmpty: boolean;
@@ -51,7 +51,7 @@ export type ModelName = (typeof modelNames)[number];
 /** A recorded history, judged. */
 export interface JudgedHistory {
   readonly result: Linearizability;
-  /** Every operation in words, by its index. */
+  /** A description of each operation, by index. */
   readonly words: readonly string[];
 }
 

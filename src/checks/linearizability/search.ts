@@ -79,7 +79,7 @@ class Search<S, Op, Out> {
   readonly #cache: ConfigurationCache;
   readonly #trail: number[] = [];
   readonly #frames: Frame[] = [];
-  /** What `#mask` was at each frame, one after the other. */
+  /** The saved `#mask` of each frame, concatenated. */
   readonly #masks: Int32Array;
   /** Pairs of an operation and the state after it. */
   readonly #choices: number[] = [];
@@ -154,8 +154,8 @@ class Search<S, Op, Out> {
   }
 
   /**
-   * Places what can be placed without a choice, then stacks the choices there are. `beforeOpen` is the state before the
-   * open operation that was just placed, or `refused`.
+   * Places the matching read-only operations, then pushes the other candidates onto the stack of choices. If a pending
+   * operation was just placed, `beforeOpen` is the state before it; otherwise it is `refused`.
    */
   #enter(beforeOpen: number): 'complete' | 'seen' | 'entered' {
     const { call, return: returns, answered } = this.#line;
@@ -251,7 +251,7 @@ class Search<S, Op, Out> {
     this.#frames.push(frame);
   }
 
-  /** Takes back what `frame`, the last, placed. */
+  /** Undoes the placements of `frame`, which must be the top frame. */
   #leave(frame: Frame): void {
     while (this.#trail.length > frame.trail) this.#takeBack(this.#trail.pop() as number);
     const { length } = this.#mask;

@@ -1,4 +1,4 @@
-/** The values of the models that come with Ironkeel, and calls as recorders and files know them. */
+/** The values of the built-in models, and the form in which recorders and files store calls. */
 
 /** A value in a register, key or queue. Compound values from imported histories are stored as text. */
 export type Value = null | boolean | number | string;
@@ -17,10 +17,10 @@ export interface Call {
 export const sameValue = (a: Value | undefined, b: Value | undefined): boolean =>
   a === b || (Number.isNaN(a) && Number.isNaN(b));
 
-/** Equal for equal values only. */
+/** A string key for a value. Different values have different keys. */
 export const valueKey = (value: Value): string => (typeof value === 'string' ? `"${value}` : String(value));
 
-/** A value in words; null is `nil`. */
+/** Formats a value for display; null becomes `nil`. */
 export const valueText = (value: Value): string => {
   if (value === null) return 'nil';
   return typeof value === 'string' ? JSON.stringify(value) : String(value);
@@ -29,7 +29,7 @@ export const valueText = (value: Value): string => {
 /** Operations whose null reply is a value. For all others, null is an acknowledgment. */
 export const askingOps: ReadonlySet<string> = new Set(['read', 'get', 'length', 'dequeue']);
 
-/** A call in words, with its result; `undefined` is an unknown one. */
+/** Formats a call and its result for display; `undefined` means that the result is unknown. */
 export const callText = ({ op, key, args }: Call, result: Result | undefined): string => {
   const given = [...(key === undefined ? [] : [key]), ...args.map(valueText)].join(', ');
   return `${op}(${given}) -> ${answerText(op, result)}`;
@@ -45,8 +45,8 @@ const answerText = (op: string, result: Result | undefined): string => {
 export const isError = (result: Result): result is { readonly error: string } =>
   typeof result === 'object' && result !== null;
 
-/** Equal for calls that ask the same. */
+/** A string key that is equal for equivalent calls. */
 export const callKey = ({ op, key, args }: Call): string => JSON.stringify([op, key, args.map(valueKey)]);
 
-/** The part of an object that a call is about, where each key is an object of its own. */
+/** The partition of a call, if each key is a separate object. */
 export const keyOf = ({ key }: Call): string | undefined => key;

@@ -16,7 +16,7 @@ import type { RunOptions, RunResult } from './run-result.js';
 import type { SimulatedSystem } from './simulated-system.js';
 import type { Patience } from './watchdog.js';
 
-/** Runs a changed system. */
+/** Simulates one run of a system, which may contain an injected bug. */
 type Simulate<T extends SystemTypes> = (system: SimulatedSystem<T>, options: RunOptions) => Promise<RunResult>;
 
 /** A run's options and result. */
@@ -70,7 +70,7 @@ const tryTier = async <T extends SystemTypes>(
       const { found } = await simulate(canary.changed, { ...run, ...canary.options, ...patience });
       tally.add(canary, found?.code);
     }
-    // Two self-tests cover the comparison of states, and many systems never give one of them an occasion.
+    // Two self-tests cover the comparison of states, and in many systems one of them is never applicable.
     if (tier === 'light' && hasPassed(tally.report())) break;
   }
   return { ...tally.report(), violating: undefined };

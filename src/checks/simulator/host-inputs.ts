@@ -7,15 +7,18 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { PassedStep } from './conduct.js';
 import type { Leg, Start } from './differential-test.js';
 
-/** The steps that are recorded of a process, if every test replays them, and if only a failed test does. */
+/**
+ * The maximum number of recorded steps per process: `replayed` if every test replays them, and `confirmed` if only a
+ * failed test does.
+ */
 const stepsMax = { replayed: 48, confirmed: 4096 };
 
-/** The ways to reach one point of a run. */
+/** The inputs that bring a new host to one point of a run. */
 export interface Starts<T extends HostTypes> {
   readonly start: Start<T>;
   /**
-   * The way from the start of the process, which must confirm a failure. A real host gets `boot` right after `restore`,
-   * so `restore` may leave out what `boot` resets.
+   * A replay from the start of the process, which must confirm a failure. A real host gets `boot` right after
+   * `restore`, so `restore` may leave out the state that `boot` resets.
    */
   readonly replayed?: () => Start<T>;
 }
@@ -39,7 +42,10 @@ export class HostInputs<T extends HostTypes> {
     this.#libraries = libraries;
   }
 
-  /** Returns the ways to each transition of the step, by its index; `undefined` if no test can start in this step. */
+  /**
+   * Records a step. Returns a function that maps a transition's index to the inputs that bring a new host to just
+   * before that transition. Returns `undefined` if no differential test can start in this step.
+   */
   note({ transitions, state, nowMs }: PassedStep<T>): ((index: number) => Starts<T>) | undefined {
     const [first] = transitions;
     if (first === undefined) return undefined;

@@ -11,7 +11,7 @@ import type { Healed } from './progress.js';
 import type { RunResult } from './run-result.js';
 import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
 
-/** The characters of one field of a state, and of one action, in a report. */
+/** The maximum printed lengths of a state's field and of an action in a report. */
 const fieldMax = 400;
 const actionMax = 300;
 

@@ -38,7 +38,10 @@ export const headerBytesMax = 1024 * 1024;
 /** Length of the body (u32), kind (u8), number of the block (u48), step (u48), checksum of these (u32). */
 export const blockHeaderBytes = 21;
 
-/** Kind (u8), index in its step (u32), length of the payload (u32); after the payload a checksum (u32). */
+/**
+ * The size of a record's header: kind (u8), index in its step (u32) and payload length (u32). A checksum (u32) follows
+ * the payload.
+ */
 export const recordHeaderBytes = 9;
 
 /** The size of a record's checksum. */

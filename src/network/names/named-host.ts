@@ -10,7 +10,7 @@ export const silenceMs = 1000;
 export const attemptMs = 150;
 /** A name in use is resolved again at this age, so that an address that it gave up does not stay trusted. */
 export const refreshMs = 30_000;
-/** Bytes of the datagrams that wait for the first address of a name. */
+/** The maximum total size of the datagrams that wait for a name's first address. */
 const waitingBytesMax = 256 * 1024;
 
 /** The dependencies of a `NamedHost`. */
@@ -27,7 +27,7 @@ export interface NamedHostParts {
   readonly onEvent: (event: NameEvent) => void;
 }
 
-/** Traffic drives the lookups, so an unused name costs nothing. */
+/** A host name and its resolved addresses. Only traffic triggers lookups, so an unused name costs nothing. */
 export class NamedHost {
   readonly name: string;
   /** The result of the last successful lookup. It survives failed ones, so that a DNS outage breaks no running link. */

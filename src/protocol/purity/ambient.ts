@@ -138,7 +138,8 @@ let unwatchBuiltIns: (() => void) | undefined;
 
 /** Runs the synchronous function `run` with the readings of `probe`. */
 export const underProbe = <A extends readonly unknown[], R>(probe: Probe, run: (...args: A) => R, args: A): R => {
-  // Updating named imports is too slow for every step, so these stay. Outside a step they only forward the call.
+  // The wrappers stay installed, because updating named imports on every step is too slow. Outside a step they only
+  // forward the call.
   unwatchBuiltIns ??= watchBuiltIns();
   hasRunStep = true;
   const outer = active;

@@ -27,9 +27,11 @@ const mentions = (result: unknown, text: string): boolean => {
   return false;
 };
 
-/** The draws of one run. */
+/** The cryptographic random values that one run of a step requested. */
 export class Secrets {
-  /** The real values, without pools. */
+  /**
+   * The values that the real generator returned, except for buffers that a library fills as a pool (`poolBytesMin`).
+   */
   readonly #drawn: (number | string | Uint8Array)[] = [];
   readonly #undo: (() => void)[] = [];
 

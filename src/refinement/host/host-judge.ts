@@ -26,8 +26,8 @@ export const traceStepsMax = 64;
 export const traceBytesMax = 1 << 16;
 
 /**
- * The longest interval, in steps, between spec checks while host and protocol agree. Both could be wrong, and so could
- * their application.
+ * The longest interval, in steps, between spec checks while host and protocol agree. Their agreement is not enough,
+ * because they could share a bug, or run the same faulty application.
  */
 const serviceStepsMax = 256;
 

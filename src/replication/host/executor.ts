@@ -94,7 +94,7 @@ export class Executor {
     return this.time - (this.members.current.pausedMs ?? 0);
   }
 
-  /** Whether this replica should see that `request` is executed. */
+  /** Whether this replica is responsible for getting `request` executed. */
   owes(request: Request): boolean {
     if (request.tag === 'open') return !this.sessions.tokens.has(request.token);
     if (isOfMembers(request)) return request.configuration === this.members.current.configuration;
@@ -121,7 +121,7 @@ export class Executor {
     this.#scope.answer(client, message, this.#isSettled);
   }
 
-  /** Tells a client which session has the token that it named. */
+  /** Replies to a client's `open` with the ID of the session for its token. */
   tellSession(client: EndPoint, token: number, session: number): void {
     this.#tell(client, { tag: 'opened', token, session, time: this.time });
   }

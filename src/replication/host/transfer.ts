@@ -19,7 +19,7 @@ export interface Outbound {
   readonly opn: number;
   readonly app: unknown;
   readonly sessions: Uint8Array;
-  /** Whether it was asked for in this epoch. */
+  /** Whether the receiver has requested a piece in this epoch. If not, the state is dropped when the epoch ends. */
   fresh: boolean;
 }
 
@@ -27,10 +27,10 @@ export interface Outbound {
 export class Transfer {
   /** By operation number, batches that a replica ahead supplied. */
   readonly supplied = new Map<number, Uint8Array>();
-  /** The replica to go on asking. */
+  /** The replica from which to request more batches. */
   source: EndPoint | null = null;
   askedOpn = -1;
-  /** By replica, the state that it is being sent. */
+  /** The states that are being sent, by receiver. */
   readonly outbound = new Map<EndPoint, Outbound>();
   /** The state that is being received. */
   inbound: InboundState | undefined;

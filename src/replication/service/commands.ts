@@ -10,7 +10,10 @@ import { activeDefinition, definitionAt, requestOf } from './execution.js';
 import type { ManagedState } from './state.js';
 import { migratedTo } from './switch.js';
 
-/** Switches to `version`. It names the failures so far, so that a duplicate does not repeat a migration that failed. */
+/**
+ * The command that switches to `version`. It carries the number of failed switches so far, so that a duplicate of the
+ * command does not repeat a failed migration.
+ */
 export const switchCommand = (version: number, { failedSwitches }: ManagedState): ServiceCommand => ({
   command: 'switch',
   values: [version, failedSwitches],

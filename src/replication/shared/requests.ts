@@ -70,7 +70,7 @@ export interface ChangeRequest {
   readonly limits: Limits | null;
 }
 
-/** The longest list of a `ServiceCommand`. */
+/** The maximum length of `values` in a `ServiceCommand`. */
 export const commandValuesMax = 256;
 
 /**

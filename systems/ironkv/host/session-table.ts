@@ -40,9 +40,9 @@ const openerOf = ({ number }: Session): number => number % hostsMax;
 export class SessionTable {
   /** By `textOfSession`. */
   readonly entries = new Map<string, SessionEntry>();
-  /** By opener's index: its sessions with a lower number are expired. */
+  /** For each opening host, by index: the session number below which its sessions are expired. */
   readonly horizons: number[];
-  /** By opener's index: its sessions with a lower count (`number div 256`) are announced. */
+  /** For each opening host, by index: the count (`number div 256`) below which its sessions are announced. */
   readonly bounds: number[];
   stamp = 0;
   /** The lowest session count that is not yet issued or skipped. */

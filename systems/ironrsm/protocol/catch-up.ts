@@ -22,7 +22,7 @@ export const processTransfer = (s: Replica, source: EndPoint, m: RsmMessage): Ef
   return nothing(inConfiguration(s, withRoles(state, { election: owedOnly(state) })));
 };
 
-/** `undefined` unless a replica is known to have more, and has not been asked for it. */
+/** Requests more batches. Returns `undefined` unless this replica is idle and has yet to ask a peer that is ahead. */
 export const catchUpContinued = (s: Replica): Effect | undefined => {
   const effect = transfer.catchUpContinued(s);
   return effect && reshaped(s, effect);

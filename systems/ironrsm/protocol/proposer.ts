@@ -77,7 +77,8 @@ export const processAdmitted = (s: Replica, source: EndPoint, m: AdmittedMessage
   if (answer !== undefined) return { state: s, sends: [packetTo(s, source, answer)] };
   // The leader's own node offers the quota.
   if (m.tag === 'upgrade' && (m.quotaBytes ?? m.command) !== undefined && !isMine(s)) return nothing(s);
-  // A follower holds no close: it must not suspect the leader over one, and the session expires once it is idle.
+  // A follower drops a `close`, because a pending close must not make it suspect the leader. If the close is lost, the
+  // idle session can be evicted later.
   return request === undefined || (request.tag === 'close' && !isMine(s)) ? nothing(s) : held(s, request);
 };
 

@@ -13,7 +13,7 @@ export type Vote = { readonly ballot: number; readonly value: string } | null;
 
 /** An acceptor's state, and the messages that it has sent. */
 export interface PaxosAcceptor {
-  /** The highest ballot that it heard of; -1 before the first. */
+  /** The highest ballot that the acceptor has seen; -1 before the first. */
   readonly ballot: number;
   readonly vote: Vote;
   /** By ballot: its promise (a 1b) with its last vote before, or `undefined`. */
@@ -30,7 +30,7 @@ export interface PaxosState {
   readonly acceptors: readonly PaxosAcceptor[];
 }
 
-/** A field is a witness: `quorum` are those whose promises count, `highest` the one of them whose vote binds. */
+/** A step and its choices: `quorum` lists the acceptors whose promises are used, and `highest` has the highest vote. */
 export type PaxosAction =
   | { readonly tag: 'start'; readonly ballot: number }
   | { readonly tag: 'promise'; readonly acceptor: number; readonly ballot: number }
@@ -58,11 +58,11 @@ const subsets = (n: number, size: number, from = 0): readonly (readonly number[]
   return found;
 };
 
-/** The majorities of `acceptors` without a member too many. */
+/** All minimal majorities of `acceptors` acceptors. */
 const quorumsOf = (acceptors: number): readonly (readonly number[])[] =>
   subsets(acceptors, Math.floor(acceptors / 2) + 1);
 
-/** The ways in which `ballot` may propose on the word of `quorum`: any value, or that of the highest vote. */
+/** The proposals that the promises of `quorum` allow in `ballot`: the highest vote's value, or any if none voted. */
 function* proposals({ acceptors }: PaxosState, ballot: number, quorum: readonly number[]): Iterable<PaxosAction> {
   const promises = quorum.map((i) => ({ i, vote: acceptors[i]?.promised[ballot] }));
   if (promises.some(({ vote }) => vote === undefined)) return;

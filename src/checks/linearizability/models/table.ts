@@ -228,7 +228,7 @@ const stepOf =
     return next.length === 0 ? O.none : O.some(stateOf(next));
   };
 
-/** Whether `call` may be among what brings a key to the value `needed`. */
+/** Whether `call` could contribute to giving a key the value `needed`. */
 const leadsTo = (needed: TableValue, call: TableCall): boolean => {
   switch (call.op) {
     case 'get':
@@ -249,7 +249,7 @@ const leadsTo = (needed: TableValue, call: TableCall): boolean => {
   }
 };
 
-/** A get, a swap and a successful compareAndSet need their value to be there, or to come about. */
+/** A get, a swap and a successful compareAndSet need the key to hold their value, now or after other calls. */
 const stillPossible = (
   state: TableState,
   call: TableCall,

@@ -37,8 +37,9 @@ export interface HostControl {
   /** Corrupts a host's disk. Returns false if there is nothing to corrupt, or the cluster cannot lose the host. */
   damage(host: EndPoint): boolean;
   /**
-   * Copies the disk of a running host. The result kills the host and puts the copy back, and its result starts the host
-   * again. Each is `undefined` if the step is not possible, or if no peer could detect the rollback.
+   * Copies the disk of a running host. Returns a function that kills the host and restores the copy, and in turn
+   * returns a function that restarts the host. Either is `undefined` if its step is not possible, or if no peer could
+   * detect the rollback.
    */
   copyDisk(host: EndPoint): (() => (() => void) | undefined) | undefined;
   /** Kills a host and damages the end of its WAL; the result starts it again. `undefined` if that is not possible. */
@@ -64,7 +65,7 @@ export interface FaultWorld {
   readonly alwaysCorruptsDisks?: boolean | undefined;
   /** Forwards a datagram that the fault had held back. */
   readonly release: (datagram: SimulatedDatagram) => void;
-  /** Counts that the fault really did something. */
+  /** Records that the fault had an effect. */
   readonly fired: () => void;
 }
 
@@ -72,17 +73,17 @@ export interface FaultWorld {
 export interface ActiveFault {
   /** Returns true to intercept a datagram, which is lost unless the fault releases it later. */
   readonly takes?: (datagram: SimulatedDatagram) => boolean;
-  /** Whether it has cut some link just now. */
+  /** Whether the fault currently cuts any link. */
   readonly cuts?: () => boolean;
-  /** Copies that it adds to a datagram. */
+  /** The number of extra copies of a datagram to deliver. */
   readonly copies?: () => number;
-  /** Changes one copy. */
+  /** Modifies one copy of a datagram before its delivery is scheduled. */
   readonly alters?: (flight: Flight) => void;
   /** Ends the fault and its lasting effects. Crashed hosts stay down. */
   readonly heal?: () => void;
 }
 
-/** A fault as a value. */
+/** The definition of a fault. */
 export interface Fault {
   /** The fraction of seeds that enable the fault, if the run allows it (swarm testing). */
   readonly share: number;

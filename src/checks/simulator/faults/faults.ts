@@ -68,7 +68,10 @@ export const selectFaults = (names: readonly AnyFaultName[]): FaultSelection => 
 export const selectedFaults = ({ faults, reboots }: FaultSelection): readonly AnyFaultName[] =>
   reboots === true ? [...faults, 'reboot'] : faults;
 
-/** Faults that damage a disk or recover from it. Enabling any of them makes the hosts durable. */
+/**
+ * Faults that damage a disk or recover from it. In a full run, enabling any of them makes the hosts durable, provided
+ * that the system has `restore` or an understudy.
+ */
 export const storageFaults: readonly AnyFaultName[] = [
   'restart',
   'power',

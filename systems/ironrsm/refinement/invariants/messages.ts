@@ -147,8 +147,8 @@ const votesHaveProposals: Invariant = everyPacket(
 /** Whether some majority of these promises allows the proposal `m`. */
 const permits = (promises: readonly Promised[], replicas: number, m: Message<'2a'>): boolean => {
   const usable = promises.filter((p) => p.message.truncationPoint <= m.opn);
-  // A set permits m if its highest vote for the operation has m's value, or it has no vote. So choose a bound b: the
-  // promises whose vote is at most b, for each b that is the ballot of a vote for m's value (or: no vote at all).
+  // A set of promises permits `m` if it has no vote for the operation, or if its highest vote has the value of `m`. So
+  // try each vote for that value as the highest, and count the promises that have no higher vote.
   const voteOf = (p: Promised) => p.message.votes.find((v) => v.opn === m.opn);
   const senders = (among: readonly Promised[]): number => new Set(among.map((p) => p.sender)).size;
   const silent = usable.filter((p) => voteOf(p) === undefined);
