@@ -74,8 +74,8 @@ export interface PaxosStep {
   readonly journal: ConfigurationJournal;
   /** The ballot that the replica had last prepared before this step. */
   readonly prepared: Ballot;
-  /** The executed batches that peers have sent. They stay valid across configurations. */
-  readonly supplied: ReadonlyMap<number, Uint8Array>;
+  /** The batches that were sent to it as executed, in any configuration. An unauthorized sender's may differ. */
+  readonly supplied: ReadonlyMap<number, readonly Uint8Array[]>;
   /** The reads that the step answers; `undefined` for one that did not arrive in this ballot. */
   readonly answered: readonly (Arrival | undefined)[];
 }
@@ -135,7 +135,7 @@ const dropBelow = (table: Map<number, unknown>, end: number): void => {
 /** Starts the journal of one incarnation. */
 export const paxosJournal = (): ((transition: Transition<RsmTypes>) => PaxosStep) => {
   let journal = new ConfigurationJournal();
-  const supplied = new Map<number, Uint8Array>();
+  const supplied = new Map<number, readonly Uint8Array[]>();
   return (transition) => {
     const { before, after, sends } = transition;
     const packet = 'packet' in transition.step ? transition.step.packet : undefined;
@@ -155,7 +155,8 @@ export const paxosJournal = (): ((transition: Transition<RsmTypes>) => PaxosStep
     noteReceived(step);
     for (const m of step.sent) noteSent(step, m);
     if (received?.tag === 'catchUpSupply')
-      for (const [i, batch] of received.batches.entries()) supplied.set(received.opn + i, batch);
+      for (const [i, batch] of received.batches.entries())
+        supplied.set(received.opn + i, [...(supplied.get(received.opn + i) ?? []), batch]);
     const [{ opsComplete }, { truncationPoint }] = [after.executor, after.acceptor];
     if (truncationPoint > before.acceptor.truncationPoint) dropBelow(journal.votes, truncationPoint);
     if (opsComplete > before.executor.opsComplete)

@@ -29,8 +29,7 @@ export const logRules: readonly DecisionRule<PaxosStep>[] = [
     brokenBy: ({ before, after, journal, supplied }) => {
       const { decided, opsComplete: opn } = after.executor;
       if (decided === null || decided === before.executor.decided) return false;
-      const executed = supplied.get(opn);
-      if (executed !== undefined && equalBytes(executed, decided.batch)) return false;
+      if (supplied.get(opn)?.some((batch) => equalBytes(batch, decided.batch))) return false;
       const digest = digestOf(decided.batch);
       const votes = journal.heard.get(opn)?.filter(({ vote }) => equalBytes(vote.digest, digest)) ?? [];
       const isChosen = votes.some(({ vote: { ballot } }) =>

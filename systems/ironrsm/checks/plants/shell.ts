@@ -7,7 +7,7 @@ const elections: readonly RsmPlant[] = [
     title: 'an election storm: one suspicion ends a view, and each view is shorter than the last',
     seenIn: 'Cloudflare 2020',
     planted: 'protocol and host',
-    checks: ['LIVE'],
+    checks: ['LIVE', 'INV'],
     patches: [
       {
         file: protocol('election'),

@@ -97,7 +97,6 @@ const noteReceived = (journal: TermJournal, me: ServerId, term: number, address:
   if (m.tag === 'preVoted' && m.term === term + 1) journal.preVotes.add(nameOf({ address, life: m.life }));
   if (!('term' in m) || m.term !== term) return;
   if (m.tag === 'voted' && m.candidateLife === me.life) journal.votes.add(nameOf({ address, life: m.life }));
-  if (m.tag === 'snapshot') journal.offers.set(m.index, m);
   if (m.tag === 'appended' || m.tag === 'rejected' || m.tag === 'pull') journal.responders.add(address);
   if (m.tag !== 'appended') return;
   const name = nameOf({ address, life: m.life });
@@ -106,7 +105,8 @@ const noteReceived = (journal: TermJournal, me: ServerId, term: number, address:
 };
 
 const noteStep = (step: RaftStep): void => {
-  const { journal, me, action, after, source, sent, nowMs } = step;
+  const { journal, me, action, after, source, received, sent, nowMs } = step;
+  if (received?.tag === 'snapshot' && hearsLeader(step)) journal.offers.set(received.index, received);
   if (action === 'reboot') journal.heard = undefined;
   if (source !== undefined && hearsLeader(step)) journal.heard = { leader: source, atMs: nowMs };
   journal.transferSinceMs = after.lead?.handover ? (journal.transferSinceMs ?? nowMs) : undefined;
