@@ -61,13 +61,13 @@ describe('an audit', () => {
     expect(report.specSteps).toBeGreaterThan(0);
   });
 
-  it('passes the journals of a lock that went round', () => {
+  it('passes the journals of a lock that circled the ring', () => {
     const report = reportOn(lockJournals());
     expect(report).toMatchObject({ found: undefined, open: [], steps: 180, stepsChecked: 180 });
     expect(report.specSteps).toBeGreaterThan(10);
   });
 
-  it('passes where a replica was killed, and says that its journal has no end', () => {
+  it('passes if a replica was killed, and reports that its journal has no end marker', () => {
     const report = reportOn(rsmJournals({ killed: { c: 60 } }), { every: 1 });
     expect(report).toMatchObject({ found: undefined, open: [], requests: 12 });
     expect(report.notes.join()).toContain('The journal of c has no end');
@@ -79,7 +79,7 @@ describe('an audit', () => {
     expect(reportOn(folder)).toMatchObject({ found: undefined, open: [], steps: 390, stepsChecked: 390 });
   });
 
-  it('takes a step at its release, and counts what was never released as not taken', () => {
+  it('counts a step when it is released, and ignores steps that never were', () => {
     const whole = lockJournals();
     const folder = newFolder();
     for (const id of ['b', 'c']) copyFileSync(fileOf(whole, id), fileOf(folder, id));
@@ -96,7 +96,7 @@ describe('an audit', () => {
     expect(report.notes.join()).toContain('The last 4 steps of a were never released');
   });
 
-  it('forgets what nobody can speak of again, and finds the same', () => {
+  it('prunes history that no host can refer to again, with the same result', () => {
     const system = ironrsmAudit();
     const left: Readonly<Record<string, number>>[] = [];
     const audits = auditsOf({
@@ -139,7 +139,7 @@ describe('an audit', () => {
     expect(left.at(-1)).toEqual({ places: 14, ...kept });
   });
 
-  it('knows what was sent once more after it forgot it, and that a session ended long ago', () => {
+  it('recognizes a packet resent after pruning, and a session that ended long ago', () => {
     const [a] = nodes;
     const target = endPoint(a?.address ?? '');
     const value = joined([encodeCommand({ tag: 'get', key: Buffer.from('k') })]);
@@ -180,7 +180,7 @@ const identityIn = (node: string) => ({
   node,
 });
 
-describe('an audit of journals whose chain was made anew', () => {
+describe('an audit of altered journals with a recomputed hash chain', () => {
   it('finds a removed send, and says what the protocol would have sent', () => {
     const { folder, step } = withReply((events) => events.filter((e) => !isReply(e)));
     const { found } = reportOn(folder);
@@ -189,20 +189,20 @@ describe('an audit of journals whose chain was made anew', () => {
     expect(found?.shown?.events.join()).toContain('receive from');
   });
 
-  it('says nothing of the ends of journals that it did not read to their ends', () => {
+  it('does not report on the ends of journals that it did not finish reading', () => {
     const { folder } = withReply((events) => events.filter((e) => !isReply(e)));
     const complete = reportOn(folder);
     expect(complete).toMatchObject({ found: { code: 'SENDS_MISMATCH' }, notes: [] });
     expect(complete.nodes.map(({ end }) => end)).toEqual(['unread', 'unread', 'unread']);
   });
 
-  it('finds a changed payload where it was sent', () => {
+  it("finds a payload changed in the sender's journal", () => {
     const bytes = rsmCodec.encode({ tag: 'reply', session: 0, seqno: 1, time: 0, value: Buffer.from('other') });
     const { folder, step } = withReply((events) => events.map((e) => (isReply(e) ? { ...e, bytes } : e)));
     expect(reportOn(folder).found).toMatchObject({ code: 'SENDS_MISMATCH', node: 'a', step });
   });
 
-  it('finds a changed payload where it was received: nobody sent that', () => {
+  it("finds a payload changed in the receiver's journal, which no host sent", () => {
     const folder = rsmJournals();
     let step = 0;
     rewrite(folder, 'b', (steps) =>
@@ -248,7 +248,7 @@ describe('an audit of journals whose chain was made anew', () => {
     expect(found?.evidence.nearestAllowedStep).toMatchObject({ protocolSteps: '0 of 1', releases: [] });
   });
 
-  it("finds a message of the cluster's own that somebody else sent", () => {
+  it('finds a cluster-internal message from an outside sender', () => {
     const target = endPoint('10.0.0.2:7000');
     const message = { tag: '1a', ballot: { seqno: 1, proposer: 0 }, sentMs: 0 } as const;
     const folder = rsmJournals({ outside: [{ round: 5, source: client, target, message }] });
@@ -263,19 +263,19 @@ describe('a packet of a node that no step sent', () => {
     return folder;
   };
 
-  it('is a violation where the journal of that node is complete', () => {
+  it("is a violation if that node's journal is complete", () => {
     const { found } = reportOn(cut(true));
     expect(found?.code).toBe('RECEIVED_UNSENT');
     expect(found?.evidence).toMatchObject({ source: 'a' });
   });
 
-  it('leaves the question open where the end of that journal is missing', () => {
+  it('is inconclusive if the end of that journal is missing', () => {
     const { found, open } = reportOn(cut(false));
     expect(found).toBeUndefined();
     expect(open.join()).toContain('the end of the journal of a is missing');
   });
 
-  it('leaves the question open where the audit was ended before it came so far', () => {
+  it('is inconclusive if the audit stopped before that point', () => {
     const journals = findJournals([rsmJournals()]);
     if (E.isLeft(journals)) throw new Error('there are journals');
     const audit = auditsOf(ironrsmAudit()).open(journals.right, { every: 7, follow: false });
@@ -287,7 +287,7 @@ describe('a packet of a node that no step sent', () => {
     expect(open.join()).not.toContain('is missing');
   });
 
-  it('leaves the question open where no journal of that node is given', () => {
+  it("is inconclusive if that node's journal is not given", () => {
     const folder = rsmJournals();
     rmSync(fileOf(folder, 'c'));
     const { found, open, notes } = reportOn(folder);
@@ -335,14 +335,14 @@ describe('packets that were received before they were sent', () => {
 const lockWith = (change: (model: ReturnType<typeof lockCluster>) => ReturnType<typeof lockCluster>): Audits =>
   auditsOf({ ...lockAudit, model: (constants) => change(lockCluster(constants)) });
 
-describe('the checks of the whole cluster', () => {
+describe('cluster-wide checks', () => {
   const report = (audits: Audits, every = 7) => {
     const audited = auditFolder(lockJournals(), { every }, audits);
     return E.isRight(audited) ? audited.right.found : undefined;
   };
   const broken = () => violated('INVARIANT', 'nothing is ever granted');
 
-  it('are made on every protocol step', () => {
+  it('run on every protocol step', () => {
     const never = lockWith((model) => ({
       ...model,
       invariants: [
@@ -358,7 +358,7 @@ describe('the checks of the whole cluster', () => {
     expect(report(never)).toMatchObject({ code: 'INVARIANT', node: 'a', rule: 'nothing is ever granted' });
   });
 
-  it('are made from scratch every so many steps', () => {
+  it('run from scratch periodically', () => {
     const never = lockWith((model) => ({
       ...model,
       invariants: [{ name: 'never', source: 'test', check: broken, checkChange: () => E.right(undefined) }],
@@ -380,14 +380,14 @@ describe('the checks of the whole cluster', () => {
   });
 });
 
-describe('what cannot be audited', () => {
-  it('is a file that is no journal', () => {
+describe('an audit rejects', () => {
+  it('a file that is not a journal', () => {
     const folder = lockJournals();
     writeFileSync(fileOf(folder, 'd'), 'no journal');
     expect(mistakesIn(folder)).toEqual([`${fileOf(folder, 'd')} cannot be audited: it is not an Ironkeel journal.`]);
   });
 
-  it('is a journal of another version', () => {
+  it('a journal of another version', () => {
     const folder = lockJournals();
     const bytes = readFileSync(fileOf(folder, 'a'));
     bytes.writeUInt16BE(7, 6);
@@ -395,7 +395,7 @@ describe('what cannot be audited', () => {
     expect(mistakesIn(folder).join()).toContain('it has format version 7, and this build reads versions 1 and 3 to 6');
   });
 
-  it('is a mixture of two clusters or configurations', () => {
+  it('a mixture of two clusters or configurations', () => {
     const mixed = (change: object): string => {
       const folder = lockJournals();
       rmSync(fileOf(folder, 'c'));
@@ -408,7 +408,7 @@ describe('what cannot be audited', () => {
     expect(mixed({ nodes: identityIn('c').nodes.slice(1) })).toContain('different configurations');
   });
 
-  it('is a journal of steps in a later configuration', () => {
+  it('a journal of steps in a later configuration', () => {
     const folder = newFolder();
     journalWriter(folder, { ...identityIn('a'), configuration: 2 }).end('over');
     expect(mistakesIn(folder)).toEqual([
@@ -416,7 +416,7 @@ describe('what cannot be audited', () => {
     ]);
   });
 
-  it('is a node that is not in its cluster, and a folder without journals', () => {
+  it('a node that is not in its cluster, and a directory without journals', () => {
     const folder = newFolder();
     expect(mistakesIn(folder).join()).toContain('There is no journal');
     journalWriter(folder, identityIn('z')).end('over');
@@ -424,13 +424,13 @@ describe('what cannot be audited', () => {
     expect(mistakesIn(join(folder, 'missing')).join()).toContain('ENOENT');
   });
 
-  it('is a journal from the middle, of which the base is named', () => {
+  it('a journal that starts in the middle, and names its base', () => {
     const folder = rsmJournals({ fileBytesMax: 4096 });
     rmSync(fileOf(folder, 'b', 1));
     expect(mistakesIn(folder).join()).toMatch(/The journal of node "b" begins at step \d+ \(file 2/);
   });
 
-  it('is a file that is given twice', () => {
+  it('a file that is given twice', () => {
     const folder = lockJournals();
     copyFileSync(fileOf(folder, 'a'), join(folder, 'copy.journal'));
     expect(mistakesIn(folder).join()).toContain('File 1 of node "a" is given twice');
@@ -462,7 +462,7 @@ describe('missing files', () => {
     expect(found?.evidence.why).toBe('file 3 follows file 1');
   });
 
-  it('at the end leave the question open', () => {
+  it('at the end make the audit inconclusive', () => {
     const folder = rsmJournals({ fileBytesMax: 12_000 });
     let last = 1;
     for (let file = 2; file < 100; file++) {

@@ -76,13 +76,13 @@ describe('an audit of IronKV', () => {
     expect(report.fullChecks).toBeGreaterThan(40);
   });
 
-  it('passes where a host was killed, and says that its journal has no end', () => {
+  it('passes if a host was killed, and reports that its journal has no end marker', () => {
     const report = reportOn(kvJournals([], { killed: { c: 60 } }), { every: 1 });
     expect(report).toMatchObject({ found: undefined, open: [] });
     expect(report.notes.join()).toContain('The journal of c has no end');
   });
 
-  it('counts a read that is asked twice as one request', () => {
+  it('counts a retried read as one request', () => {
     const command = { tag: 'get', key: Buffer.from('a') } as const;
     const read: KvMessage = {
       tag: 'request',
@@ -97,7 +97,7 @@ describe('an audit of IronKV', () => {
     expect(report).toMatchObject({ found: undefined, requests: 41, specSteps: 42 });
   });
 
-  it('keeps of a long run what hosts still speak of, and finds the same', () => {
+  it('prunes a long run to the history that hosts still refer to, with the same result', () => {
     const system = ironkvAudit();
     const sizes: Readonly<Record<string, number>>[] = [];
     const audits = auditsOf({
@@ -128,7 +128,7 @@ describe('an audit of IronKV', () => {
     });
   });
 
-  it('knows what came again after it forgot it: requests, their floors, orders and openings', () => {
+  it('recognizes requests, floors, admin commands and session opens that recur after pruning', () => {
     const late = [
       toKvHost(100, 0, kvWrite(0)),
       toKvHost(101, 1, kvWrite(2)),
@@ -140,7 +140,7 @@ describe('an audit of IronKV', () => {
     expect(reportOn(kvJournals(late), { every: 1 })).toMatchObject({ found: undefined, open: [], requests: 40 });
   });
 
-  it('knows a request that came again, of a session that was forgotten because no host stored it', () => {
+  it('recognizes a retried request whose session was pruned because no host stored it', () => {
     const command = { tag: 'set', key: Buffer.from('d'), value: Buffer.from('1'), when: 'always' } as const;
     const session = { number: 256, nonce: 1 };
     const request: KvMessage = { tag: 'request', session, seqno: 3, floor: 3, until: natMax, ordered: false, command };
@@ -154,7 +154,7 @@ describe('an audit of IronKV', () => {
   });
 });
 
-describe("an audit of IronKV's journals whose chain was made anew", () => {
+describe('an audit of altered IronKV journals with a recomputed hash chain', () => {
   it('finds a delegate that was not sent', () => {
     const folder = kvJournals();
     const step = withEvent(folder, 'a', ['send', 'deliver'], () => []);
@@ -171,7 +171,7 @@ describe("an audit of IronKV's journals whose chain was made anew", () => {
     expect(reportOn(folder).found).toMatchObject({ code: 'SENDS_MISMATCH', node: 'a', step });
   });
 
-  it('finds a value that was changed on its way: nobody sent that', () => {
+  it('finds a value changed in transit, which no host sent', () => {
     const folder = kvJournals();
     const step = withEvent(folder, 'b', ['receive', 'deliver'], (event, m) => {
       if (m.tag !== 'deliver' || m.body.tag !== 'delegate') return [event];
@@ -195,7 +195,7 @@ describe("an audit of IronKV's journals whose chain was made anew", () => {
     expect(reportOn(folder).found).toMatchObject({ node: 'a', step });
   });
 
-  it('finds an ack of what was not received', () => {
+  it('finds an ack for a message that was not received', () => {
     const folder = kvJournals();
     const step = withEvent(folder, 'a', ['receive', 'ack'], (event, m) =>
       m.tag === 'ack' ? withMessage(event, { ...m, seqno: m.seqno + 100 }) : [event],
@@ -203,19 +203,19 @@ describe("an audit of IronKV's journals whose chain was made anew", () => {
     expect(reportOn(folder).found).toMatchObject({ code: 'RECEIVED_UNSENT', node: 'a', step });
   });
 
-  it('finds an order that somebody without the right gave', () => {
+  it('finds an admin command from an unauthorized sender', () => {
     const folder = kvJournals();
     const step = withEvent(folder, 'a', ['receive', 'shard'], (event) => [{ ...event, source: stranger } as StepEvent]);
     expect(reportOn(folder).found).toMatchObject({ code: 'STEP_NOT_ENABLED', node: 'a', step });
   });
 
-  it('finds a body that somebody who is no host sent', () => {
+  it('finds a message body whose sender is not a host', () => {
     const message: KvMessage = { tag: 'deliver', seqno: 1, body: { tag: 'inform', horizons: [], sessions: [] } };
     const { found } = reportOn(kvJournals([toKvHost(9, 1, message, client)]));
     expect(found).toMatchObject({ code: 'FOREIGN_MESSAGE', node: 'b', step: 9 });
   });
 
-  it('reads from the journals who may give orders', () => {
+  it('reads the list of administrators from the journals', () => {
     const folder = kvJournals();
     for (const id of ['a', 'b', 'c']) rewrite(folder, id, (steps) => steps, true, { administrators: [stranger] });
     expect(reportOn(folder).found).toMatchObject({ code: 'STEP_NOT_ENABLED', node: 'a' });
@@ -228,14 +228,14 @@ const kvWith = (change: (model: ReturnType<ReturnType<typeof ironkvAudit>['model
   return auditsOf({ ...system, model: (constants) => change(system.model(constants)) });
 };
 
-describe('the checks of the whole cluster of IronKV', () => {
+describe("IronKV's cluster-wide checks", () => {
   const foundBy = (audits: Audits) => {
     const report = auditFolder(kvJournals(), {}, audits);
     return E.isRight(report) ? report.right.found : undefined;
   };
   const never = 'no range is ever moved';
 
-  it('are made on every protocol step', () => {
+  it('run on every protocol step', () => {
     const audits = kvWith((model) => ({
       ...model,
       invariants: model.invariants.map((invariant) => ({
@@ -247,7 +247,7 @@ describe('the checks of the whole cluster of IronKV', () => {
     expect(foundBy(audits)).toMatchObject({ code: 'INVARIANT', node: 'a', rule: never });
   });
 
-  it('are made from scratch every so many steps', () => {
+  it('run from scratch periodically', () => {
     const audits = kvWith((model) => ({
       ...model,
       invariants: model.invariants.map((invariant) => ({

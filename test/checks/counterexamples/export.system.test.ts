@@ -42,7 +42,7 @@ describe('an ITF export', () => {
     expect(states.map((state) => state['mbt::actionTaken'])).toContain('grant');
   });
 
-  it('begins as the lock begins, and ends with the violation', () => {
+  it("starts in the lock's initial state, and ends with the violation", () => {
     const { states } = parsed();
     const [first, second] = execution.hosts;
     expect(states[0]?.hosts).toEqual({
@@ -58,7 +58,7 @@ describe('an ITF export', () => {
     expect(states.at(-2)?.violation).toEqual({ tag: 'None', value: { '#tup': [] } });
   });
 
-  it('writes every kind of value in the form of the format', () => {
+  it("writes every kind of value in ITF's encoding", () => {
     expect(toItf(7)).toEqual({ '#bigint': '7' });
     expect(toItf(2n ** 70n)).toEqual({ '#bigint': '1180591620717411303424' });
     expect(toItf(PersistentMap.of([['k', true]]))).toEqual({ '#map': [['k', true]] });
@@ -93,7 +93,7 @@ describe('a ShiViz export', () => {
     expect(events().at(-1)?.event).toContain('VIOLATION (host refinement) STATE_MISMATCH');
   });
 
-  it("counts each host's events from 1 without a gap, and a receive knows of its send", () => {
+  it("numbers each host's events from 1 without gaps, and orders a receive after its send", () => {
     const counts = new Map<string, number>();
     const all = events();
     for (const { host, clock } of all) {
@@ -169,7 +169,7 @@ describe('the page of an execution', () => {
     expect(traceIn(page).view.heading.title).toContain('</script><script>alert(1)');
   });
 
-  it('escapes what ends an attribute or an element', () => {
+  it('escapes characters that would end an attribute or an element', () => {
     expect(escapeHtml(`<a b="c" d='e'>&`)).toBe('&lt;a b=&quot;c&quot; d=&#39;e&#39;&gt;&amp;');
   });
 });

@@ -94,7 +94,7 @@ describe('a history that is not linearizable', () => {
     file = small.counterexample;
   });
 
-  it('is found again in the schedule of its run, with every step of its clients', async () => {
+  it("is reproduced by the run's schedule, with every client step", async () => {
     const recorder = new Recorder<RsmTypes>();
     const { found } = await simulate(recorder.watch(forgetfulRsm), run(seed));
     expect(found?.code).toBe('NOT_LINEARIZABLE');
@@ -105,7 +105,7 @@ describe('a history that is not linearizable', () => {
     expect(execute(ironrsmSimulation, recorder.cluster, recorder.schedule).traceHash).toBe(recorder.traceHash);
   });
 
-  it('shrinks to a schedule of at most 30 steps, which ends where a client is told what cannot be', () => {
+  it('shrinks to at most 30 steps, ending with an impossible reply', () => {
     expect(small).toMatchObject({ deterministic: true, minimal: true });
     expect(file.schedule?.length).toBeLessThanOrEqual(30);
     expect(file.schedule?.at(-1)?.node).toMatch(/^10\.9\.9\.9:/);
@@ -113,7 +113,7 @@ describe('a history that is not linearizable', () => {
   });
 
   it.runIf(isCampaign)(
-    'runs again to the same hash and violation, also as it was recorded and after it was read from its file',
+    'replays to the same hash and violation, also as recorded and as read from its file',
     async () => {
       const whole = made(await forgetfulCounterexamples.make(run(seed), unshrunk)).counterexample;
       expect(whole.schedule?.length).toBeGreaterThan(file.schedule?.length ?? 0);
@@ -126,13 +126,13 @@ describe('a history that is not linearizable', () => {
     },
   );
 
-  it('does not show any more with an application that remembers', async () => {
+  it('no longer reproduces with an application that keeps its state', async () => {
     const replayed = await rsmCounterexamples.replay(file);
     expect(replayed).toMatchObject(E.right({ same: false, partedAt: undefined }));
     expect(E.isRight(replayed) && replayed.right.found?.code).not.toBe('NOT_LINEARIZABLE');
   });
 
-  it('is refused where the system has no clients that could be asked', async () => {
+  it('is refused if the system has no clients to replay', async () => {
     const { scheduledClients: _, ...mute } = forgetfulRsm;
     const refused = await counterexamplesOf(mute, plainIronrsm).replay(file);
     expect(E.isLeft(refused) && refused.left).toMatch(/this system's clients record none/);
@@ -140,7 +140,7 @@ describe('a history that is not linearizable', () => {
     expect(whole.schedule).toBeNull();
   });
 
-  it('is exported with the answer that has no order, and the picture of the history', async () => {
+  it('is exported with the reply that cannot be linearized, and a diagram of the history', async () => {
     const shown = shownOf(await forgetfulCounterexamples.show(file));
     expect(shown.found?.at).toBe(shown.steps.length - 1);
     const page = htmlOf(shown, facts);
@@ -157,8 +157,8 @@ describe('a history that is not linearizable', () => {
   });
 });
 
-describe('a schedule of which parts were taken out', () => {
-  it('leads correct replicas to no history that is not linearizable', async () => {
+describe('a schedule with parts removed', () => {
+  it('always gives a linearizable history on correct replicas', async () => {
     let told = 0;
     await fc.assert(
       fc.asyncProperty(
@@ -197,7 +197,7 @@ describe('the clients of a schedule', () => {
     encodeCommand({ tag: 'set', key, value: Buffer.from('1'), when: 'always' }),
   ];
 
-  it('leave open what was asked twice under one number, since nobody knows which was answered', () => {
+  it('leave two requests with one seqno open, because the reply could belong to either', () => {
     const own = clients();
     const sends = (seqno: number, operations: readonly Uint8Array[]): boolean =>
       own.sends({ source: alice, target: replica, message: request(seqno, joined(operations)) });
@@ -211,7 +211,7 @@ describe('the clients of a schedule', () => {
     expect(own.judge()).toMatchObject({ answer: 'linearizable' });
   });
 
-  it('take no notice of an operation that is no command, nor of its answer', () => {
+  it('ignore an operation that is not a command, and its reply', () => {
     const own = clients();
     const value = joined([Buffer.from([1, 2, 3]), get]);
     expect(own.sends({ source: alice, target: replica, message: request(1, value) })).toBe(true);
@@ -222,7 +222,7 @@ describe('the clients of a schedule', () => {
     expect(own.judge()).toMatchObject({ answer: 'linearizable' });
   });
 
-  it('take the first reply to a request only, and leave what was not answered open', () => {
+  it('use only the first reply to a request, and leave unanswered requests open', () => {
     const own = clients();
     const state = kv.apply(kv.initial, set, 0);
     const reply = (seqno: number, ...replies: readonly Uint8Array[]): boolean =>
@@ -269,7 +269,7 @@ describe('a run without progress', () => {
     );
   });
 
-  it('is exported with its last steps, what was waited for, and how many steps are not shown', async () => {
+  it('is exported with its last steps, the awaited condition, and the number of omitted steps', async () => {
     const shown = shownOf(await stuckCounterexamples.show(small.counterexample));
     const { leftOut = 0, healedAfter } = shown.window ?? {};
     expect(healedAfter).toBe(small.healedAfter);
@@ -283,30 +283,27 @@ describe('a run without progress', () => {
     expect(states.length).toBe(shown.steps.length + 1);
   });
 
-  it.runIf(isCampaign)(
-    'shows no more than its last steps, which begin in the states that they really begin in',
-    async () => {
-      const longer = made(await rsmWithoutAgreement.make(run(5, 400, []), unshrunk)).counterexample;
-      const shown = shownOf(await rsmWithoutAgreement.show(longer));
-      expect(shown.steps.length).toBe(200);
-      expect(shown.window?.leftOut).toBeGreaterThan(200);
-      for (const host of shown.hosts) {
-        const first = shown.steps.find((step) => step.scheduled.node === host);
-        expect(first?.before).toEqual(shown.initial.get(host));
-      }
-      // Nearly every packet that is received was sent within the window, though an equal one may have been sent before.
-      const { events } = spaceTimeOf(shown);
-      const earlier = events.filter((event) => event.tag === 'send' && shown.hosts.includes(event.on));
-      expect(earlier.length).toBeLessThan(10);
-      // The others were on their way when it began.
-      const firstId = shown.steps[0]?.scheduled.id ?? 0;
-      const received = shown.steps.flatMap(({ scheduled }) => scheduled.receives);
-      const onTheirWay = received.filter(
-        ({ source, origin }) => shown.hosts.includes(source) && (origin?.step ?? firstId) < firstId,
-      );
-      expect(earlier.length).toBe(onTheirWay.length);
-    },
-  );
+  it.runIf(isCampaign)('shows only its last steps, with their actual starting states', async () => {
+    const longer = made(await rsmWithoutAgreement.make(run(5, 400, []), unshrunk)).counterexample;
+    const shown = shownOf(await rsmWithoutAgreement.show(longer));
+    expect(shown.steps.length).toBe(200);
+    expect(shown.window?.leftOut).toBeGreaterThan(200);
+    for (const host of shown.hosts) {
+      const first = shown.steps.find((step) => step.scheduled.node === host);
+      expect(first?.before).toEqual(shown.initial.get(host));
+    }
+    // Nearly every packet that is received was sent within the window, though an equal one may have been sent before.
+    const { events } = spaceTimeOf(shown);
+    const earlier = events.filter((event) => event.tag === 'send' && shown.hosts.includes(event.on));
+    expect(earlier.length).toBeLessThan(10);
+    // The others were on their way when it began.
+    const firstId = shown.steps[0]?.scheduled.id ?? 0;
+    const received = shown.steps.flatMap(({ scheduled }) => scheduled.receives);
+    const onTheirWay = received.filter(
+      ({ source, origin }) => shown.hosts.includes(source) && (origin?.step ?? firstId) < firstId,
+    );
+    expect(earlier.length).toBe(onTheirWay.length);
+  });
 });
 
 /** IronRSM, of which more is demanded than it can do. */

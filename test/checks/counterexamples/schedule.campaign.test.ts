@@ -11,7 +11,7 @@ import { run } from '../../refinement/broken-systems.js';
 const seeds = fc.nat({ max: 2 ** 31 });
 
 describe('a schedule', () => {
-  it('of a run of IronRSM under all faults leads to the same trace, and watching changes nothing', async () => {
+  it('reproduces the trace of an IronRSM run under all faults, and recording it changes nothing', async () => {
     await fc.assert(
       fc.asyncProperty(seeds, async (seed) => {
         const recorder = new Recorder<RsmTypes>();

@@ -34,7 +34,7 @@ import {
 const seeds = fc.nat({ max: 2 ** 31 });
 
 describe('a schedule', () => {
-  it('of a run of the lock leads to the same trace, also where a host is refused', async () => {
+  it('reproduces the trace of a lock run, even if the judge rejects a host', async () => {
     await fc.assert(
       fc.asyncProperty(seeds, async (seed) => {
         const recorder = new Recorder<LockTypes>();
@@ -47,7 +47,7 @@ describe('a schedule', () => {
     );
   });
 
-  it('of a run that ends in an exception leads to it again, as the doing of whoever sent the packet', async () => {
+  it("reproduces an exception, and attributes it to the packet's sender", async () => {
     const seed = await firstSeed((options) => simulate(angryLock, options));
     const recorder = new Recorder<LockTypes>();
     const { found } = await simulate(recorder.watch(angryLock), run(seed));
@@ -57,7 +57,7 @@ describe('a schedule', () => {
     expect(again.traceHash).toBe(recorder.traceHash);
   });
 
-  it('does not receive what no host sent, nor step hosts that are not there', async () => {
+  it('delivers no unsent packet, and steps no unknown host', async () => {
     const recorder = new Recorder<LockTypes>();
     await simulate(recorder.watch(lockSimulation), run(5, 60, []));
     const first = recorder.schedule.find((step) => step.receives.length > 0);
@@ -83,7 +83,7 @@ describe('a counterexample', () => {
 
   const read = (changed: string) => readCounterexample(JSON.parse(changed));
 
-  it('is read as it was written, and runs again to the same hash and the same violation', async () => {
+  it('round-trips through its file, and replays to the same hash and violation', async () => {
     expect(read(text)).toEqual(E.right(file));
     const replayed = await lockCounterexamples.replay(file);
     expect(replayed).toMatchObject(E.right({ same: true, partedAt: undefined, traceHash: file.traceHash }));
@@ -94,7 +94,7 @@ describe('a counterexample', () => {
     expect(again.counterexample).toEqual(file);
   });
 
-  it('of correct code says that it does not show any more', async () => {
+  it('reports that it no longer reproduces on correct code', async () => {
     const fixed = counterexamplesOf(lockSimulation, plainLock);
     expect(await fixed.replay(file)).toMatchObject(E.right({ same: false, found: undefined, partedAt: undefined }));
     expect(await fixed.make(run(file.run.seed), unshrunk)).toEqual(
@@ -102,7 +102,7 @@ describe('a counterexample', () => {
     );
   });
 
-  it('of a host whose step is not deterministic is noticed, when it is made and when it is run again', async () => {
+  it('detects a nondeterministic host step, at creation and at replay', async () => {
     const secretive = counterexamplesOf(secretiveLock(), plainLock);
     const unstable = made(await secretive.make(run(file.run.seed), unshrunk));
     expect(unstable.deterministic).toBe(false);
@@ -143,7 +143,7 @@ describe('a counterexample', () => {
     expect(E.isLeft(result) && result.left).not.toContain('\n');
   });
 
-  it('cut at any place is refused', () => {
+  it('is refused if truncated at any position', () => {
     for (let length = 0; length < text.length - 2; length += 7) {
       const refused = (() => {
         try {
@@ -172,7 +172,7 @@ describe('a counterexample', () => {
     return recorder.cluster;
   };
 
-  it('of a system that does not describe its constants draws them again from the seed', async () => {
+  it('regenerates the constants from the seed if the system does not describe them', async () => {
     const undescribed = counterexamplesOf(greedyLock);
     const drawn = made(await undescribed.make(run(file.run.seed), shrunkFully)).counterexample;
     expect(drawn.cluster).toBeNull();

@@ -42,7 +42,7 @@ describe('a counterexample of the lock', () => {
     expect(small.recorded.steps).toBeGreaterThan(whole.kept.steps - 1);
   });
 
-  it('shrinks a stranger to the packets that matter, in their simplest form', async () => {
+  it("shrinks an unauthorized sender's traffic to the relevant packets, in their simplest form", async () => {
     const seed = await firstSeed((options) => simulate(angryLock, options));
     const recorder = new Recorder<LockTypes>();
     await simulate(recorder.watch(angryLock), run(seed));
@@ -68,7 +68,7 @@ describe('a counterexample of the lock', () => {
 });
 
 describe('a counterexample of IronRSM', () => {
-  it('shrinks to a few steps that still show it', async () => {
+  it('shrinks to a few steps that still reproduce it', async () => {
     const small = made(await rsmCounterexamples.make(run(3), shrunkFully));
     expect(small.counterexample.violation).toMatchObject({ code: 'SENDS_MISMATCH', check: 'RC' });
     expect(small.kept.steps).toBeLessThanOrEqual(12);
@@ -82,7 +82,7 @@ describe('a run without a schedule', () => {
   const start: RunOptions = { ...run(1, 1000, ['loss', 'delay', 'corrupt']), nodes: 5 };
   const drawn = { nodes: 5, clients: 4 };
 
-  it('keeps the faults, hosts and steps that it needs, and as few clients and requests as will do', async () => {
+  it('shrinks to the faults, hosts, steps, clients and requests that it needs', async () => {
     const find = async ({ faults, nodes, steps }: RunOptions) =>
       faults.includes('delay') && (nodes ?? 9) >= 3 && steps >= 200 ? found : undefined;
     const small = await smallerRun(find, start, found, drawn, () => true);
@@ -92,7 +92,7 @@ describe('a run without a schedule', () => {
     });
   });
 
-  it('does not take another violation for the same, and stops when told', async () => {
+  it('does not mistake another violation for the original, and stops on request', async () => {
     const other = async () => ({ code: 'INVARIANT', rule: 'r' }) as never;
     expect((await smallerRun(other, start, found, drawn, () => true)).run).toEqual(start);
     const stopped = await smallerRun(

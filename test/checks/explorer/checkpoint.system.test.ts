@@ -85,7 +85,7 @@ const stricter: readonly (readonly [string, (good: boolean) => Property<number, 
   ],
 ];
 
-describe('an exploration that goes on from a file', () => {
+describe('an exploration resumed from a checkpoint', () => {
   let folder: string;
   let file: string;
   beforeEach(() => {
@@ -108,7 +108,7 @@ describe('an exploration that goes on from a file', () => {
     return explore(then, { resume: file, symmetry });
   };
 
-  it('has the same result as one in one go', async () => {
+  it('has the same result as an uninterrupted run', async () => {
     const grid: StateModel<{ x: number; y: number }, string> = {
       name: 'grid',
       init: () => [{ x: 0, y: 0 }],
@@ -127,7 +127,7 @@ describe('an exploration that goes on from a file', () => {
     for (const symmetry of [false, true]) await expectSame(twoPhaseCommit(symmetry ? 6 : 4), symmetry);
   });
 
-  it.each(stricter)('judges %s again in the states that it goes on from', async (_, property, code, states) => {
+  it.each(stricter)('rechecks %s in the saved states', async (_, property, code, states) => {
     const [good, bad] = [property(true), property(false)];
     const ofNumbers = await inTwoParts(numbers({ properties: [good] }), 1_000, numbers({ properties: [bad] }));
     const ofCounters = await inTwoParts(
@@ -141,7 +141,7 @@ describe('an exploration that goes on from a file', () => {
     }
   });
 
-  it('judges again whether the system may end where it did', async () => {
+  it('rechecks whether the saved terminal states are allowed', async () => {
     const ends = (mayEnd: boolean): Partial<StateModel<number, Up>> => ({
       next: (n, action) => (n === 9 || plus(n, action) > 3_000 ? undefined : plus(n, action)),
       properties: [noDeadlock((n) => n === 3_000 || mayEnd)],
@@ -151,17 +151,17 @@ describe('an exploration that goes on from a file', () => {
     expect(found[0]?.trace).toHaveLength(6);
   });
 
-  it('finds a violation in what is new with a shortest trace', async () => {
+  it('finds a violation in the new states with a shortest trace', async () => {
     const model = numbers({ properties: [always('below 1,500', (n) => n < 1_500)] });
     expect((await inTwoParts(model, 1_000)).found[0]?.trace).toHaveLength(751);
   });
 
-  it('may judge what was not stated before', async () => {
+  it('can check newly added properties', async () => {
     const more = numbers({ properties: [always('never 5', (n) => n !== 5)] });
     expect((await inTwoParts(numbers(), 1_000, more)).found).toMatchObject([{ rule: 'never 5' }]);
   });
 
-  it('can be interrupted while it judges again', async () => {
+  it('can be interrupted while it rechecks', async () => {
     await explore(numbers(), { checkpoint: file, statesMax: 1_000 });
     const again = join(folder, 'again');
     const stopped = await explore(numbers(), { resume: file, checkpoint: again, signal: AbortSignal.abort() });
@@ -204,7 +204,7 @@ describe('an exploration that goes on from a file', () => {
     expect(fault).toMatchObject({ kind: 'not-deterministic', sentence: expect.stringMatching(elsewhere) });
   });
 
-  it('notices that a step has changed by which a state was reached', async () => {
+  it('detects a change in a step that led to a saved state', async () => {
     const { fault } = await inTwoParts(counter(), 1_000, counter({ next: ({ n }) => ({ n: n + 2 }) }));
     expect(fault).toMatchObject({ kind: 'not-deterministic', sentence: expect.stringMatching(elsewhere) });
   });
@@ -220,7 +220,7 @@ describe('an exploration that goes on from a file', () => {
     });
   });
 
-  it('is refused where the file is cut off, damaged, foreign, of another model or explored otherwise', async () => {
+  it('is refused if the file is truncated, corrupt, foreign, or from another model or other options', async () => {
     await explore(twoPhaseCommit(4), { checkpoint: file, statesMax: 100 });
     const bytes = readFileSync(file);
     const damaged = Buffer.from(bytes);
@@ -249,7 +249,7 @@ describe('an exploration that goes on from a file', () => {
     for (const [explored, words] of otherwise) await expect(explored()).rejects.toThrow(words);
   });
 
-  it.runIf(existsSync('/dev/full'))('is not complete where the disk is full', async () => {
+  it.runIf(existsSync('/dev/full'))('is incomplete if the disk is full', async () => {
     symlinkSync('/dev/full', `${file}.part`);
     const full = explore(twoPhaseCommit(4), { checkpoint: file, statesMax: 100 });
     await expect(full).rejects.toThrow(ExploreRefusal);

@@ -34,17 +34,17 @@ describe('a model that never returns', () => {
     ['the property "p" in the state {n: 3}', { properties: [always('p', hangsAt3)] }],
     ['the property "q" in the state {n: 3}', { properties: [leadsTo('q', hangsAt3, () => true)] }],
     ['the initial states of counter', { init: () => [next({ n: 3 })] }],
-  ])('is told with the place: %s', async (place, parts) => {
+  ])('is reported with the location: %s', async (place, parts) => {
     const { fault, complete } = await explore(counter(parts), options);
     expect([complete, fault?.kind]).toEqual([false, 'endless']);
     expect(fault?.sentence.replace(/[\d.]+ s$/, '')).toBe(`${place} had not returned after `);
   });
 
-  it('is told in random walks', async () => {
+  it('is reported in random walks', async () => {
     await expect(randomWalks(counter({ next }), options)).rejects.toThrow('up from the state {n: 3} had not returned');
   });
 
-  it.each(['isMainThread', '!isMainThread'])('is told on two threads, where %s', async (where) => {
+  it.each(['isMainThread', '!isMainThread'])('is reported on two threads, when %s', async (where) => {
     // Wide and without an end, so that the other thread gets its share whenever it is ready.
     const code = `import { isMainThread } from 'node:worker_threads';
       export const wide = () => ({
@@ -65,6 +65,6 @@ it.each([
     'it returned a promise; remove async in the state {n: 0}',
     { properties: [leadsTo('q', () => true, (async () => false) as never)] },
   ],
-])('a model that returns a promise is told with the state: %s', async (words, parts) => {
+])('a model that returns a promise is reported with the state: %s', async (words, parts) => {
   expect((await explore(counter(parts))).fault?.sentence).toContain(words);
 });

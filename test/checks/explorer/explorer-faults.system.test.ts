@@ -25,8 +25,8 @@ const expectFault = (result: Exploration, kind: string, words: RegExp): void => 
   expect(result.fault?.sentence).toMatch(words);
 };
 
-describe('a model at fault', () => {
-  it('whose property throws is told, with the way to the state', async () => {
+describe('a faulty model', () => {
+  it('is reported with a trace if a property throws', async () => {
     const bad = always<Counter>('small', ({ n }) => {
       if (n === 3) throw new Error('no\nthree');
       return true;
@@ -36,7 +36,7 @@ describe('a model at fault', () => {
     expect(result.fault?.trace.length).toBeGreaterThan(0);
   });
 
-  it('whose step throws is told, with the way to the state', async () => {
+  it('is reported with a trace if a step throws', async () => {
     const next = ({ n }: Counter): Counter => {
       if (n === 2) throw new TypeError('stuck');
       return { n: n + 1 };
@@ -46,7 +46,7 @@ describe('a model at fault', () => {
     expect(result.fault?.trace.map(({ state }) => state)).toEqual(['{n: 0}', '{n: 1}', '{n: 2}']);
   });
 
-  it('whose step is not deterministic is told', async () => {
+  it('is reported if a step is nondeterministic', async () => {
     let calls = 0;
     expectFault(
       await explore(counter({ next: () => ({ n: calls++ % 7 }) })),
@@ -55,7 +55,7 @@ describe('a model at fault', () => {
     );
   });
 
-  it('whose step depends on chance is told when its trace is executed again', async () => {
+  it('is reported during trace replay if a step is random', async () => {
     let asked = 0;
     // It misbehaves only from the state 150 on, where states are not explored twice.
     const next = ({ n }: Counter): Counter => ({ n: n < 150 ? n + 1 : 1_000 + asked++ });
@@ -63,7 +63,7 @@ describe('a model at fault', () => {
     expectFault(await explore(counter({ next, properties: [bad] })), 'not-deterministic', /cannot be replayed/);
   });
 
-  it('whose step changes a state in place is told', async () => {
+  it('is reported if a step mutates a state', async () => {
     const next = (state: { n: number; log: number[] }) => {
       state.log.push(state.n);
       return state.n < 5 ? { n: state.n + 1, log: [] } : undefined;
@@ -72,7 +72,7 @@ describe('a model at fault', () => {
     expectFault(await explore(counter({ init, next })), 'not-deterministic', /modified a state in place/);
   });
 
-  it('whose states are no values is told', async () => {
+  it('is reported if its states are not values', async () => {
     const next = ({ n }: Counter) => ({ n: n + 1, seen: new Set([n]) });
     expectFault(
       await explore(counter({ next })),
@@ -84,7 +84,7 @@ describe('a model at fault', () => {
     expectFault(await explore(counter(mixed)), 'not-serializable', /a number as their key and others do not/);
   });
 
-  it('whose initial states, bounds, key or symmetry throw is told', async () => {
+  it('is reported if its initial states, bounds, key or symmetry throw', async () => {
     const fail = (): never => {
       throw new Error('broken');
     };
@@ -103,7 +103,7 @@ describe('a model at fault', () => {
     expectFault(symmetric, 'threw', /computing its canonical form threw Error: broken/);
   });
 
-  it('whose states cannot be shown is explored, and its violation told without them', async () => {
+  it('is explored even if its states cannot be printed, and its violation is reported without them', async () => {
     const show = ({ n }: Counter): Counter => {
       if (n === 2) throw new Error('unspeakable');
       return { n };
@@ -119,7 +119,7 @@ describe('a model at fault', () => {
     );
   });
 
-  it('that needs a larger map than there can be is incomplete, not a step that throws', async () => {
+  it('is incomplete if it exceeds the maximum map size, and no step is blamed', async () => {
     const next = ({ n }: Counter): Counter => {
       if (n === 5) throw new RangeError('Map maximum size exceeded');
       return { n: n + 1 };
@@ -127,16 +127,16 @@ describe('a model at fault', () => {
     expect(await explore(counter({ next }))).toMatchObject({ complete: false, stopped: 'memory', fault: undefined });
   });
 
-  it('whose property returns a promise is told, and does not hold for it', async () => {
+  it('is reported, and does not pass, if a property returns a promise', async () => {
     const properties = [always<Counter>('later', (async () => true) as unknown as () => boolean)];
     expectFault(await explore(counter({ properties })), 'threw', /"later" threw .*it returned a promise; remove async/);
   });
 
-  it('without an initial state is told', async () => {
+  it('is reported if it has no initial state', async () => {
     expectFault(await explore(counter({ init: () => [] })), 'no-initial-state', /counter has no initial state/);
   });
 
-  it('with two properties of one name, or without the symmetry asked for, is refused', async () => {
+  it('is refused if two properties share a name, or it lacks the requested symmetry', async () => {
     const twice = [sometimes<Counter>('p', () => true), sometimes<Counter>('p', () => true)];
     await expect(explore(counter({ properties: twice }))).rejects.toThrow(/Two properties of counter are named "p"/);
     await expect(explore(counter(), { symmetry: true })).rejects.toThrow(/declares no symmetry/);
@@ -164,7 +164,7 @@ describe('fingerprints', () => {
     expect(of([0, Number.NaN])).toBe(of([-0, Number.POSITIVE_INFINITY - Number.POSITIVE_INFINITY]));
   });
 
-  it('tell apart what is not equal', () => {
+  it('differ for unequal values', () => {
     const values = [
       0,
       1,
@@ -198,7 +198,7 @@ describe('fingerprints', () => {
     expect(new Set(all).size).toBe(all.length);
   });
 
-  it('are the same beside a value that shares parts with them, whichever parts those are', () => {
+  it('do not depend on which parts are shared with another value', () => {
     const list = [{ a: 1 }, [2, { b: [3] }], 'text', undefined];
     const map = PersistentMap.of<string, unknown>([['a', list]]);
     const base = { list, map, n: 0, deep: { x: { y: { z: [list, { w: 1 }] } } } };
@@ -226,7 +226,7 @@ describe('fingerprints', () => {
     }
   });
 
-  it('spread each of their words as chance would', () => {
+  it('are uniformly distributed in each word', () => {
     const words = [new Set<number>(), new Set<number>()];
     const fingerprint = new Fingerprint();
     const side = 300;
@@ -241,7 +241,7 @@ describe('fingerprints', () => {
     for (const seen of words) expect(seen.size).toBeGreaterThan(side * side - 12);
   });
 
-  it('have a chance to collide that grows with the square of the states', () => {
+  it('have a collision probability that grows with the square of the state count', () => {
     expect(collisionProbability(2 ** 20, false)).toBeCloseTo(2 ** -25, 12);
     expect(collisionProbability(2 ** 40, false)).toBe(1);
     expect(collisionProbability(2 ** 40, true)).toBe(0);

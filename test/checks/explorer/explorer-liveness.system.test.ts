@@ -48,7 +48,7 @@ const shape = async (model: StateModel<number, string>) => {
 };
 
 describe('leads-to', () => {
-  it('is incomplete where a limit ends its second pass', async () => {
+  it('is incomplete if a limit ends its second pass', async () => {
     const states = 1_000;
     let judged = 0;
     let onJudged = (): void => undefined;
@@ -92,7 +92,7 @@ describe('leads-to', () => {
     expect(found).toEqual([{ code: 'LEADS_TO', states: [0, 1, 2, 1], loopFrom: 1 }]);
   });
 
-  it('holds where weak fairness leads out of every cycle', async () => {
+  it('holds if weak fairness leads out of every cycle', async () => {
     // "leave" is enabled in both states of the cycle, and is one instance.
     const edges = [
       [0, 1],
@@ -104,7 +104,7 @@ describe('leads-to', () => {
     expect(await shape(graph(edges, is(0), is(3)))).toEqual([]);
   });
 
-  it('is refuted where only an unfair action leads out', async () => {
+  it('is refuted if only an unfair action leads out', async () => {
     const edges = [
       [0, 1],
       [1, 2],
@@ -116,7 +116,7 @@ describe('leads-to', () => {
     expect(found).toMatchObject([{ code: 'LEADS_TO' }]);
   });
 
-  it('takes fairness by instance: two instances that take turns bind nobody', async () => {
+  it('applies fairness per instance, so two alternately enabled instances force no step', async () => {
     const edges = [
       [0, 1],
       [1, 2],
@@ -127,7 +127,7 @@ describe('leads-to', () => {
     expect(await shape(graph(edges, is(0), is(3)))).toMatchObject([{ code: 'LEADS_TO', loopFrom: 1 }]);
   });
 
-  it('is not fooled by a join of two ways', async () => {
+  it('is not misled by two paths that merge', async () => {
     // 3 is reached on two ways; that is no cycle.
     expect(
       await shape(
@@ -146,7 +146,7 @@ describe('leads-to', () => {
     ).toEqual([]);
   });
 
-  it('is refuted by a way to an end, whatever joins it', async () => {
+  it('is refuted by a path to a terminal state, whichever paths merge into it', async () => {
     const found = await shape(
       graph(
         [
@@ -169,7 +169,7 @@ describe('leads-to', () => {
     expect(found).toEqual([{ code: 'LEADS_TO', states: [0], loopFrom: 0 }]);
   });
 
-  it('takes a step that changes nothing for no step', async () => {
+  it('ignores stuttering steps', async () => {
     const found = await shape(
       graph(
         [
@@ -183,7 +183,7 @@ describe('leads-to', () => {
     expect(found).toEqual([{ code: 'LEADS_TO', states: [0, 1], loopFrom: 1 }]);
   });
 
-  it('asks for the goal after every premise, and only after it', async () => {
+  it('requires the goal after every premise, and only then', async () => {
     // The goal 1 comes before the premise 2, and never again.
     expect(
       await shape(
@@ -216,12 +216,12 @@ describe('leads-to', () => {
     expect(await shape(graph([[0, 1]], is(0), is(0)))).toEqual([]);
   });
 
-  it('is vacuous where the premise is never reached', async () => {
+  it('is vacuous if the premise is never reached', async () => {
     const { found } = await explore(graph([[0, 1]], is(9), is(1)));
     expect(found).toMatchObject([{ code: 'PREMISE_NEVER_REACHED', rule: 'premise leads to goal' }]);
   });
 
-  it('is not judged where not all states were explored', async () => {
+  it('is not checked unless all states were explored', async () => {
     const result = await explore(
       graph(
         [
@@ -271,7 +271,7 @@ describe('leads-to', () => {
     expect(found).toEqual({ code: 'LEADS_TO', states: [0, 1, 2, 3, 1], loopFrom: 1 });
   });
 
-  it('holds under strong fairness where an instance is enabled again and again', async () => {
+  it('holds under strong fairness if an instance is enabled infinitely often', async () => {
     // "deliver" is possible in 1 alone, and each time the packet may be lost instead.
     const edges = [
       [0, 1, 'send'],
@@ -288,7 +288,7 @@ describe('leads-to', () => {
     expect(await shape(channel((action) => (action === 'deliver' ? 'strong' : action === 'send')))).toEqual([]);
   });
 
-  it('says that nothing asks for the step that would lead on, or that there is none', async () => {
+  it('reports that no fairness condition forces the step toward the goal, or that there is no such step', async () => {
     const unfair = await explore(graph([[0, 1, 'repair']], is(0), is(1), { fair: () => false }));
     expect(unfair.found[0]?.evidence.missed).toBe(
       'repair would lead towards the goal in state 0, but no fairness condition requires it',
@@ -297,7 +297,7 @@ describe('leads-to', () => {
     expect(lost.found[0]?.evidence).not.toHaveProperty('missed');
   });
 
-  it('has two forms for what recurs and what lasts', async () => {
+  it('has forms for "infinitely often" and "eventually always"', async () => {
     const ring = [
       [0, 1],
       [1, 2],
@@ -383,7 +383,7 @@ const working = (s: Light, action: Change): Light | undefined => {
 };
 
 describe('leads-to within bounds', () => {
-  it('holds where fairness leads to the goal before them', async () => {
+  it('holds if fairness reaches the goal within the bounds', async () => {
     for (const fair of [() => true, (action: Change) => action !== 'arrive']) {
       const result = await explore(crossing(working, fair));
       expect(result).toMatchObject({ complete: true, found: [], open: [] });
@@ -405,7 +405,7 @@ describe('leads-to within bounds', () => {
       crossing(working, (action) => action !== 'switch'),
       [undefined, 'arrive', 'arrive', 'arrive', 'arrive'],
     ],
-  ])('is not known where they cut off every fair way on: %s', async (_, model, actions) => {
+  ])('is unknown if the bounds cut off every fair continuation: %s', async (_, model, actions) => {
     const { complete, stopped, found, open } = await explore(model);
     expect({ complete, stopped, found }).toEqual({ complete: false, stopped: undefined, found: [] });
     expect(open).toMatchObject([{ rule: 'who waits sees green' }]);
@@ -413,7 +413,7 @@ describe('leads-to within bounds', () => {
     expect(open[0]?.trace.at(-1)?.state).toContain('waiting: 4');
   });
 
-  it('is not known where a fair step leads out of a cycle, and nobody knows whereto', async () => {
+  it('is unknown if a fair step leaves a cycle for an unexplored state', async () => {
     const edges = [
       [0, 1],
       [1, 2],
@@ -426,7 +426,7 @@ describe('leads-to within bounds', () => {
     expect(open[0]?.trace.map(({ state }) => state)).toEqual(['0', '1', '4']);
   });
 
-  it('is refuted where the counterexample stays within them, whatever they cut off besides', async () => {
+  it('is refuted by a counterexample within the bounds, whatever else they cut off', async () => {
     const unfair = await explore(
       crossing(
         () => undefined,
@@ -451,7 +451,7 @@ describe('leads-to within bounds', () => {
     expect(open).toEqual([]);
   });
 
-  it('says of what was never reached that it was not within them', async () => {
+  it('qualifies "never reached" with "within the bounds"', async () => {
     const { found } = await explore(graph([[0, 1]], is(1), is(1), { within: is(0) }));
     expect(found).toMatchObject([{ evidence: { why: 'no state within the bounds satisfies its premise' } }]);
   });

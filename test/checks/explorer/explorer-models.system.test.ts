@@ -23,14 +23,14 @@ describe('paxos', () => {
     expect(result.collisionProbability).toBeLessThan(1e-11);
   });
 
-  it('has fewer states where acceptors are taken as interchangeable', async () => {
+  it('has fewer states with symmetric acceptors', async () => {
     const full = await explore(paxos(3));
     const result = await explore(paxos(3), { symmetry: true });
     expect(result).toMatchObject({ complete: true, found: [], depth: full.depth });
     expect(result.distinct).toBeLessThan(full.distinct / 4);
   });
 
-  it('chooses two values where a proposer ignores the votes that it hears of', async () => {
+  it('chooses two values if a proposer ignores the reported votes', async () => {
     const model = paxos(3);
     const quorum = [0, 1];
     const planted: typeof model = {
@@ -84,7 +84,7 @@ describe('the lock', () => {
     [2, 6],
     [3, 6],
     [4, 6],
-  ])('of %i nodes is safe and goes round, in all states up to epoch %i', async (size, epochs) => {
+  ])('of %i nodes is safe and circles the ring, in all states up to epoch %i', async (size, epochs) => {
     const result = await explore(await lockExploration(size, epochs));
     expect(result).toMatchObject({ complete: true, found: [], fault: undefined });
     // The last epochs are cut off, so that running out of them is no deadlock.
@@ -100,7 +100,7 @@ describe('the lock', () => {
     ]);
   });
 
-  it('has two holders where a node takes a grant of an old epoch, and the trace is a shortest one', async () => {
+  it('has two holders if a node accepts a grant of an old epoch, with a shortest trace', async () => {
     const step = plantedLock((next) => (s, taken) => {
       if (taken.tag !== 'accept' || taken.packet.message.tag !== 'transfer') return next(s, taken);
       const { message, target } = taken.packet;
@@ -120,7 +120,7 @@ describe('the lock', () => {
     ]);
   });
 
-  it('refutes the service where a holder claims an epoch that it never held', async () => {
+  it('refutes the service if a holder claims an epoch that it never held', async () => {
     const later = (packet: Packet<LockMessage>): Packet<LockMessage> =>
       packet.message.tag === 'locked'
         ? { ...packet, message: { tag: 'locked', epoch: packet.message.epoch + 1 } }
@@ -134,7 +134,7 @@ describe('the lock', () => {
     expect(found[0]?.trace).toHaveLength(3);
   });
 
-  it('does not go on where grants are never taken', async () => {
+  it('makes no progress if grants are never accepted', async () => {
     const { found } = await explore(
       plantedLock((next) => (s, taken) => (taken.tag === 'accept' ? O.none : next(s, taken))),
     );

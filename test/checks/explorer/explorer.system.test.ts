@@ -35,7 +35,7 @@ const grid = (
 
 const counts = ({ generated, distinct, depth, complete }: Exploration) => ({ generated, distinct, depth, complete });
 
-describe('the explorer', () => {
+describe('the model checker', () => {
   // TLC's figures for the module TwoPhase of tlaplus/Examples.
   it.each([
     [3, 288, 1_146],
@@ -49,7 +49,7 @@ describe('the explorer', () => {
     expect(result.collisionProbability).toBe(0);
   });
 
-  it('takes resource managers as interchangeable where symmetry is asked for, and finds no more and no less', async () => {
+  it('treats resource managers as interchangeable under symmetry, and finds exactly the expected states', async () => {
     const result = await explore(twoPhaseCommit(5), { symmetry: true });
     // The orbits of the states of the full exploration.
     const model = twoPhaseCommit(5);
@@ -105,7 +105,7 @@ describe('the explorer', () => {
     }
   });
 
-  it('judges steps, those to known states included', async () => {
+  it('checks steps, including those to known states', async () => {
     const back: StateModel<number, 'up' | 'home'> = {
       name: 'back',
       init: () => [0],
@@ -121,7 +121,7 @@ describe('the explorer', () => {
     expect(found?.trace.map(({ action }) => action)).toEqual([undefined, 'up', 'up', 'up', 'home']);
   });
 
-  it('finds a deadlock, and none where the system may end', async () => {
+  it('finds a deadlock, but not in an allowed terminal state', async () => {
     const [found] = (await explore(grid(2, { properties: [noDeadlock<Point>()] }))).found;
     expect(found).toMatchObject({ code: 'DEADLOCK' });
     expect(found?.trace).toHaveLength(5);
@@ -129,7 +129,7 @@ describe('the explorer', () => {
     expect(ends).toMatchObject({ found: [], ends: 1 });
   });
 
-  it('takes a step that changes nothing for no way out of a deadlock', async () => {
+  it('does not count a stuttering step as a way out of a deadlock', async () => {
     const model: StateModel<number, 'stay'> = {
       name: 'rest',
       init: () => [7],
@@ -140,7 +140,7 @@ describe('the explorer', () => {
     expect(await explore(model)).toMatchObject({ generated: 2, distinct: 1, found: [{ code: 'DEADLOCK' }] });
   });
 
-  it('calls an exploration vacuous that never reached what it should', async () => {
+  it('reports an exploration as vacuous if it never reached a goal', async () => {
     const properties = [
       sometimes<Point>('far out', ({ x }) => x > 5),
       sometimes<Point>('corner', ({ x, y }) => x + y === 6),
@@ -150,7 +150,7 @@ describe('the explorer', () => {
     expect(result.reached).toEqual({ 'far out': 0, corner: 1 });
   });
 
-  it('counts states beyond the bounds, and neither judges them nor takes them for ends', async () => {
+  it('counts states beyond the bounds, and neither checks them nor treats them as terminal', async () => {
     const result = await explore(
       grid(9, {
         within: ({ x, y }) => x + y <= 4,
@@ -165,7 +165,7 @@ describe('the explorer', () => {
     expect(result.classes).toEqual({ diagonal: 4, other: 12 });
   });
 
-  it('says that it is incomplete where a limit cut it off, and does not judge what it never reached', async () => {
+  it('reports an incomplete result at a limit, and gives no verdict on unreached goals', async () => {
     const properties = [sometimes<Point>('far out', ({ x }) => x > 50)];
     const limits: readonly [ExploreOptions, string][] = [
       [{ statesMax: 40 }, 'states'],
@@ -178,7 +178,7 @@ describe('the explorer', () => {
     expect((await explore(grid(60, { properties }), { statesMax: 40 })).distinct).toBeLessThan(43);
   });
 
-  it('is complete where the limit is just as large as the model', async () => {
+  it("is complete if the limit equals the model's size", async () => {
     expect(await explore(grid(9), { statesMax: 100 })).toMatchObject({ distinct: 100, complete: true });
   });
 

@@ -40,8 +40,8 @@ class FickleNode extends LockHost {
   }
 }
 
-describe('host code under the explorer', () => {
-  it.each([2, 3, 4])('of a lock with %i nodes is what the protocol allows, in all orders of delivery', async (size) => {
+describe('host code in the model checker', () => {
+  it.each([2, 3, 4])('refines the protocol of a lock with %i nodes, in all delivery orders', async (size) => {
     const result = await explore(await lockHosts(size, 2 * size + 1));
     expect(result.fault).toBeUndefined();
     expect(result.found).toEqual([]);
@@ -58,7 +58,7 @@ describe('host code under the explorer', () => {
     expect(found[0]?.trace).toHaveLength(5);
   });
 
-  it('that does not do the same again is told', async () => {
+  it('is reported if it is nondeterministic', async () => {
     const { fault, complete } = await explore(ringOf((configuration, me) => new FickleNode(configuration, me)));
     expect(complete).toBe(false);
     expect(fault?.sentence).toMatch(/is not deterministic|cannot be replayed/);

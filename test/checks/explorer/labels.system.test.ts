@@ -52,11 +52,11 @@ describe('fairness', () => {
     ['by their tag', deliveries(both, { showAction: ({ tag }) => tag })],
     ['by nothing', deliveries(both, { showAction: () => '' })],
     ['not at all', deliveries(both, { showAction: fail, show: fail, actionName: fail })],
-  ])('takes two actions for two that are shown %s', async (_, model) => {
+  ])('distinguishes two actions that are shown %s', async (_, model) => {
     expect(await explore(model)).toMatchObject({ complete: true, found: [] });
   });
 
-  it('takes equal actions for one, however they were made and are shown', async () => {
+  it('identifies equal actions, however they were built or are printed', async () => {
     let made = 0;
     // Each time it is another object, with its fields in another order; 1 is never delivered.
     const again = (): readonly Deliver[] => [
@@ -67,7 +67,7 @@ describe('fairness', () => {
     expect(found[0]?.trace).toHaveLength(3);
   });
 
-  it('says in one sentence that actions cannot be told apart', async () => {
+  it('says in one sentence that actions cannot be distinguished', async () => {
     const odd = (): readonly Deliver[] => [{ tag: 'deliver', to: 0, ...{ when: new Date(0) } }];
     const { fault } = await explore(deliveries(odd));
     expect(fault?.sentence).toMatch(/^an action cannot be fingerprinted: .*type Date/);
@@ -75,7 +75,7 @@ describe('fairness', () => {
 });
 
 describe('a trace', () => {
-  it('shows the step that breaks a rule, where states stand for others too', async () => {
+  it('shows the step that breaks a rule, even if states represent equivalence classes', async () => {
     // Two counters up to 3, interchangeable, in one number.
     const model: StateModel<number, 'first' | 'second'> = {
       name: 'counters',
@@ -94,7 +94,7 @@ describe('a trace', () => {
     }
   });
 
-  it('is told with its violation, though its states and actions cannot be shown', async () => {
+  it('is reported with its violation, even if its states and actions cannot be printed', async () => {
     const never = always<readonly [number, boolean]>('never delivered', ([, done]) => !done);
     const { found } = await explore(deliveries(both, { properties: [never], show: fail, showAction: fail }));
     expect(found).toMatchObject([{ code: 'INVARIANT', rule: 'never delivered' }]);
@@ -112,7 +112,7 @@ describe('coverage', () => {
 });
 
 describe('host code', () => {
-  it('that takes another packet takes another step, though both are shown alike', () => {
+  it('takes distinct steps for distinct packets, even if both print alike', () => {
     const nodes = [1, 2].map((i) => endPoint(`10.0.0.${i}:7000`));
     const client = endPoint('10.0.1.1:9000');
     const model = hostModel({

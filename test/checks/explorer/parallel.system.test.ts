@@ -34,7 +34,7 @@ export const grid = (asNumbers, bad, badStep, jump) => {
 };
 `;
 
-describe('an exploration on two threads that goes on from a file', () => {
+describe('an exploration resumed from a checkpoint on two threads', () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'ironkeel-parallel-'));
@@ -70,7 +70,7 @@ describe('an exploration on two threads that goes on from a file', () => {
     ['numbers', true],
     ['objects', false],
   ])('over states that are %s', (_, asNumbers) => {
-    it('judges everything again', async () => {
+    it('rechecks everything', async () => {
       const file = join(folder, 'checkpoint');
       await alone(asNumbers, { checkpoint: file, statesMax: 800 });
       expect(same(await run(asNumbers, {}, { resume: file }))).toEqual(same(await alone(asNumbers, {})));
@@ -84,7 +84,7 @@ describe('an exploration on two threads that goes on from a file', () => {
       expect(elsewhere).toMatchObject({ complete: false, found: [], fault: { kind: 'not-deterministic' } });
     });
 
-    it('leaves out nothing where it stops again before the level is done in which the file ends', async () => {
+    it("misses nothing if it stops again before finishing the checkpoint's last level", async () => {
       const [first, second] = [join(folder, 'first'), join(folder, 'second')];
       // One thread stops within a level.
       await alone(asNumbers, { checkpoint: first, statesMax: 790 });

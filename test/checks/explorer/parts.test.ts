@@ -23,7 +23,7 @@ describe('a multiset', () => {
     );
   });
 
-  it('gives up one of several equal items, and none that it lacks', () => {
+  it('removes one of several equal items, and no absent item', () => {
     const twice = multisetOf([
       { a: 1, b: 2 },
       { a: 1, b: 2 },
@@ -32,7 +32,7 @@ describe('a multiset', () => {
     expect(withoutItem(twice, { a: 2, b: 1 })).toBe(twice);
   });
 
-  it('as a network has one action for each message and fault, and keeps what it repeats', () => {
+  it('as a network has one action for each message and fault, and keeps a duplicated message', () => {
     const network = multisetOf(['y', 'x', 'y']);
     expect(networkActions(network).map(({ message }) => message)).toEqual(['x', 'y']);
     const after = networkActions(network, ['lose', 'repeat']).map((action) => networkAfter(network, action));
@@ -44,7 +44,7 @@ describe('symmetry sets', () => {
   const canonical = symmetrySets(['a', 'b'], ['x', 'y']);
   const areOne = (s: unknown, t: unknown): boolean => equalValues(canonical(s), canonical(t));
 
-  it('exchange names in values, keys, maps and multisets', () => {
+  it('permute names in values, keys, maps and multisets', () => {
     const state = (p: string, q: string, v: string) => ({
       votes: { [p]: v, [q]: null },
       maps: [PersistentMap.of([[p, v]]), OrderedMap.of([[q, v]])],
@@ -54,7 +54,7 @@ describe('symmetry sets', () => {
     expect(areOne(state('a', 'b', 'x'), state('b', 'a', 'x'))).toBe(true);
   });
 
-  it('keep apart what no exchange within the sets makes equal', () => {
+  it('distinguish values that no permutation within the sets makes equal', () => {
     expect(areOne(['a', 'x'], ['x', 'a'])).toBe(false);
     expect(areOne(['a', 'a', 'b'], ['a', 'b', 'a'])).toBe(false);
   });

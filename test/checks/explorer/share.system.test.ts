@@ -57,7 +57,7 @@ describe('two shares of an exploration', () => {
     return states.length;
   };
 
-  it('find and count what one exploration does, though one gives the other states in the midst of levels', async () => {
+  it('give the results and counts of a single exploration, even if states move between them mid-level', async () => {
     rest(first, { tag: 'begin', memory });
     let given = 0;
     let rests: readonly Rest[] = [];
@@ -82,7 +82,7 @@ describe('two shares of an exploration', () => {
     expect(rests[1]?.totals.generated).toBeGreaterThan(0);
   });
 
-  it('let all rest where one has nothing left and the other much', () => {
+  it('all pause if one has no work left and the other has much', () => {
     progress[words.left] = 1_000;
     expect(rest(second, { tag: 'explore', to: 0, level: 'same', memory }).why).toBe('done');
     expect(Atomics.load(control, controlWords.pause)).toBe(1);

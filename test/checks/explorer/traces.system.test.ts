@@ -35,7 +35,7 @@ const below = (n: number) => always(`fewer than ${n}`, ({ things }: { readonly t
 const noDrop = alwaysStep('nothing drops', (_: unknown, action: Action) => typeof action !== 'object');
 
 describe('an exploration', () => {
-  it('ends where it sees a violation, and goes on where all are asked for', async () => {
+  it('stops at the first violation, unless all are requested', async () => {
     const model = shelf(below(5), below(3), noDrop);
     const first = await explore(model);
     expect(first).toMatchObject({ complete: false, stopped: 'violation' });
@@ -49,7 +49,7 @@ describe('an exploration', () => {
     ]);
   });
 
-  it('has a shortest trace to each goal, as values that the model can follow again', async () => {
+  it('has a shortest trace to each goal, as values that the model can replay', async () => {
     const model = shelf(sometimes('four things', ({ things }) => things === 4));
     const { witnesses } = await explore(model);
     const trace = witnesses['four things'] ?? [];
@@ -59,7 +59,7 @@ describe('an exploration', () => {
     expect(follow(model, ['put', { tag: 'drop', count: 2 }])).toBeUndefined();
   });
 
-  it('is written down for other tools', async () => {
+  it('is exported for other tools', async () => {
     const { found } = await explore(shelf(below(2)));
     const text = traceItf(found[0]?.trace ?? [], { model: 'shelf', property: 'fewer than 2', isViolation: true });
     expect(JSON.parse(text)).toMatchObject({
@@ -75,7 +75,7 @@ describe('an exploration', () => {
 });
 
 describe('random behaviors', () => {
-  it('find what is broken, and show it without the steps that it does not need', async () => {
+  it('find a violation, and show it without unnecessary steps', async () => {
     const { found } = await randomWalks(shelf(below(4)), { seed: 3 });
     expect(found).toMatchObject([{ code: 'INVARIANT', rule: 'fewer than 4' }]);
     expect(found[0]?.trace.map(({ action }) => action)).toEqual([undefined, 'put', 'put', 'put', 'put']);
@@ -96,7 +96,7 @@ describe('random behaviors', () => {
     expect(await randomWalks(model, { ...options, seed: 8 })).not.toEqual(walked);
   });
 
-  it('begin anywhere, and show where', async () => {
+  it('start in any initial state, and show which', async () => {
     const model = { ...shelf(below(9)), init: () => [{ things: 1 }, { things: 9 }] };
     const { found } = await randomWalks(model, { steps: 1 });
     expect(found[0]?.trace.map(({ value }) => value.things)).toEqual([9]);
@@ -104,12 +104,12 @@ describe('random behaviors', () => {
     await expect(none).rejects.toThrow('the model shelf has no initial state');
   });
 
-  it('take a step that changes nothing for none', async () => {
+  it('ignore stuttering steps', async () => {
     const { found } = await randomWalks({ ...shelf(noDeadlock()), next: (state) => ({ ...state }) });
     expect(found).toMatchObject([{ code: 'DEADLOCK', trace: [{ value: { things: 0 } }] }]);
   });
 
-  it('see where nothing goes on', async () => {
+  it('detect a deadlock', async () => {
     const { found } = await randomWalks({ ...shelf(noDeadlock()), actions: () => ['put'] });
     expect(found).toMatchObject([{ code: 'DEADLOCK' }]);
     expect(found[0]?.trace).toHaveLength(10);
@@ -121,14 +121,14 @@ describe('a trace that is kept as a test', () => {
   const rules = (...args: Parameters<typeof brokenAlong<{ readonly things: number }, Action>>) =>
     brokenAlong(...args).map(({ rule }) => rule);
 
-  it('has its states and steps judged, as far as it is possible', () => {
+  it('has its states and steps checked as far as it can be replayed', () => {
     expect(rules(shelf(below(2), noDrop), ['put', 'put', drop])).toEqual(['fewer than 2', 'nothing drops']);
     expect(rules(shelf(below(2), noDrop), ['put', drop, 'put'])).toEqual([]);
     expect(rules({ ...shelf(noDeadlock()), actions: () => ['take'] }, [])).toEqual(['no deadlock']);
     expect(() => rules(shelf(), [{ '#bytes': 1 }])).toThrow('action 1 of the trace');
   });
 
-  it('is written with its actions, unless it has no end', async () => {
+  it('is written with its actions, unless it is infinite', async () => {
     const textsOf = async (model: ReturnType<typeof shelf>) =>
       (await explore(model)).found.map((found) => traceTest(found, { from: './shelf.js', name: 'shelf' }));
     expect(await textsOf(shelf(noDrop))).toEqual([

@@ -154,10 +154,10 @@ const compareGivenUp = <S, Op extends Call, Out extends Result>(model: CallModel
 /** Compares them for each kind of object, on so many histories. */
 export const describeComparison = (histories: number): void => {
   describe('the search agrees with a checker that tries every order', () => {
-    it('on a register of which some operations happened before they were given up, or never', () =>
+    it('on a register whose abandoned operations took effect before their timeout, or never', () =>
       compareGivenUp(registerModel, histories));
-    it('on such a key-value store', () => compareGivenUp(kvModel, histories));
-    it('on such a queue', () => compareGivenUp(queueModel, histories));
+    it('on a key-value store with abandoned operations', () => compareGivenUp(kvModel, histories));
+    it('on a queue with abandoned operations', () => compareGivenUp(queueModel, histories));
     it('on a register', () => compareAll(registerModel, histories));
     it('on a register with compare-and-set', () => compareAll(casRegisterModel, histories));
     it('on a key-value store', () => compareAll(kvModel, histories));

@@ -49,7 +49,7 @@ class Watched {
 const seen = (call: Call) => ({ source: 'machine', call, looks: false });
 
 describe('guesses of when equal requests took effect', () => {
-  it('leave an execution to the request that was answered, not to one that was given up meanwhile', () => {
+  it('assign an execution to the answered request, not to an abandoned request', () => {
     const w = new Watched();
     const [lost, answered] = [w.asks(increment), w.asks(increment)];
     w.guesses.executed(seen(increment), 1);
@@ -58,7 +58,7 @@ describe('guesses of when equal requests took effect', () => {
     expect(w.judged).toBe('linearizable');
   });
 
-  it('change pairs where another execution would have no request', () => {
+  it('are reassigned if another execution would have no request', () => {
     const w = new Watched();
     const [first, second] = [w.asks(increment), w.asks(increment)];
     // Its result is not known, so that it may be either.
@@ -69,7 +69,7 @@ describe('guesses of when equal requests took effect', () => {
     expect(w.judged).toBe('linearizable');
   });
 
-  it('give no request to what left everything as it was, unless it was answered', () => {
+  it('assign only answered requests to executions that changed nothing', () => {
     const w = new Watched();
     const lost = w.asks(add(0));
     const since = w.guesses.now();

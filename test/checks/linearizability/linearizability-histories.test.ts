@@ -66,7 +66,7 @@ describe("Jepsen's maps", () => {
     }
   });
 
-  it('are not linearizable where a read goes back', () => {
+  it('are not linearizable if a read returns an older value', () => {
     const more = [...lines, edn(0, 'invoke', 'read', 'nil'), edn(0, 'ok', 'read', '1')];
     expect(answerOf(more.join('\n'), 'cas-register')).toBe('not');
     const late = [...lines, edn(0, 'invoke', 'read', 'nil'), edn(0, 'ok', 'read', '4')];
@@ -108,7 +108,7 @@ describe("Jepsen's log lines", () => {
     'INFO  jepsen.util - 1\t:ok\t:read\t2',
   ];
 
-  it('are read over all other lines; what timed out may have happened', () => {
+  it('are parsed among unrelated lines, and a timed-out operation may have happened', () => {
     expect(judged(log.join('\n'), 'cas-register')).toMatchObject({
       result: { answer: 'linearizable', operations: 3 },
       words: ['cas(1, 2) -> ?', 'write(1) -> ok', 'read() -> 2'],
@@ -117,7 +117,7 @@ describe("Jepsen's log lines", () => {
     expect(answerOf(never.join('\n'), 'cas-register')).toBe('not');
   });
 
-  it('are refused where they are cut off', () => {
+  it('are refused if truncated', () => {
     expect(refusal([...log, 'INFO  jepsen.util - 1 :inv'].join('\n'))).toMatch(/^9: .*truncated/);
     expect(refusal([...log, 'INFO  jepsen.util - 1 :invoke :cas [1'].join('\n'))).toMatch(/^9: .*truncated/);
   });
@@ -143,7 +143,7 @@ describe("Porcupine's key-value files", () => {
     expect(answerOf([...text, pair('get', '1', 'nil', '"xyz"')].join('\n'), 'kv')).toBe('not');
   });
 
-  it('are refused where an answer is about another key', () => {
+  it('are refused if an answer is about another key', () => {
     const text = `${event(0, 'invoke', 'get', '1', 'nil')}\n${event(0, 'ok', 'get', '2', '""')}`;
     expect(refusal(text, 'kv')).toBe('2: the reply is for key 2, but the call was for 1');
   });
@@ -176,12 +176,12 @@ describe('histories in maps and log lines that cannot be read', () => {
       /^1: the model cas-register supports read, wr/,
     ],
     ['gives too many arguments', edn(0, 'invoke', 'cas', '[1 2 3]'), '1: cas takes 2 arguments, not 3'],
-  ])('one that %s', (_, text, why) => {
+  ])('a history that %s', (_, text, why) => {
     if (typeof why === 'string') expect(refusal(text)).toBe(why);
     else expect(refusal(text)).toMatch(why);
   });
 
-  it('one that is no text', () => {
+  it('a history that is not text', () => {
     expect(refusal(Uint8Array.from([0x0a, 0xff, 0xfe, 1]))).toMatch(/^2: found bytes that are not valid UTF-8/);
   });
 });
@@ -244,7 +244,7 @@ describe("Ironkeel's JSON", () => {
       file(`${set.replace('"return":2,"outcome":"ok"', '"outcome":"unknown"')},\n${get.replace('"b"', '"a"')}`),
       '3: client a calls again before its call of line 2 returned',
     ],
-  ])('is refused where it %s', (_, text, why) => {
+  ])('is refused if it %s', (_, text, why) => {
     if (typeof why === 'string') expect(refusal(text, 'kv')).toBe(why);
     else expect(refusal(text, 'kv')).toMatch(why);
   });
@@ -253,7 +253,7 @@ describe("Ironkeel's JSON", () => {
 describe('a recorder', () => {
   const call = (op: string, ...args: readonly string[]): Call => ({ op, key: 'x', args });
 
-  it('keeps the order of events of one time, and writes what lincheck reads', () => {
+  it('keeps the order of simultaneous events, and writes the format that lincheck reads', () => {
     const recorder = new HistoryRecorder<Call, Result>(() => 7);
     const set = recorder.call('a', call('set', '1'));
     recorder.returned(set, null);
@@ -278,13 +278,13 @@ describe('a recorder', () => {
     expect(() => recorder.returned(never, 1)).toThrow('not in flight');
   });
 
-  it('refuses a second call of a client that waits', () => {
+  it('refuses a second call from a client with a pending call', () => {
     const recorder = new HistoryRecorder<Call, Result>(() => 0);
     recorder.call('a', call('get'));
     expect(() => recorder.call('a', call('get'))).toThrow('client a already has a call in flight');
   });
 
-  it('gives a violation with a picture, or with what answer makes no sense', () => {
+  it('reports a violation with a diagram, or with the invalid reply', () => {
     const stale = new HistoryRecorder<Call, Result>(() => 0);
     stale.returned(stale.call('a', call('set', '1')), null);
     stale.returned(stale.call('b', call('get')), null);

@@ -37,7 +37,7 @@ const pair = (f: string, asked: string, told = asked): string =>
 describe('a history of independent keys', () => {
   const written = [pair('write', '[0 3]'), pair('write', '[1 4]'), pair('read', '[0 nil]', '[0 3]')];
 
-  it('is judged key by key, and the key of a violation is named', () => {
+  it('is checked key by key, and a violation names its key', () => {
     expect(judged(written, 'register')).toMatchObject({ answer: 'linearizable', parts: 2 });
     expect(judged([...written, pair('read', '[1 nil]', '[1 3]')], 'register')).toMatchObject({
       answer: 'not',
@@ -51,14 +51,14 @@ describe('a history of independent keys', () => {
     ['lock', pair('acquire', '[0 nil]'), pair('release', '[0 nil]')],
     ['counter', pair('increment', '[0 2]'), pair('read', '[0 nil]', '[0 2]')],
     ['kv', pair('put', '[0 1]'), `${pair('cas', '[0 [1 2]]')}\n${pair('get', '[0 nil]', '[0 2]')}`],
-  ])('may be one of the model %s', (model, first, second) => {
+  ])('works with the model %s', (model, first, second) => {
     const other = `${first}\n${second}`.replaceAll(/:value \[\S+/g, ':value ["other"');
     expect(judged([first, other, second], model)).toMatchObject({ answer: 'linearizable', parts: 2 });
     // The two objects do not know of each other.
     expect(answerOf([other, second], model)).toBe('not');
   });
 
-  it('is told from one whose values are vectors by calls that ask for nothing but a key', () => {
+  it('is distinguished from a history of vector values by calls that carry only a key', () => {
     const vectors = [pair('write', '[0 3]'), pair('write', '[1 4]'), pair('read', 'nil', '[1 4]')];
     expect(judged(vectors, 'register')).toMatchObject({ answer: 'linearizable', parts: 1 });
     expect(answerOf([...vectors, pair('read', 'nil', '[0 3]')], 'register')).toBe('not');
@@ -69,7 +69,7 @@ describe('a history of independent keys', () => {
     expect(judged(pair('write', '[0 nil]'), 'register')).toMatchObject({ answer: 'linearizable', parts: 1 });
   });
 
-  it('has to be told where nothing shows it, or where what it shows is wrong', () => {
+  it('needs an explicit option if detection is impossible or wrong', () => {
     const completed = [pair('write', '[0 3]'), pair('write', '[1 4]'), pair('read', '[0 3]')];
     expect(answerOf(completed, 'register')).toMatch(
       /^5: every value is a two-element vector, .* use --keyed or --no-keyed$/,
@@ -79,7 +79,7 @@ describe('a history of independent keys', () => {
     expect(answerOf(written, 'register', { keyed: false })).toBe('not');
   });
 
-  it('is refused where a value names no key, or another than its call', () => {
+  it('is refused if a value names no key, or a different key than its call', () => {
     expect(answerOf([...written, pair('read', 'nil', '3')], 'register')).toMatch(
       /^7: the value nil is not a \[key value\]/,
     );
@@ -109,7 +109,7 @@ describe('a history of independent keys', () => {
   });
 });
 
-describe('a history without anything around it', () => {
+describe('a bare history', () => {
   const operation = (client: string, op: string, call: number, more: object): string =>
     JSON.stringify({ client, op, call, return: call + 1, outcome: 'ok', ...more });
   const own = [
@@ -138,7 +138,7 @@ describe('a history without anything around it', () => {
     expect(answerOf([...lines.slice(0, -1), stale], 'register')).toBe('not');
   });
 
-  it('is refused with the line of what is wrong', () => {
+  it('is refused with the line number of the error', () => {
     expect(answerOf([...own, '{"client":"a"'], 'register')).toMatch(/^4: found the end of the file; .* truncated/);
     expect(answerOf([...own, '{"client":"a"}'], 'register')).toBe('4: an operation must have a name in "op"');
     expect(answerOf(`[${[...own, '{"client":"a"}'].join(',\n')}]`, 'register')).toBe(
@@ -160,7 +160,7 @@ describe('a history without anything around it', () => {
 });
 
 describe('values of a history', () => {
-  it('are one where they are written in two ways', () => {
+  it('are equal even if written in two ways', () => {
     for (const [one, other] of [
       ['0', '-0'],
       ['[0 1]', '[-0 +1N]'],
@@ -175,7 +175,7 @@ describe('values of a history', () => {
     expect(judged([pair('write', '[0 3]'), pair('read', '[-0 nil]', '[0 3]')], 'register')).toMatchObject({ parts: 1 });
   });
 
-  it('are two where JSON would write them in one way', () => {
+  it('stay distinct even if their JSON is the same', () => {
     const open = ['1e999', '-1e999'].map(
       (value, i) => `{"client":${i},"op":"enqueue","args":[${value}],"call":${i},"outcome":"unknown"}`,
     );

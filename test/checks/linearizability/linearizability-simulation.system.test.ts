@@ -42,7 +42,7 @@ const judgedBy = (
 });
 
 describe('a simulated run', () => {
-  it('judges the history of its clients at its end, and finds it linearizable', async () => {
+  it("checks its clients' history at the end, and finds it linearizable", async () => {
     for (let seed = 1; seed <= sized(2, 10); seed++) {
       const verdicts: string[] = [];
       const system = judgedBy((own, evenClocks) => {
@@ -64,7 +64,7 @@ describe('a simulated run', () => {
     expect(found).toMatchObject({ code: 'NOT_LINEARIZABLE', check: 'LIN', node: 'cluster' });
   });
 
-  it('is inconclusive where the judgement ran into its limits, and so is its campaign', async () => {
+  it('is inconclusive if the check hits its limits, and so is its campaign', async () => {
     const own = simulationOf(ironrsmSimulation);
     const system = judgedBy(() => ({ answer: 'unknown', why: 'out of steps' }));
     const simulation: Simulation = { ...own, run: (run) => simulate(system, run) };
@@ -93,7 +93,7 @@ const answers = (requests: readonly Uint8Array[]): readonly Uint8Array[] => {
 };
 
 describe('the history of simulated clients', () => {
-  it('holds every command and reply of the key-value application in the words of the model', () => {
+  it('translates every command and reply of the key-value application for the model', () => {
     const [a, b] = [Buffer.from('7'), Buffer.from('word')];
     const requests = [
       encodeCommand({ tag: 'get', key }),
@@ -146,7 +146,7 @@ describe('the history of simulated clients', () => {
 
   const count = (n: number): Uint8Array => Uint8Array.from([0, 0, 0, 0, 0, 0, 0, n]);
 
-  it('knows that requests without a known outcome may have been executed, each once', () => {
+  it('allows each request with an unknown outcome to have executed once', () => {
     const verdict = (counted: number, outcome: Outcome): string => {
       const history = new RsmClientHistory(configurationOf(counter));
       history.asked(alice, new Uint8Array(), 1).settled(outcome, 2);
@@ -159,7 +159,7 @@ describe('the history of simulated clients', () => {
       expect([1, 2].map((n) => verdict(n, failed(error)))).toEqual(['linearizable', 'not']);
   });
 
-  it('knows that what was given up does not happen later, where all clocks run equally fast', () => {
+  it('forbids an abandoned request to execute later, if all clocks run at the same rate', () => {
     const verdicts = (evenClocks: boolean): readonly string[] =>
       [1, 2, 3].flatMap((first) =>
         [first + 1, first + 2].map((second) => {
@@ -174,7 +174,7 @@ describe('the history of simulated clients', () => {
     expect(verdicts(false)).toEqual(['linearizable', 'linearizable', 'linearizable', 'not', 'not', 'not']);
   });
 
-  it('knows that somebody who ignores replies may have been served', () => {
+  it('allows for executed requests from a sender that ignores replies', () => {
     const verdict = (value: Uint8Array, counted: number): string => {
       const history = new RsmClientHistory(configurationOf(counter));
       history.mayAsk(alice, value, 0);
@@ -189,7 +189,7 @@ describe('the history of simulated clients', () => {
     expect(verdicts(Uint8Array.of(1))).toEqual(['linearizable', 'not', 'not', 'not']);
   });
 
-  it('holds a counter to what was acknowledged, and to that plus what is unknown', () => {
+  it('bounds a counter by the acknowledged increments, and by those plus the unknown ones', () => {
     const history = new RsmClientHistory(configurationOf(counter));
     for (const n of [1, 2]) history.asked(alice, new Uint8Array(), n).settled({ tag: 'reply', value: count(n) }, n);
     history.asked(bob, new Uint8Array(), 3).settled(failed(timedOut(1, true)), 4);

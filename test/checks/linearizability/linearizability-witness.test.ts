@@ -41,7 +41,7 @@ const history = [
 const holds = (order: readonly number[], of = history): boolean => isLinearization(registerModel, of, order);
 
 describe('a proposed order', () => {
-  it('is one where it explains every answer, with or without what was never answered', () => {
+  it('is valid if it explains every reply, with or without the unanswered operations', () => {
     expect(holds([0, 1, 2])).toBe(true);
     expect(holds([0, 1, 2, 3])).toBe(true);
     const seen = [...history.slice(0, 2), during(20, 40, read, 'c'), during(20, 25, write('c'))];
@@ -52,7 +52,7 @@ describe('a proposed order', () => {
       expect(holds(order, seen)).toBe(true);
   });
 
-  it('is none where an answer is missing, stands twice, is another one, or is no operation', () => {
+  it('is invalid if a reply is missing, duplicated or different, or an entry is not an operation', () => {
     expect(holds([0, 1])).toBe(false);
     expect(holds([])).toBe(false);
     expect(holds([0, 1, 2, 2])).toBe(false);
@@ -62,7 +62,7 @@ describe('a proposed order', () => {
     expect(holds([0, 1, 3, 2])).toBe(false);
   });
 
-  it('is none where something stands before what had returned before it was called, though the answers fit', () => {
+  it('is invalid if it violates real-time order, even though the replies match', () => {
     const late = [during(0, 10, write('a'), null), during(20, 30, write('b'), null)];
     expect(holds([0, 1], late)).toBe(true);
     expect(holds([1, 0], late)).toBe(false);
@@ -72,7 +72,7 @@ describe('a proposed order', () => {
     expect(holds([0, 2, 1], between)).toBe(true);
   });
 
-  it('is found as the search finds it: whatever it says is linearizable, the search says too', () => {
+  it('is accepted only if the search also finds the history linearizable', () => {
     const operation = fc.record({
       call: fc.nat(30),
       takes: fc.nat(15),
@@ -97,7 +97,7 @@ describe('a proposed order', () => {
     );
   });
 
-  it('spares the search, and gives each part its order', () => {
+  it('avoids the search, and gives each partition its order', () => {
     const get = (key: string) => ({ op: 'get', key, args: [] }) as const;
     const set = (key: string) => ({ op: 'set', key, args: ['1'] }) as const;
     const keyed = [
@@ -128,7 +128,7 @@ describe('guesses of when operations took effect', () => {
     return { recorder, ids: [first, second, last] as const };
   };
 
-  it('make an order; a wrong one is searched for', () => {
+  it('yield an order, with a search as the fallback if it is wrong', () => {
     for (const [places, steps] of [
       [[1, 2, 3], true],
       [[2, 1, 3], false],
@@ -143,7 +143,7 @@ describe('guesses of when operations took effect', () => {
     }
   });
 
-  it('do not make right what is wrong', () => {
+  it('never make an invalid history pass', () => {
     const { recorder, ids } = recorded('c');
     for (const [i, id] of ids.entries()) recorder.tookEffect(id, i);
     expect(judgeRecorded('register', recorder).answer).toBe('not');
@@ -151,8 +151,8 @@ describe('guesses of when operations took effect', () => {
   });
 });
 
-describe('an order that was promised', () => {
-  it('bounds when an operation took effect by the return of one behind it, whenever it returned itself', () => {
+describe('a guaranteed order', () => {
+  it("bounds an operation's effect by the return of a later operation, whenever it returned itself", () => {
     const judged = (promised: boolean): string => {
       let now = 0;
       const recorder = new HistoryRecorder<Call, Result>(() => now++);

@@ -39,7 +39,7 @@ const dequeue = { op: 'dequeue', args: [] } as const;
 const increment = { op: 'increment', args: [] } as const;
 
 describe('a register', () => {
-  it('allows reads of the old and of the new value while a write is under way (the example of Porcupine)', () => {
+  it('allows reads of the old and of the new value while a write is in flight (the example of Porcupine)', () => {
     const history = [
       during('a', 0, 100, write(100), null),
       during('b', 25, 75, read, 100),
@@ -48,7 +48,7 @@ describe('a register', () => {
     expect(answerOf(registerModel, history)).toBe('linearizable');
   });
 
-  it('does not go back from a new value to the old one, even while the write is under way', () => {
+  it('does not go back from a new value to the old one, even while the write is in flight', () => {
     const history = [
       during('a', 0, 100, write(200), null),
       during('b', 10, 30, read, 200),
@@ -67,18 +67,18 @@ describe('a register', () => {
     expect(answerOf(registerModel, [...seen, during('b', 1010, 1011, read, null)])).toBe('not');
   });
 
-  it('shows a value only once it was asked to take it', () => {
+  it('returns a value only after its write was invoked', () => {
     expect(answerOf(registerModel, [during('a', 0, 1, read, 1), during('b', 2, 3, write(1), null)])).toBe('not');
   });
 
-  it('orders operations that touch at one time in either way', () => {
+  it('allows either order for operations whose intervals touch', () => {
     expect(answerOf(registerModel, [during('a', 0, 5, write(1), null), during('b', 5, 9, read, null)])).toBe(
       'linearizable',
     );
     expect(answerOf(registerModel, [during('a', 0, 5, write(1), null), during('b', 6, 9, read, null)])).toBe('not');
   });
 
-  it('keeps a write that changes nothing for later, when it does (writes are not reads)', () => {
+  it('can defer a write of the current value until it has an effect (writes are not reads)', () => {
     const history = [
       during('a', 0, 10, write(8), null),
       during('b', 1, 11, cas(8, 9), true),
@@ -112,7 +112,7 @@ describe('a queue (Herlihy and Wing 1990, section 1)', () => {
     expect(answerOf(queueModel, history)).toBe('linearizable');
   });
 
-  it('gives the value first that was enqueued before the other was', () => {
+  it('returns values in order if their enqueues do not overlap', () => {
     const history = [
       during('a', 0, 1, enqueue('x'), null),
       during('b', 2, 3, enqueue('y'), null),
@@ -121,7 +121,7 @@ describe('a queue (Herlihy and Wing 1990, section 1)', () => {
     expect(answerOf(queueModel, history)).toBe('not');
   });
 
-  it('gives a value while its enqueue is under way', () => {
+  it('gives a value while its enqueue is in flight', () => {
     const history = [during('a', 0, 9, enqueue('x'), null), during('b', 1, 2, dequeue, 'x')];
     expect(answerOf(queueModel, history)).toBe('linearizable');
   });
@@ -144,7 +144,7 @@ describe('a lock', () => {
     expect(answerOf(lockModel, [during('a', 0, 1, acquire, null), during('b', 2, 3, acquire, null)])).toBe('not');
   });
 
-  it('may have been released where the outcome of the release is unknown', () => {
+  it('may have been released if the outcome of the release is unknown', () => {
     const history = [
       during('a', 0, 1, acquire, null),
       during<typeof release, Value>('a', 2, 3, release),
@@ -153,7 +153,7 @@ describe('a lock', () => {
     expect(answerOf(lockModel, history)).toBe('linearizable');
   });
 
-  it('is released by its owner, where owners are named', () => {
+  it('is released by its owner, if owners are named', () => {
     const by = (owner: string) => [
       during('a', 0, 1, { op: 'acquire', args: ['a'] } as const, null),
       during('b', 2, 3, { op: 'release', args: [owner] } as const, null),
@@ -171,7 +171,7 @@ describe('a counter', () => {
     );
   });
 
-  it('may jump over as many increments as have unknown outcomes, and over no more', () => {
+  it('may skip at most as many increments as have unknown outcomes', () => {
     const open = Array.from({ length: 60 }, (_, i) => during<CounterCall, number>(`open ${i}`, i, 0, increment));
     const jumpTo = (n: number) => [...open, during('a', 100, 101, increment, n), during('b', 102, 103, read, n)];
     expect(answerOf(counterModel, jumpTo(61))).toBe('linearizable');
@@ -181,7 +181,7 @@ describe('a counter', () => {
 });
 
 describe('a check', () => {
-  it('judges the keys of a store apart, and names the one that fails', () => {
+  it('checks each key of a store separately, and names the failing key', () => {
     const on = (key: string, at: number, output: string | null) =>
       during(`client of ${key}`, at, at + 1, { op: 'get', key, args: [] } as const, output);
     const result = checkLinearizability(kvModel, [on('x', 0, null), on('y', 0, 'never written'), on('z', 0, null)]);
@@ -217,7 +217,7 @@ describe('a long history of a queue', () => {
     return [...puts, ...takes, during('d', 9_000, 9_001, dequeue, null)];
   };
 
-  it('is judged without a search, however many operations are under way', () => {
+  it('is judged without a search, however many operations are in flight', () => {
     const right = checkLinearizability(
       queueModel,
       crowd((values) => values),
@@ -241,7 +241,7 @@ const hard = (enqueues: number): readonly Operation<ReturnType<typeof enqueue> |
 ];
 
 describe('limits', () => {
-  it('make the answer unknown, and not more', () => {
+  it('only make the result unknown', () => {
     expect(answerOf(searchedQueue, hard(6))).toBe('not');
     const steps = checkLinearizability(searchedQueue, hard(8), { stepsMax: 1000 });
     expect(steps).toMatchObject({ answer: 'unknown', limit: 'steps' });
@@ -249,7 +249,7 @@ describe('limits', () => {
     expect(memory).toMatchObject({ answer: 'unknown', limit: 'memory' });
   });
 
-  it('of time are read off the clock that is handed in', () => {
+  it('on time use the injected clock', () => {
     let nowMs = 0;
     const slow = { limitMs: 100, nowMs: () => nowMs++ };
     expect(checkLinearizability(searchedQueue, hard(10), { time: slow })).toMatchObject({
@@ -260,12 +260,12 @@ describe('limits', () => {
     expect(answerOf(searchedQueue, hard(6), { time: still })).toBe('not');
   });
 
-  it('that are used up before the first part is judged leave it unknown, or judge it', () => {
+  it('that are exhausted before the first partition never let an invalid history pass', () => {
     const history = [during('a', 0, 1, read, 'never written')];
     expect(answerOf(registerModel, history, { stepsMax: 0 })).not.toBe('linearizable');
   });
 
-  it('leave a part unknown, and another one is still found to be wrong', () => {
+  it('leave one partition unknown, while a violation in another is still found', () => {
     const keyed = (key: string, i: number) => ({ op: 'append', key, args: [String(i)] }) as const;
     const appends = Array.from({ length: 8 }, (_, i) => during(`c${i}`, i, 100 + i, keyed('hard', i), null));
     const get = (client: string, key: string) =>
@@ -293,7 +293,7 @@ describe('an explanation', () => {
   if (result.answer !== 'not') throw new Error('the history is linearizable');
   const { explanation } = result;
 
-  it('names the smallest prefix that fails, the operation that ends it, and how far orders get', () => {
+  it('names the shortest failing prefix, its last operation, and the longest partial orders', () => {
     expect(explanation).toEqual({
       part: undefined,
       among: [0, 1, 2, 3, 4],
@@ -327,8 +327,8 @@ describe('an explanation', () => {
   });
 });
 
-describe('a model of a user', () => {
-  it('needs neither parts nor keys of operations, and may answer several ways', () => {
+describe('a user-defined model', () => {
+  it('needs neither partitions nor operation keys, and may be nondeterministic', () => {
     /** A coin that shows either side, but once it was shown it lies. */
     const coin: Model<string, 'look', string> = {
       name: 'coin',

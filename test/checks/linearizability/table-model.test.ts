@@ -113,12 +113,12 @@ describe('a table', () => {
       ['append', ['45'], { error: 'VALUE_TOO_LARGE' }],
       ['append', ['45'], 5],
     ],
-  ])('answers %s in one way', (_, before, right, wrong) => {
+  ])('answers %s deterministically', (_, before, right, wrong) => {
     expect(allowed(...before, right)).toBe(true);
     expect(allowed(...before, wrong)).toBe(false);
   });
 
-  it('may find that a key which ends is there, or that it is gone, and what follows from either', () => {
+  it('allows a key with a TTL to be present or expired, with the consequences of each', () => {
     const lent: Asked = ['setWithTtl', ['1', 'always', 9], true];
     expect(allowed(lent, ['get', [], '1'])).toBe(true);
     expect(allowed(lent, ['get', [], null])).toBe(true);
@@ -127,7 +127,7 @@ describe('a table', () => {
     expect(allowed(lent, ['increment', [1], 1], ['ttl', [], 9])).toBe(false);
   });
 
-  it('is judged as recorded: an increment that took place twice shows', () => {
+  it('is checked as recorded, so a duplicated increment is detected', () => {
     const judged = (second: number): string => {
       const recorder = new HistoryRecorder<Call, Result>(() => 0);
       for (const result of [1, second]) {
@@ -140,7 +140,7 @@ describe('a table', () => {
   });
 });
 
-it('the model adds decimals as the stores do, by other code', () => {
+it('the model adds decimals like the stores, with independent code', () => {
   const text = fc.stringMatching(/^[+-]?[0-9]{0,3}\.?[0-9]{0,3}([eE][+-]?[0-9]{0,2})?$/);
   fc.assert(
     fc.property(text, text, (a, b) => {

@@ -28,7 +28,7 @@ const run = (seed: number, faults: readonly FaultName[]) =>
   simulate(asked, { seed, steps: 200, faults, nodes: undefined });
 
 describe('users of a system without sessions', () => {
-  it('are answered, come to rest, and were told what an order explains, strangers included', async () => {
+  it('get replies, finish, and see a linearizable history, even with unauthorized senders', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const { found, inconclusive, reached, livenessSteps } = await run(seed, ['stranger']);
       expect([seed, found, inconclusive]).toEqual([seed, undefined, undefined]);
@@ -36,7 +36,7 @@ describe('users of a system without sessions', () => {
     }
   });
 
-  it('find a server that does twice what it was asked twice', async () => {
+  it('detect a server that executes a retried request twice', async () => {
     let found: string | undefined;
     for (let seed = 1; seed <= 20 && found === undefined; seed++) found = (await run(seed, ['duplicate'])).found?.code;
     expect(found).toBe('NOT_LINEARIZABLE');

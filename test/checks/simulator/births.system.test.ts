@@ -19,8 +19,8 @@ const watched = (changes: Partial<Record<number, Partial<LivingNode>>> = {}) => 
   return new Births(hosts, (host) => nodes.get(host));
 };
 
-describe('the births of a simulated cluster', () => {
-  test('are in order where each node begins once, in its life of one birth', () => {
+describe('bootstraps of a simulated cluster', () => {
+  test('are valid if each node starts once, with its incarnation ID in a single cluster', () => {
     const births = watched();
     expect(hosts.map((host) => E.isRight(births.begins(host, birth)))).toEqual([true, true, true]);
   });
@@ -29,20 +29,20 @@ describe('the births of a simulated cluster', () => {
     ['a node begins that forgot', { 1: { life: 99 } }, [b], birth],
     ['a node begins twice', {}, [b, b], birth],
     ['two births are served', {}, [a, b], { ...birth, id: 10 }],
-  ] as const)('are reported where %s', (_, changes, begun, last) => {
+  ] as const)('are reported if %s', (_, changes, begun, last) => {
     const births = watched(changes);
     for (const host of begun.slice(0, -1)) expect(E.isRight(births.begins(host, birth))).toBe(true);
     expect(births.begins(begun.at(-1) ?? a, last)).toMatchObject(E.left({ code: 'INVARIANT' }));
   });
 
-  test('can spare a node as long as a quorum of those that belong to them is left', () => {
+  test('tolerate the loss of a node while a quorum of their members remains', () => {
     expect(watched().canSpare(a)).toBe(true);
     const [all, one] = [watched(), watched({ 2: { crashed: true } })];
     for (const births of [all, one]) births.begins(a, birth);
     expect([all.canSpare(a), one.canSpare(a), one.canSpare(c)]).toEqual([true, false, true]);
   });
 
-  test('wait for those who can still take part', () => {
+  test('wait for the nodes that can still join', () => {
     const births = watched({ 2: { begun: false } });
     const settled = births.settled();
     expect([settled.reached(), settled.waitingFor()]).toEqual([false, [`${c} to take part`]]);

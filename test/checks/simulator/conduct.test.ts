@@ -29,7 +29,7 @@ const firstIn = async <T extends SystemTypes>(system: SimulatedSystem<T>, from =
   return 'nothing';
 };
 
-describe('a replica of IronRSM is reported that', () => {
+describe('the checker reports an IronRSM replica that', () => {
   const host = ReplicaHost.prototype;
   const { choose } = Successor.prototype;
   const worst = function (this: Successor, checkpoints: readonly number[]) {
@@ -61,14 +61,14 @@ describe('a replica of IronRSM is reported that', () => {
     expect(await firstIn(ironrsmSimulation)).toMatch(words);
   });
 
-  it('hands over to anybody', async () => {
+  it('transfers leadership to an arbitrary replica', async () => {
     vi.spyOn(Successor.prototype, 'choose').mockImplementation(worst);
     // Few runs offer a choice of successors. Seed 6 is the first that does.
     expect(await firstIn(ironrsmSimulation, 6)).toMatch(/^POLICY_BROKEN.*executed most/);
   });
 });
 
-describe('a host of IronKV is reported that', () => {
+describe('the checker reports an IronKV host that', () => {
   const none = counters.noCounts();
   it.each([
     [
@@ -100,13 +100,13 @@ describe('a host of IronKV is reported that', () => {
   });
 });
 
-it('the nodes of IronKV that are served ask their hosts what the simulated ones do', async () => {
+it('real IronKV nodes make the same queries to their hosts as simulated nodes', async () => {
   const { members, health } = await ironkv.definition();
   expect(members).toBe(ironkvSimulation.definition.members);
   expect(health).toEqual(ironkvSimulation.definition.health);
 });
 
-it('a counterexample keeps that members changed and leaders handed over', () => {
+it('a counterexample records membership changes and leadership transfers', () => {
   const options = { ...run, seed: 1, changes: true };
   expect(runOptionsOf(headOf('ironrsm', options, undefined).run)).toMatchObject({ right: options });
 });

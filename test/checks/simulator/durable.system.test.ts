@@ -16,8 +16,8 @@ const options = {
 
 afterEach(() => vi.restoreAllMocks());
 
-describe('a cluster whose nodes lose their power, and whose disks fail', () => {
-  it('goes on, and would come back from a crash at every call to a disk', async () => {
+describe('a cluster with power failures and disk faults', () => {
+  it('makes progress, and would recover from a crash at every disk call', async () => {
     const { found, faultsFired, crashPoints } = await simulate(lockSimulation, {
       ...options,
       steps: sized(200, 500),
@@ -28,7 +28,7 @@ describe('a cluster whose nodes lose their power, and whose disks fail', () => {
     for (const name of ['restart', 'power', 'disk'] as const) expect(faultsFired[name]).toBeGreaterThan(0);
   });
 
-  it('is found out where records count as durable too early', async () => {
+  it('is caught if WAL records count as durable too early', async () => {
     vi.spyOn(JournalWriter.prototype, 'sync').mockImplementation(function (this: JournalWriter<unknown>, done) {
       this.flush();
       done(undefined);
@@ -36,7 +36,7 @@ describe('a cluster whose nodes lose their power, and whose disks fail', () => {
     expect(await simulate(lockSimulation, options)).toMatchObject({ found: { code: 'NOT_RECOVERED', check: 'DUR' } });
   });
 
-  it('is found out where packets do not wait for the records', async () => {
+  it('is caught if packets do not wait for the WAL', async () => {
     const { append } = JournalWriter.prototype;
     const { hold } = SyncGate.prototype;
     // After a step was written the simulation waits first, and then its packets.
@@ -53,13 +53,13 @@ describe('a cluster whose nodes lose their power, and whose disks fail', () => {
     expect(await simulate(lockSimulation, options)).toMatchObject({ found: { code: 'LEFT_TOO_EARLY', check: 'DUR' } });
   });
 
-  it('is found out where a node does not bear what a power failure leaves', async () => {
+  it('is caught if a node cannot recover from a power failure', async () => {
     vi.spyOn(JournalReader.prototype, 'wasDurable', 'get').mockReturnValue(true);
     const found = { code: 'NOT_BACK', check: 'LIVE' };
     expect(await simulate(lockSimulation, { ...options, seed: 2 })).toMatchObject({ found });
   });
 
-  it('has lost data if it ignores a full disk, even where a torn write is the first to show it', async () => {
+  it('has lost data if it ignores a full disk, even if a torn write is the first to show it', async () => {
     const { write } = SimulatedDisk.prototype;
     vi.spyOn(SimulatedDisk.prototype, 'write').mockImplementation(function (this: SimulatedDisk, ...given) {
       try {
@@ -110,7 +110,7 @@ describe('a simulated disk', () => {
     expect(textOf(disk.afterProcessEnd(), '/d/b')).toBe('xy');
   });
 
-  it('has lost what a sync that failed was to bring there, although another one does not fail', () => {
+  it('loses the data of a failed sync, even if a later sync succeeds', () => {
     const disk = new SimulatedDisk();
     const file = disk.open('/d/a', 'w');
     disk.syncFolder();

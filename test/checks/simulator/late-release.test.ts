@@ -38,7 +38,7 @@ vi.mock('../../../src/host/main-loop.js', async (original) => {
 });
 
 it.each([false, true])(
-  'whether anything of a refused step left a node is seen where it leaves: %s',
+  'packets that escape from a rejected step are detected as they leave the node: %s',
   async (releases) => {
     late.releases = releases;
     const seed = await firstSeed((options) => simulate(greedyLock, options));

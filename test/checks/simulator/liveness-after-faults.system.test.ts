@@ -17,7 +17,7 @@ const options = (seed: number, more: Partial<RunOptions> = {}): RunOptions => ({
 
 describe('once the faults have healed', () => {
   it.runIf(isCampaign)(
-    'the lock goes round the whole ring, and IronRSM answers and agrees, also without the minority that crashed',
+    'the lock circles the ring, and IronRSM replies and agrees, even without a crashed minority',
     async () => {
       let crashed = 0;
       for (let seed = 1; seed <= 12; seed++) {
@@ -32,7 +32,7 @@ describe('once the faults have healed', () => {
     },
   );
 
-  it('an order to change the members must be carried out', async () => {
+  it('a requested membership change must complete', async () => {
     const deaf: typeof ironrsmSimulation = {
       ...ironrsmSimulation,
       draw: (random, draw) => {

@@ -5,11 +5,11 @@ import { simulate } from '../../../src/checks/simulator/simulator.js';
 import type { SystemDefinition } from '../../../src/refinement/definition.js';
 import { type LockTypes, lockSimulation, lockSystem } from '../../lock/lock.js';
 
-describe('a node that comes back', () => {
+describe('a restarted node', () => {
   const run = { seed: 1, steps: 300, nodes: 3, faults: [], strengths: { ...noFaults(), restart: 1 } };
   const runWith = (definition: SystemDefinition<LockTypes>) => simulate({ ...lockSimulation, definition }, run);
 
-  it('is refused where its host does not go on from there', async () => {
+  it('is rejected if its host does not resume from the recovered state', async () => {
     const restore: typeof lockSystem.restore = (host, state) => {
       lockSystem.restore?.(host, state);
       host.epoch++;
@@ -18,7 +18,7 @@ describe('a node that comes back', () => {
     expect(found).toMatchObject({ code: 'STATE_MISMATCH', evidence: { component: 'epoch' } });
   });
 
-  it('runs its protocol where nobody can restore host code', async () => {
+  it('runs its protocol if the host code cannot be restored', async () => {
     const { restore: _, ...definition } = lockSystem;
     const { found, understudies } = await runWith(definition);
     expect(found).toBeUndefined();

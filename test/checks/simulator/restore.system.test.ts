@@ -20,7 +20,7 @@ const systems = [
   ['IronKV', async () => restoredIn(await ironkv.simulated(), [1, ...campaignOnly(2, 3)])],
 ] as const;
 
-describe('a host goes on from a state of its protocol', () => {
+describe('a host resumes from a protocol state', () => {
   it.each(systems)('%s', async (_, runs) => {
     const { restored, restarts } = await runs();
     expect(restored).toBeGreaterThan(sized(10, 100));
@@ -36,7 +36,7 @@ const cases = [
   ['IronKV', async () => restoredIn(await ironkv.simulated(), seeds, strengths)],
 ] as const;
 
-describe.runIf(isCampaign)('a host goes on from a state of its protocol, whatever the network does', () => {
+describe.runIf(isCampaign)('a host resumes from a protocol state under any network faults', () => {
   it.each(cases)('%s', { timeout: 300_000 }, async (_, runs) => {
     const { restored, restarts } = await runs();
     expect(restored).toBeGreaterThan(2_000);

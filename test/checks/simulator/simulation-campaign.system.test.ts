@@ -49,7 +49,7 @@ const violatingAt = (seeds: readonly number[], code = 'INVARIANT', check: CheckK
 });
 
 describe('shards', () => {
-  it('have no seed in common, and together all of them', () => {
+  it('partition the seeds', () => {
     fc.assert(
       fc.property(
         fc.nat(1000),
@@ -83,7 +83,7 @@ describe('shards', () => {
   });
 });
 
-describe('the sums of a campaign', () => {
+describe("a campaign's totals", () => {
   it('do not depend on which run ends first', async () => {
     const runs = await Promise.all([1, 2, 3, 4].map((seed) => runOf(seed)));
     const sumIn = (order: readonly number[]) => {
@@ -128,7 +128,7 @@ describe('a campaign', () => {
     });
   });
 
-  it('finds out that a run is not deterministic', async () => {
+  it('detects a nondeterministic run', async () => {
     let runs = 0;
     const wavering: Simulation = {
       ...lock,
@@ -139,20 +139,20 @@ describe('a campaign', () => {
     expect((await campaign(lock, options({ runs: 3, twice: true }))).differing).toEqual([]);
   });
 
-  it('says which seed it was that did not end', async () => {
+  it('names the seed that did not terminate', async () => {
     const failing: Simulation = { ...lock, run: () => Promise.reject(new Error('a check threw')) };
     await expect(campaign(failing, options({ seed: 77 }))).rejects.toThrow('seed 77');
   });
 });
 
-describe('canaries', () => {
+describe("the checker's self-tests", () => {
   const allReported = { silent: [], untried: [], violating: undefined };
 
   it('are reported by the checks of the lock', async () => {
     expect(await lock.tryCanaries()).toEqual(allReported);
   });
 
-  it('are missed where no step is held against the spec, and the campaign fails', async () => {
+  it('fail the campaign if no step is checked against the spec', async () => {
     const trusting = simulationOf({
       ...lockSimulation,
       model: (constants) => {
@@ -166,7 +166,7 @@ describe('canaries', () => {
     await expect(campaign(trusting, options())).rejects.toThrow(SilentCanaries);
   });
 
-  it('are missed by a check of linearizability that always says yes', async () => {
+  it('fail if the linearizability check accepts everything', async () => {
     const yes: HistoryVerdict = { answer: 'linearizable' };
     const counter = await primaryBackup.simulated();
     const agreeing = simulationOf({
@@ -200,7 +200,7 @@ describe('canaries', () => {
     expect(silent).toContainEqual(expect.stringMatching(`${tier === 'light' ? '^in light runs' : ''}.*${words}`));
   });
 
-  it('are missed where no run is asked for progress', async () => {
+  it('fail if no run checks progress', async () => {
     const patient = async (...run: Parameters<typeof simulate>): Promise<RunResult> => {
       const result = await simulate(...run);
       return result.found?.code === 'NO_PROGRESS' ? { ...result, found: undefined } : result;

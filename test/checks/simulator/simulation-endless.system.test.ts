@@ -31,21 +31,21 @@ const stuck = counterSystem({ createHost: (constants) => new StuckHost(constants
 
 const invariant = { name: 'a hard one', source: 'this test', check: () => holds, checkChange: () => holds };
 
-describe('a step without an end', () => {
+describe('a step that never returns', () => {
   it('ends the campaign, with seed, node and the steps before it', async () => {
     const { found, foundIn } = await campaign(simulationOf(stuck), { ...run, runs: 3 });
     expect(found).toMatchObject([{ code: 'HOST_ENDLESS', check: 'HOST', node, seed: foundIn?.seed }]);
     expect(found[0]?.step).toBe((found[0]?.trace.at(-1)?.step ?? 0) + 1);
   });
 
-  it.runIf(isCampaign)('does not outlast the time limit of the campaign, which says where it was', async () => {
+  it.runIf(isCampaign)("does not outlast the campaign's time limit, and its location is reported", async () => {
     const patient = { ...run, runs: 3, stepMsMax: 600_000, timeLimitMs: 2_500 };
     const { complete, givenUpIn } = await campaign(simulationOf(stuck), patient);
     expect(complete).toBe(false);
     expect(givenUpIn).toEqual([expect.stringMatching(/^seed \d+, where step \d+ of 10\.0\.0\.1:7000 had run for/)]);
   });
 
-  it('is not believed at once: a machine that slept looks the same', async () => {
+  it('is not reported at once, because a suspended machine looks the same', async () => {
     let slept = false;
     class SleepyHost extends CounterHost {
       override next(io: Parameters<CounterHost['next']>[0]): void {
@@ -78,11 +78,11 @@ describe('a step without an end', () => {
       counterSystem({ invariants: [{ ...invariant, check: forever }] }),
       { code: 'JUDGE_THREW', check: 'JUDGE', node: 'cluster' },
     ],
-  ])('is told of %s', async (_, system, found) => {
+  ])('is reported for %s', async (_, system, found) => {
     expect((await simulate(system, run)).found).toMatchObject({ ...found, seed: 7 });
   });
 
-  it("is told of a protocol, and leaves the judge's other clock to nobody", async () => {
+  it("is reported for a protocol, and does not leave the judge's substitute clock installed", async () => {
     const { definition } = counterSystem();
     const protocol = { ...definition.refinement.protocol, step: forever };
     const refinement = { ...definition.refinement, protocol };
@@ -92,7 +92,7 @@ describe('a step without an end', () => {
     expect(Date.now).toBe(now);
   });
 
-  it('is told of a schedule', () => {
+  it('is reported for a schedule', () => {
     const message = { tag: 'add', nonce: 1 } as const;
     const source = endPoint('10.9.9.9:1');
     const bytes = stuck.definition.refinement.codec.encode(message);
@@ -108,7 +108,7 @@ describe('a step without an end', () => {
     expect(happened).toHaveLength(3);
   });
 
-  it.runIf(isCampaign)('fails a suite whose codec or hosts are not even done with nothing', async () => {
+  it.runIf(isCampaign)('fails a suite whose codec or hosts hang even on empty input', async () => {
     const { codec } = stuck.definition.refinement;
     const refinement = { ...stuck.definition.refinement, codec: { ...codec, decode: forever } };
     const system = { ...stuck, definition: { ...stuck.definition, refinement, createHost: forever } };

@@ -100,7 +100,7 @@ describe('without faults', () => {
 });
 
 describe('a fault of datagrams', () => {
-  it('loss takes some away', () => {
+  it('loss drops some', () => {
     const { arrivals, runTo, sent, faults } = world('loss');
     runTo(2_000);
     expect(faults.fired.loss).toBeGreaterThan(0);
@@ -123,7 +123,7 @@ describe('a fault of datagrams', () => {
     expect(faults.fired[name]).toBeGreaterThan(0);
   });
 
-  it('corrupt changes or cuts some', () => {
+  it('corrupt changes or truncates some', () => {
     const { arrivals, runTo, faults } = world('corrupt');
     runTo(4_000);
     const known = new Set<number>();
@@ -175,7 +175,7 @@ describe('a fault of links', () => {
     expect(faults.fired['one-way']).toBeGreaterThan(1);
   });
 
-  it('clog holds a link back and then lets everything go, in its order', () => {
+  it('clog stalls a link, then delivers everything in order', () => {
     const { arrivals, runTo, faults, sent } = world('clog');
     runTo(3_000);
     expect(deadLinks(arrivals, 3_000).length).toBeGreaterThan(0);
@@ -249,7 +249,7 @@ describe('healing', () => {
 });
 
 describe('the swarm', () => {
-  it('draws other faults for other seeds, and only those allowed', () => {
+  it('selects different faults for different seeds, and only allowed faults', () => {
     const drawn = Array.from({ length: 50 }, (_, seed) => drawStrengths(new Random(seed), ['loss', 'crash']));
     expect(new Set(drawn.map(({ loss, crash: c }) => `${loss > 0} ${c > 0}`)).size).toBe(4);
     for (const strengths of drawn)
@@ -263,7 +263,7 @@ describe('the swarm', () => {
 });
 
 describe('the networks', () => {
-  it('have ever more faults, and every fault is in one', () => {
+  it('have increasing sets of faults, and cover every fault', () => {
     expect(faultsOf(ordered)).not.toContain('reorder');
     expect(faultsOf(crash)).toContain('crash');
     expect(new Set(networks.flatMap(faultsOf))).toEqual(new Set(faultNames));
@@ -278,7 +278,7 @@ describe('the networks', () => {
 });
 
 describe('the gate of a host', () => {
-  it('holds steps back in a pause, and lets them go at its end', () => {
+  it('delays steps during a pause, and releases them at its end', () => {
     const gate = new HostGate();
     const steps: number[] = [];
     gate.pause();
@@ -288,7 +288,7 @@ describe('the gate of a host', () => {
     expect(steps).toEqual([1]);
   });
 
-  it('lets nothing through after a crash, whatever comes', () => {
+  it('blocks everything after a crash', () => {
     const gate = new HostGate();
     const steps: number[] = [];
     gate.pause();
@@ -321,7 +321,7 @@ describe('the clock of a host', () => {
     expect(rung).toEqual([50, 50]);
   });
 
-  it('shows every timer that it rings as due, at any rate', () => {
+  it('fires a timer only when it is due, at any rate', () => {
     const time = new VirtualTime();
     const random = new Random(5);
     const clock = new SimulatedClock(time, 7_777);
@@ -338,7 +338,7 @@ describe('the clock of a host', () => {
     }
   });
 
-  it('does not ring a timer that was cancelled', () => {
+  it('does not fire a cancelled timer', () => {
     const time = new VirtualTime();
     const clock = new SimulatedClock(time, 0);
     clock.at(5, () => expect.unreachable())();

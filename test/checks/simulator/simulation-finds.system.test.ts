@@ -39,7 +39,7 @@ describe('a violation that needs no fault', () => {
   /** Wrong in host and protocol alike, in one cluster of five; the first is right. */
   const sometimesAhead = counterSystem({ ahead: (random) => (random.int(1, 5) === 2 ? 1 : 0) });
 
-  it('and is not in the first seed is told as one', async () => {
+  it('is reported as a violation even if the first seed does not show it', async () => {
     const { found } = await campaignOf(sometimesAhead, { runs: 20 });
     expect(found).toMatchObject([{ code: 'COUNTED_AHEAD', check: 'REF', node: '10.0.0.1:7000' }]);
     const [{ seed, trace } = { seed: 0, trace: [] }] = found;
@@ -47,7 +47,7 @@ describe('a violation that needs no fault', () => {
     expect(trace.at(-1)?.events.join()).toContain('added');
   });
 
-  it('is told although no seed that was asked for shows it', async () => {
+  it('is reported even if no requested seed shows it', async () => {
     const asked = run();
     expect((await simulate(sometimesAhead, asked)).found).toBeUndefined();
     const { found, foundIn, complete } = await campaignOf(sometimesAhead, { ...asked, runs: 1 });
@@ -56,20 +56,20 @@ describe('a violation that needs no fault', () => {
     expect((await simulate(sometimesAhead, foundIn as RunOptions)).found).toEqual(found[0]);
   });
 
-  it('does not stand before that of a seed that was asked for by itself', async () => {
+  it('does not take precedence over the violation of a single requested seed', async () => {
     let seed = 100;
     while ((await simulate(sometimesAhead, run({ seed }))).found === undefined) seed++;
     expect((await campaignOf(sometimesAhead, { ...run({ seed }), runs: 1 })).found).toMatchObject([{ seed }]);
   });
 });
 
-describe('a system that does little', () => {
-  it('is green where it acts only when it is asked', async () => {
+describe('a mostly idle system', () => {
+  it('passes if it acts only on requests', async () => {
     expect(await campaignOf(counterSystem())).toMatchObject(green);
     expect(await campaignOf(counterSystem(), { faults: [] })).toMatchObject(green);
   });
 
-  it('is green where its timers are longer than runs without any', async () => {
+  it('passes if its timers are longer than a run without timers', async () => {
     const holdMs = 60_000;
     const slow: typeof lockSimulation = {
       ...lockSimulation,
@@ -85,13 +85,13 @@ describe('a system that does little', () => {
     expect(await campaign(simulationOf(slow), options({ faults: [] }))).toMatchObject(green);
   });
 
-  it('leaves open what no canary could try, and blames no check', async () => {
+  it('reports self-tests that could not run as untried, and blames no check', async () => {
     const { untried, found } = await campaignOf(counterSystem({ quiet: () => true }), { faults: [] });
     expect(found).toEqual([]);
     expect(untried).toContainEqual(expect.stringContaining('a host that loses what it sends could not be tested'));
   });
 
-  it('is no excuse for a judge that compares nothing', async () => {
+  it('still fails if the judge compares nothing', async () => {
     const system = counterSystem();
     const { definition } = system;
     const blind = { kind: 'whole' as const, name: 'count', host: () => 0, protocol: () => 0 };
@@ -106,7 +106,7 @@ const required = <T>(value: T | undefined): T => {
   return value;
 };
 
-describe("a code of a system's own", () => {
+describe('a system-defined violation code', () => {
   const system = counterSystem();
   const violation = { code: 'MY_OWN_CODE', rule: 'a rule of mine', evidence: {} };
   const mine = E.left(violation);
@@ -125,7 +125,7 @@ describe("a code of a system's own", () => {
     ['REF', 'the service', counterSystem({ justifies: () => mine })],
     ['LIVE', 'the demand for progress', withCluster({ progress: () => progress })],
     ['LIN', 'the history', withCluster({ history })],
-  ])('is known as %s where it comes from %s', async (check, _, broken) => {
+  ])('is classified as %s if it comes from %s', async (check, _, broken) => {
     expect((await campaignOf(broken)).found).toMatchObject([{ code: 'MY_OWN_CODE', check }]);
   });
 });

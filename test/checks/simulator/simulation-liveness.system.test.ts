@@ -41,7 +41,7 @@ const withoutRetransmission: typeof lockSimulation = {
 };
 
 describe('once the faults have healed', () => {
-  it('each user asks once more, also one that was allowed no request before', async () => {
+  it('each user sends one more request, even a user that was allowed none before', async () => {
     /** Users, their sessions, and the operations that these had answered, once or often, in whatever requests. */
     const answered = async (seed: number, requests: number, steps: number) => {
       const received: RsmMessage[] = [];
@@ -109,7 +109,7 @@ describe('once the faults have healed', () => {
   });
 });
 
-describe('what IronRSM is asked for', () => {
+describe("IronRSM's progress check", () => {
   const replicas = [1, 2, 3].map((i) => endPoint(`10.0.0.${i}:7000`));
 
   it('names the replicas that lag, and counts the view changes', () => {
@@ -136,7 +136,7 @@ describe('what IronRSM is asked for', () => {
     expect(progress.check?.()).toMatchObject({ left: { code: 'ELECTION_STORM' } });
   });
 
-  it('is afterwards a view that lasts three epochs: each other view begins the count anew', () => {
+  it('then requires a view that lasts three epochs, and restarts the count at each view change', () => {
     const { constants } = ironrsmSimulation.draw(new Random(1), { nodes: 3 });
     const state = ironrsmProtocol.init(constants, replicas[0] as (typeof replicas)[number]);
     let { election } = state;

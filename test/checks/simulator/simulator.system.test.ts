@@ -62,7 +62,7 @@ const made =
     new Replica(configuration, me);
 
 describe('a simulated run', () => {
-  it('is the same again with the same seed, and another with another seed', async () => {
+  it('is identical for the same seed, and differs for another seed', async () => {
     const [one, again, other] = [
       await simulate(ironrsmSimulation, options(7, shortSteps)),
       await simulate(ironrsmSimulation, options(7, shortSteps)),
@@ -72,7 +72,7 @@ describe('a simulated run', () => {
     expect(other.traceHash).not.toBe(one.traceHash);
   });
 
-  it('differs where a fault is switched off', async () => {
+  it('differs if a fault is switched off', async () => {
     const all = await simulate(ironrsmSimulation, options(7, shortSteps));
     const none = await simulate(ironrsmSimulation, { ...options(7, shortSteps), faults: [] });
     expect(none.traceHash).not.toBe(all.traceHash);
@@ -87,7 +87,7 @@ describe('a simulated run', () => {
   });
 });
 
-describe('a broken replica is stopped before anything of the step leaves', () => {
+describe("a faulty replica is stopped before the step's packets are sent", () => {
   it('when it sends a packet twice', async () => {
     const twice = replicaOver((io) => ({
       send: (target, message) => {
@@ -102,7 +102,7 @@ describe('a broken replica is stopped before anything of the step leaves', () =>
     });
   });
 
-  it('when it keeps a vote to itself', async () => {
+  it('when it withholds a vote', async () => {
     const silent = replicaOver((io) => ({
       broadcast: (targets, message) => {
         if (message.tag !== '2b') io.broadcast(targets, message);
@@ -115,7 +115,7 @@ describe('a broken replica is stopped before anything of the step leaves', () =>
     });
   });
 
-  it('when it changes its state without a word', async () => {
+  it('when it changes its state without declaring it', async () => {
     class Forgetful extends ReplicaHost {
       override next(io: Io): void {
         super.next(io);
@@ -149,7 +149,7 @@ describe('a broken replica is stopped before anything of the step leaves', () =>
     expect(found.trace.length).toBeGreaterThan(0);
   });
 
-  it('when it throws at what a stranger sent: nobody else is to blame', async () => {
+  it('when it throws on a packet from an unauthorized sender, which is a security violation', async () => {
     const trusting = replicaOver((io) => ({
       receiveAll: (countMax) => {
         const packets = io.receiveAll(countMax);
@@ -161,7 +161,7 @@ describe('a broken replica is stopped before anything of the step leaves', () =>
   });
 });
 
-describe('a replica that changes what it should and does not say so', () => {
+describe('a replica that makes a correct but undeclared change', () => {
   it('is compared at the entries that the protocol changed', async () => {
     const secretive = replicaOver((io) => ({
       touch: (component, key) => {

@@ -51,7 +51,7 @@ const run = (seed: number) => ({
 });
 
 describe('a bug that every host has', () => {
-  it.each(cases)('costs %s, nothing but their host code', async (_, system) => {
+  it.each(cases)('disables only the host code of %s', async (_, system) => {
     let understudies = 0;
     for (let seed = 1; seed <= sized(1, 6); seed++) {
       const result = await simulate(system, run(seed));
@@ -61,7 +61,7 @@ describe('a bug that every host has', () => {
     expect(understudies).toBeGreaterThan(sized(0, 10));
   });
 
-  it('costs IronKV, whose hosts lose a key, nothing but their host code', async () => {
+  it('disables only the host code of IronKV, whose hosts lose a key', async () => {
     const system = withBug(ironkvSimulation, 40, ({ table }) => {
       for (const key of table.keys()) {
         (table as unknown as Map<string, unknown>).delete(key);
@@ -81,11 +81,11 @@ describe('a bug that every host has', () => {
   it.runIf(isCampaign).each([
     ['IronRSM', (seed: number) => simulate(ironrsmSimulation, run(seed))],
     ['IronKV', (seed: number) => simulate(ironkvSimulation, run(seed))],
-  ])('is none of %s, whose every step the spec allows', async (_, simulated) => {
+  ])('is not reported for %s, whose every step the spec allows', async (_, simulated) => {
     for (let seed = 1; seed <= 12; seed++) expect((await simulated(seed)).found).toBeUndefined();
   });
 
-  it('ends a run where nobody goes on in their place', async () => {
+  it('ends a run that has no understudy', async () => {
     const [[, system]] = cases;
     // In the first seed it fails over a stranger's packet, and would be reported as that.
     const { found, understudies } = await simulate(system, { ...run(2), understudies: false });

@@ -27,14 +27,14 @@ describe('the parts of a state', () => {
     empty: { table: PersistentMap.empty(), ordered: OrderedMap.empty(), list: [], bytes: new Uint8Array() },
   };
 
-  it('are all that is in it, each by its path', () => {
+  it('cover the whole state, each with its path', () => {
     expect([...partsOf(state)].map(({ path }) => path).join(' ')).toBe(
       ' count name on big none bytes list list.* list.*.x table table.* ordered ordered.* ' +
         'empty empty.table empty.ordered empty.list empty.bytes',
     );
   });
 
-  it('can each be another, which makes it another state, and leaves the first as it was', () => {
+  it('can each be mutated, which gives a different state and leaves the original intact', () => {
     const before = structuredClone({ bytes: state.bytes, list: state.list });
     for (const { path, value, put } of partsOf(state)) {
       expect(equalValues(put(value), state)).toBe(true);
@@ -58,7 +58,7 @@ describe('the judge of a host sees every part of the state of', () => {
     await expectSeenWhole(lock, shape, seeds);
   });
 
-  it('the counter of primary and backup', async () => {
+  it('the primary-backup counter', async () => {
     const shape: ShapeOf<Omit<StateOf<typeof primaryBackup>, 'me' | 'constants'>> = {
       count: true,
       last: { each: { seqno: true, count: true } },
@@ -72,7 +72,7 @@ describe('the judge of a host sees every part of the state of', () => {
   it('LockServ', () =>
     expectSeenWhole(lockServ, { role } satisfies ShapeOf<Omit<StateOf<typeof lockServ>, 'place'>>, seeds));
 
-  it('LockServ with numbers on its packets', async () => {
+  it('LockServ with sequence numbers', async () => {
     const shape: ShapeOf<StateOf<typeof lockServSeqNum>> = {
       inner: { place: { me: true, nodes: { each: true }, parameters: { holdMs: true, restMs: true } }, role },
       next: { each: true },

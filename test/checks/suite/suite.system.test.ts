@@ -70,7 +70,7 @@ describe('the refinement suite', () => {
     expect(() => suiteOf(lockSimulation, { lightRuns: -1 })).toThrow('lightRuns must be a whole number');
   });
 
-  it('fails on a broken host, and says which seed and command show it again', async () => {
+  it('fails on a broken host, and prints the seed and the command that reproduce it', async () => {
     const failures = await failuresOf(neverGrants);
     const message = failures.get(steps) ?? '';
     expect(message).toContain('STATE_MISMATCH');
@@ -78,7 +78,7 @@ describe('the refinement suite', () => {
     expect(message).toMatch(/npx ironkeel simulate lock --seed 7 --runs 1 --steps 200/);
   });
 
-  it('makes what fast-check drew smaller, down to no faults', async () => {
+  it("shrinks fast-check's input, down to no faults", async () => {
     expect((await failuresOf(neverGrants)).get(drawn)).toMatch(/Counterexample: \[\d+,\d+,\[\]\]/);
   });
 
@@ -87,7 +87,7 @@ describe('the refinement suite', () => {
     expect((await failuresOf(wrongStart, {}, /initial state/)).get(init)).toContain('STATE_MISMATCH');
   });
 
-  it('fails on a codec that loses something', async () => {
+  it('fails on a lossy codec', async () => {
     const { codec } = lockSimulation.definition.refinement;
     const forgetful: LockSimulation = {
       ...lockSimulation,
@@ -172,8 +172,8 @@ describe('the refinement suite', () => {
   });
 });
 
-describe('the file of regressions', () => {
-  it('takes in a run that failed, once, and that run goes first from then on', async () => {
+describe('the regressions file', () => {
+  it('records a failed run once, and replays it first from then on', async () => {
     const path = join(folder, 'regressions.json');
     await failuresOf(neverGrants, { regressions: path, saveRegressions: true, scheduleRuns: 1 });
     const file = JSON.parse(readFileSync(path, 'utf8')) as { readonly runs: readonly { readonly seed: number }[] };
@@ -197,13 +197,13 @@ describe('the file of regressions', () => {
     await expect(suiteOf(system, options).cases[0]?.run()).rejects.toThrow('NOT_RECOVERED');
   });
 
-  it('is left alone unless asked', async () => {
+  it('is unchanged unless recording is requested', async () => {
     const path = join(folder, 'untouched.json');
     await failuresOf(neverGrants, { regressions: path, scheduleRuns: 1 });
     expect(existsSync(path)).toBe(false);
   });
 
-  it('must be one', () => {
+  it('must be valid', () => {
     const path = join(folder, 'other.json');
     writeFileSync(path, '{"format":"ironkeel-regressions","version":9,"runs":[]}');
     expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a version 1 to 4 regressions file/);
