@@ -56,7 +56,7 @@ const clusterOf = async (system: string, founders: readonly string[]) => {
   };
 };
 
-it('the only first replica, without its folder, begins no second cluster, and is let in again', async () => {
+it('a sole initial replica that lost its data directory rejoins, and bootstraps no second cluster', async () => {
   const { add, wipe, start, run } = await clusterOf('ironrsm\napplication: kv', ['a']);
   await add('b');
   await add('c');
@@ -76,7 +76,7 @@ it('the only first replica, without its folder, begins no second cluster, and is
 });
 
 it.runIf(isCampaign)(
-  'hosts of IronKV start again and join when the first ones have left, and none without its folder',
+  'IronKV hosts restart and join after the initial hosts have left, but none restarts without its data',
   async () => {
     const { add, remove, kill, wipe, start, run } = await clusterOf('ironkv', ['a', 'b']);
     await remove('a');
@@ -94,7 +94,7 @@ it.runIf(isCampaign)(
 );
 
 it.runIf(isCampaign)(
-  'a first replica without its folder is refused by others that have started again since',
+  'an initial replica that lost its data directory is refused by peers that have since restarted',
   async () => {
     const { kill, wipe, start } = await clusterOf('ironrsm\napplication: kv', ['a', 'b', 'c']);
     await Promise.all([kill('a'), kill('b'), wipe('c')]);

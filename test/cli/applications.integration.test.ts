@@ -44,7 +44,7 @@ const ask = async (client: RsmClient, n: number): Promise<string | undefined> =>
 
 describe('an application that breaks its contract', () => {
   it.each(mistakes)(
-    '(%s) is stopped before a wrong answer leaves, with the request and the mistake',
+    '(%s) is stopped before a wrong reply is sent, and the error names the request and the mistake',
     async (name, right, [violation, mistake]) => {
       const config = await bench.cluster(1, `system: ironrsm\napplication: ${broken}#${name}\n`);
       const node = bench.start('serve', '--config', config, '--node', 'a', '--in-memory', '--trace-dir', bench.folder);
@@ -68,14 +68,14 @@ describe('an application that breaks its contract', () => {
   );
 });
 
-describe('an application with a faster way through many operations', () => {
+describe('an application with a fast path for batches', () => {
   it.each([
     ['manyRight', []],
     ['oneBuffer', []],
     ['manyForgets', ['STATE_MISMATCH']],
     ...campaignOnly<[string, string[]]>(['manyRepliesAlike', ['SENDS_MISMATCH']], ['manyLater', ['HOST_THREW']]),
     ['manySpoils', ['HOST_THREW']],
-  ])('(%s) answers as apply does, and its bugs cost a log line', async (name, codes) => {
+  ])('(%s) replies like apply, and its bugs cause only a log line', async (name, codes) => {
     const config = await bench.cluster(1, `system: ironrsm\napplication: ${broken}#${name}\n`);
     const node = bench.start('serve', '--config', config, '--node', 'a', '--in-memory', '--trace-dir', bench.folder);
     await node.printed('"event":"ready"');
@@ -94,7 +94,7 @@ describe('an application with a faster way through many operations', () => {
 });
 
 describe('an application that keeps its contract', () => {
-  it('is replicated like those of the package, from the example', async () => {
+  it('is replicated like the built-in applications, using the example', async () => {
     const module = fileURLToPath(new URL('../../examples/accounts.mjs', import.meta.url));
     const config = await bench.cluster(1, `system: ironrsm\napplication: ${module}\n`);
     const nodes = await bench.serveAll(config, ['a']);
@@ -109,7 +109,7 @@ describe('an application that keeps its contract', () => {
     for (const { ended } of nodes) expect((await ended).code).toBe(0);
   });
 
-  it('is refused at the start where it is none, in one sentence', async () => {
+  it('is refused at startup, in one sentence, if it is not an application', async () => {
     for (const [name, why] of [
       ['nativeMap', /has an invalid initial state: state is a Map.* Use PersistentMap\.\n/],
       ['nothing', /is not an application: expected an object with name, initial and apply\.\n/],
@@ -121,7 +121,7 @@ describe('an application that keeps its contract', () => {
   });
 });
 
-describe('an application of the user under simulation', () => {
+describe("a user's application under simulation", () => {
   const counting = (count: string): string =>
     `let calls = 0;
      const bytes = (n) => new TextEncoder().encode(String(n));
@@ -131,13 +131,13 @@ describe('an application of the user under simulation', () => {
   const simulate = (module: string, ...flags: readonly string[]) =>
     bench.run('simulate', 'ironrsm', '--application', module, '--seed', '1', '--runs', '1', '--jobs', '1', ...flags);
 
-  it('passes where it is a function of its arguments, histories of its clients included', async () => {
+  it("passes if it is pure, including its clients' histories", async () => {
     const { code, stdout } = await simulate(bench.file('right.ts', counting('n + 1')));
     expect(stdout).toContain('\n0 violations');
     expect(code).toBe(0);
   });
 
-  it('is caught, saved and replayed where it keeps something beside its state', async () => {
+  it('is caught, saved and replayed if it keeps hidden state', async () => {
     const file = join(bench.folder, 'found.json');
     const flags = ['--out', file, '--shrink-limit', sized('1', '30')];
     const { code, stdout } = await simulate(bench.file('beside.ts', counting('++calls')), ...flags);
@@ -146,7 +146,7 @@ describe('an application of the user under simulation', () => {
     expect(await bench.run('replay', file)).toMatchObject({ code: 1, stdout: expect.stringContaining('reproduced') });
   });
 
-  it('is refused, in one sentence, where nobody knows what clients ask', async () => {
+  it('is refused in one sentence if it defines no client workload', async () => {
     const { code, stderr } = await simulate(`${bench.file('right.ts', counting('n'))}#mute`);
     expect(stderr).toMatch(
       /^ironkeel: .*#mute cannot be simulated: list the requests that clients may send, as in .*\n$/,

@@ -17,7 +17,7 @@ const auditJson = async (...args: readonly string[]) => {
 };
 
 describe('the journals of a demo with a killed leader', () => {
-  it('pass together with what its clients saw, and not with what they did not see; so do those of IronKV while a shard moves', async () => {
+  it("pass with the clients' real history and fail with a false one, as do IronKV's during a shard move", async () => {
     const folder = join(bench.folder, 'journals');
     const demo = await bench.start('demo', '--seconds', '4', '--journal', folder, '--json').ended;
     expect({ code: demo.code, stderr: demo.stderr }).toMatchObject({ code: 0 });

@@ -37,7 +37,7 @@ const auditJson = async (...args: readonly string[]) => {
 const sentences = (stderr: string): readonly string[] => stderr.trimEnd().split('\n');
 
 describe('the journals of a lock', () => {
-  it('pass where a node was killed; cut, altered or strange ones are told apart by one sentence and the exit code', async () => {
+  it('pass if a node was killed; truncated, altered and foreign journals differ in message and exit code', async () => {
     const folder = join(bench.folder, 'journals');
     const [a, b, c] = await lockCluster(folder);
     await lockAt(40);
@@ -98,7 +98,7 @@ describe('the journals of a lock', () => {
   });
 });
 
-describe('the journal of a node that came back', () => {
+describe('the journal of a restarted node', () => {
   it('is inconclusive without the journal from before the restart', async () => {
     const config = await bench.cluster(1, 'system: ironrsm\napplication: counter\n');
     const flags = ['serve', '--config', config, '--node', 'a', '--data-dir', join(bench.folder, 'data')];
@@ -117,7 +117,7 @@ describe('the journal of a node that came back', () => {
 });
 
 describe('the journals of a demo', () => {
-  it('need a folder of their own', async () => {
+  it('need a directory of their own', async () => {
     const folder = join(bench.folder, 'full');
     mkdirSync(folder);
     writeFileSync(join(folder, 'file'), '');
@@ -130,7 +130,7 @@ describe('the journals of a demo', () => {
 });
 
 describe('a node whose journal cannot be written', () => {
-  it('does not start where there is no folder for it', async () => {
+  it('does not start without a directory for it', async () => {
     const config = await bench.cluster(3, lockExtra);
     const folder = bench.file('file', '');
     const flags = ['--node', 'a', '--in-memory', '--journal', folder];

@@ -35,8 +35,8 @@ const beginsAnew = async (
   await client.close();
 };
 
-describe('a client of a cluster that began anew', () => {
-  it('goes on with IronRSM', async () => {
+describe('a client of a cluster that was bootstrapped again', () => {
+  it('continues with IronRSM', async () => {
     const config = await bench.cluster(1);
     await beginsAnew(config, async (node) => {
       const opened = await RsmClient.open({ cluster: 'test', replicas: [endPoint(node)] });
@@ -49,7 +49,7 @@ describe('a client of a cluster that began anew', () => {
     });
   });
 
-  it('goes on with IronKV', async () => {
+  it('continues with IronKV', async () => {
     const config = await bench.cluster(1, 'system: ironkv\n');
     await beginsAnew(config, async (node) => {
       const opened = await KvStoreClient.open({ cluster: 'test', hosts: [endPoint(node)] });

@@ -11,7 +11,7 @@ describe('ironkeel bench compare', () => {
   });
   afterEach(() => bench.clean());
 
-  it('says what to install where a program of Redis is not there', async () => {
+  it('says what to install if a Redis program is missing', async () => {
     const { code, stdout, stderr } = await bench.startWith({ env: { PATH: bench.folder } }, ['bench', 'compare']).ended;
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toBe(
@@ -33,7 +33,7 @@ describe('ironkeel bench compare', () => {
   });
 });
 
-describe('the figures of redis-benchmark', () => {
+describe('the results of redis-benchmark', () => {
   const head =
     '"test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms","max_latency_ms"';
 
@@ -49,7 +49,7 @@ describe('the figures of redis-benchmark', () => {
 });
 
 describe('the median', () => {
-  it('is the middle, or the mean of the two there', () => {
+  it('is the middle value, or the mean of the two middle values', () => {
     expect(medianOf([3, 100, 1])).toBe(3);
     expect(medianOf([4, 1, 100, 2])).toBe(3);
     expect(medianOf([])).toBeNaN();

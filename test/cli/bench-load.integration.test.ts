@@ -26,8 +26,8 @@ const counted = (draw: () => number, times: number): ReadonlyMap<number, number>
   return counts;
 };
 
-describe('the choosers of YCSB', () => {
-  it('draw a rank as often as its place in the zipfian distribution says', () => {
+describe("YCSB's key distributions", () => {
+  it('sample ranks with Zipfian frequencies', () => {
     const random = drawing(1);
     const ranks = new Zipfian(1000);
     const times = 200_000;
@@ -57,7 +57,7 @@ describe('the choosers of YCSB', () => {
     expect(Math.abs(popular.reduce((a, b) => a + b) / 20_000 - 5.29 / 26.47)).toBeLessThan(0.02);
   });
 
-  it('prefer what is newest, also while there is more and more', () => {
+  it('prefer the newest records, even as more are inserted', () => {
     let there = 100;
     const choose = latest(() => there, drawing(3));
     for (const count of [100, 150, 1000]) {
@@ -94,7 +94,7 @@ describe('the workloads of YCSB', () => {
     ['d', { read: 0.95, write: 0.05 }],
     ['e', { scan: 0.95, write: 0.05 }],
     ['f', { read: 0.5, 'read, write': 0.5 }],
-  ])('%s does each thing as often as it should', (workload, shares) => {
+  ])('%s has the specified operation mix', (workload, shares) => {
     const next = operationsOf(workload, 1000, store, drawing(4));
     const kinds: Record<string, number> = {};
     for (let i = 0; i < 20_000; i++) {
@@ -107,14 +107,14 @@ describe('the workloads of YCSB', () => {
     for (const [kind, share] of Object.entries(shares)) expect(kinds[kind]).toBeCloseTo(share, 1);
   });
 
-  it('e scans 1 to 100 records, and none that is not known to be there', () => {
+  it('e scans 1 to 100 records, all known to exist', () => {
     const next = operationsOf('e', 1000, store, drawing(6));
     const scans = Array.from({ length: 5000 }, () => next().asked).filter(({ does }) => does === 'scan');
     expect(new Set(scans.map(({ count }) => count))).toEqual(new Set(Array.from({ length: 100 }, (_, i) => i + 1)));
     expect(Math.max(...scans.map(({ record, count = 0 }) => record + count))).toBe(1000);
   });
 
-  it('d reads no record before it is known to be there, and inserts again what was given up', () => {
+  it('d reads only records known to exist, and retries abandoned inserts', () => {
     const next = operationsOf('d', 10, store, drawing(5));
     const inserts: Operation<Asked, boolean>[] = [];
     while (inserts.length < 3) {
@@ -173,12 +173,12 @@ class ByHand implements LoopPort<string, Ending> {
 
 const accept = ({ tag }: Ending): boolean => tag === 'reply';
 
-describe('a load', () => {
+describe('a load generator', () => {
   afterEach(() => {
     vi.useRealTimers();
   });
 
-  it('that is closed asks the next once the last is answered, and counts an operation of two requests once', async () => {
+  it('in a closed loop waits for each reply, and counts a two-request operation once', async () => {
     const port = new ByHand();
     const loop = await ClosedLoop.over<string, Ending>({
       ...{ clients: 1, bundle: 2 },
@@ -199,7 +199,7 @@ describe('a load', () => {
     expect(port.asked).toEqual([]);
   });
 
-  it('has its clients share so many sockets, in turn', async () => {
+  it('assigns its clients to the given number of sockets, round-robin', async () => {
     const opened: ByHand[] = [];
     const loop = await ClosedLoop.over<string, Ending>({
       ...{ clients: 5, sockets: 2, bundle: 1 },
@@ -210,7 +210,7 @@ describe('a load', () => {
     await loop.close();
   });
 
-  it('that is open asks when it is time, and counts from the moment at which it should have asked', async () => {
+  it('in an open loop sends on schedule, and measures latency from the scheduled time', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] });
     const ports = [new ByHand(), new ByHand()];
     const unopened = [...ports];
@@ -237,7 +237,7 @@ describe('a load', () => {
     await loop.close();
   });
 
-  it('that cannot keep up leaves turns to the answers, and counts what it never asked', async () => {
+  it('still processes replies when it falls behind, and counts the requests that it never sent', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] });
     const port = new ByHand();
     const loop = await OpenLoop.over<string, Ending>({

@@ -21,11 +21,11 @@ const measure = (node: { readonly gone: boolean; readonly stopsAfterMs: number }
   return measured(cluster as unknown as ProcessCluster, load, { seconds: 0, warmUpSeconds: 0 });
 };
 
-it.runIf(existsSync('/proc/self/status'))('waits longer for a node that holds more', async () => {
+it.runIf(existsSync('/proc/self/status'))('waits longer for a node with more data', async () => {
   expect(await measure({ gone: false, stopsAfterMs: graceMsDefault + 1000 })).toMatchObject({ exits: [0] });
 });
 
-it('tells a node that was too slow to stop from one that ended before', async () => {
+it('distinguishes a node that was too slow to stop from a node that had already exited', async () => {
   await expect(measure({ gone: false, stopsAfterMs: Infinity })).rejects.toThrow('r1 did not stop cleanly within');
   await expect(measure({ gone: true, stopsAfterMs: 0 })).rejects.toThrow('r1 exited unexpectedly');
 });

@@ -4,7 +4,7 @@ import { E } from '../../src/spec/prelude.js';
 
 const overloaded = E.left({ message: 'OVERLOADED' });
 
-test('a store that stands still for a while gets every record, and each once', async () => {
+test('a store that stalls for a while gets every record exactly once', async () => {
   const written: number[] = [];
   let calls = 0;
   await preloadRecords(25_000, async (record) => {
@@ -14,7 +14,7 @@ test('a store that stands still for a while gets every record, and each once', a
   expect(written.sort((a, b) => a - b)).toEqual(Array.from({ length: 25_000 }, (_, i) => i));
 });
 
-test('a record that is never taken ends it, with the reason', async () => {
+test('a record that is never accepted ends the preload, with the reason', async () => {
   const preloaded = preloadRecords(10, async (record) => (record === 7 ? overloaded : E.right(undefined)));
   await expect(preloaded).rejects.toThrow('key 7 could not be written: OVERLOADED');
 });

@@ -45,7 +45,7 @@ describe('the time of a sample', () => {
     ['collector', [loop, host, '(garbage collector)']],
     ['rest', [loop]],
     ['clients', ['src/network/sender']],
-  ])('is that of %s by the innermost call that tells', (part, stack) => {
+  ])('is attributed to %s by the innermost recognized call', (part, stack) => {
     expect(partsOf([profileOf(stack)])).toEqual({ [part]: 1 });
   });
 
@@ -72,7 +72,7 @@ describe('the time of a sample', () => {
     expect(partsOf([unbundled(profile)])).toEqual({ 'host code': 1 });
   });
 
-  it('is that of clients where a process only loaded the main loop', () => {
+  it('is attributed to clients if a process only loaded the main loop', () => {
     const client = profileOf([loop], ['src/network/sender']);
     // What a module does as it is loaded has no name.
     for (const { callFrame } of client.nodes) if (callFrame.url.includes(loop)) callFrame.functionName = '';

@@ -19,7 +19,7 @@ describe.skipIf(!isInstalled)('ironkeel bench compare', () => {
   const counts = [...campaignOnly(1), 4];
   const roundCount = sized(1, 2);
 
-  it.each(['set', ...campaignOnly('get')])('measures %s of all three, and draws them', async (op) => {
+  it.each(['set', ...campaignOnly('get')])('measures %s of all three, and plots them', async (op) => {
     const svg = join(bench.folder, 'plot.svg');
     const short = [
       '--connections',

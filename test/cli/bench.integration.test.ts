@@ -20,7 +20,7 @@ describe('ironkeel bench rsm', () => {
     expect(result).toMatchObject({ nodes: 3, check: 'inline', stepsChecked: result.steps });
   });
 
-  it('measures reads of values that are there', async () => {
+  it('measures reads of existing values', async () => {
     const flags = ['--clients', '2', '--seconds', '1', '--op', 'get', '--value-bytes', '40', '--json'] as const;
     const { code, stdout } = await bench.run('bench', 'rsm', ...flags);
     expect(code).toBe(0);

@@ -25,7 +25,7 @@ describe('the command line', () => {
     expect(await bench.run('--version')).toMatchObject({ code: 0, stdout: '0.4.0\n' });
   });
 
-  it('refuses what it does not know with exit code 2', async () => {
+  it('refuses unknown arguments with exit code 2', async () => {
     await expectUsage(/unknown command 'serv'/, 'serv');
     await expectUsage(/unknown option '--chek'/, 'serve', '--config', 'c.yaml', '--node', 'a', '--chek', 'off');
     await expectUsage(/required option '--config <file>'/, 'serve', '--node', 'a');
@@ -44,7 +44,7 @@ describe('the command line', () => {
     await expectUsage(/--seconds takes a whole number from 2 to 30/, 'demo', '--seconds', '1');
   });
 
-  it('refuses flags of a benchmark that mean nothing to it', async () => {
+  it('refuses flags that do not apply to the benchmark', async () => {
     const refuses = (why: string, ...words: readonly string[]) => expectUsage(new RegExp(why), 'bench', ...words);
     const counter = ['rsm', '--app', 'counter'] as const;
     const ofLoad = [
@@ -109,7 +109,7 @@ describe('the command line', () => {
     await expectUsage(/no such file/, 'config', 'check', `${bench.folder}/none.yaml`);
   });
 
-  it('refuses operations of another application, and wrong counts of words', async () => {
+  it('refuses operations of another application, and wrong argument counts', async () => {
     const config = await bench.cluster(3);
     const client = ['client', '--config', config] as const;
     await expectUsage(/"increment" requires the application counter/, ...client, 'increment');
@@ -120,7 +120,7 @@ describe('the command line', () => {
     await expectUsage(/system lock has no client operations/, 'client', '--config', lock, 'get', 'key');
   });
 
-  it('ends with 130 when it is interrupted', async () => {
+  it('exits with 130 when it is interrupted', async () => {
     const { socket, port } = await bench.socket();
     const config = bench.file(
       'cluster.yaml',
@@ -133,7 +133,7 @@ describe('the command line', () => {
     expect((await client.ended).code).toBe(130);
   });
 
-  it('reports a request without an answer with exit code 4, says what is known of it, and no majority likewise', async () => {
+  it('exits with 4 for an unanswered request or a missing quorum, and reports the known outcome', async () => {
     const config = await bench.cluster(3);
     const client = await bench.run('client', '--config', config, 'get', 'key', '--timeout', '100', '--json');
     expect(client.code).toBe(4);

@@ -37,7 +37,7 @@ describe('a search for a small counterexample that runs out of time', () => {
   });
   afterAll(() => bench.clean());
 
-  it('saves what it has, and says so', async () => {
+  it('saves its best result so far, and reports the timeout', async () => {
     const { system, plant, seed, args } = ofHistory;
     const path = join(bench.folder, 'cut.json');
     const flags = ['--plant', plant, '--seed', seed, ...args, '--jobs', '1', '--out', path, '--json'];
@@ -49,14 +49,14 @@ describe('a search for a small counterexample that runs out of time', () => {
   });
 });
 
-describe('a check of linearizability that always says yes', () => {
+describe('a linearizability check that accepts everything', () => {
   let bench: Bench;
   beforeAll(() => {
     bench = new Bench();
   });
   afterAll(() => bench.clean());
 
-  it('is noticed by a canary before any run, and nothing is shown: exit 3', async () => {
+  it('is caught by a self-test before any run, with no result and exit code 3', async () => {
     const { code, stderr } = await bench.run('simulate', 'ironrsm', '--plant', 'D4', '--runs', '1', '--jobs', '1');
     expect(stderr).toContain('a history that is not linearizable was planted, but the checks reported nothing');
     expect(code).toBe(3);

@@ -11,14 +11,14 @@ describeSaved({
   args: ['--runs', '20', '--steps', '300'],
 });
 
-describe('a file that is no counterexample of this program', () => {
+describe('a file that is not an Ironkeel counterexample', () => {
   let bench: Bench;
   beforeAll(() => {
     bench = new Bench();
   });
   afterAll(() => bench.clean());
 
-  it('cannot be exported, and none in a format that is not known', async () => {
+  it('cannot be exported, and unknown export formats are refused', async () => {
     const path = bench.file('foreign.json', '[]');
     expect(await bench.run('trace', 'export', '--format', 'html', path)).toMatchObject({ code: 2, stdout: '' });
     const unknown = await bench.run('trace', 'export', '--format', 'pdf', path);

@@ -14,7 +14,7 @@ afterEach(() => bench.clean());
 
 const hasStrace = spawnSync('strace', ['-e', 'trace=none', 'true']).status === 0;
 
-it.skipIf(!hasStrace)('stops its node, which has acknowledged nothing that is not on it (strace)', async () => {
+it.skipIf(!hasStrace)('stops its node, which has acknowledged only durable writes (strace)', async () => {
   const config = await bench.cluster(1, 'system: ironrsm\napplication: counter\n');
   const serve = ['serve', '--config', config, '--node', 'a', '--data-dir', `${bench.folder}/a`];
   const failing = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:error=EIO:when=12+'];

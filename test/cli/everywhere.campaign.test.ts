@@ -14,7 +14,7 @@ afterEach(() => bench.clean());
 /** Those that need no more than requests. What others need may take minutes: the command alone waits for all. */
 const soon = ['KF1', 'KF3', 'KF4'];
 
-it('stops no cluster of IronKV and tells no client anything wrong, whatever the bug', async () => {
+it('neither stops an IronKV cluster nor causes a wrong reply, whatever the bug', async () => {
   const flags = ['--everywhere', '--seconds', '3', '--patience', '0', '--json'];
   const { stdout } = await bench.run('plants', 'ironkv', ...flags);
   const { broken, rows } = lastJson(stdout) as { broken: number; rows: EverywhereRow[] };
@@ -30,7 +30,7 @@ const run = (bin: string, id: string) => {
   return { status, json: lastJson(stdout) };
 };
 
-it('tells of nodes that ended, where nobody goes on in the place of their hosts', () => {
+it('reports the nodes that exited if there is no understudy', () => {
   const bin = changedPackage(bench.folder, 'src/harness/processes/node-process.js', (source) =>
     source.replace("['--in-memory']", "['--in-memory', '--on-violation', 'stop']"),
   );
@@ -40,7 +40,7 @@ it('tells of nodes that ended, where nobody goes on in the place of their hosts'
   expect(json.rows).toMatchObject([{ stopped: expect.stringContaining('REDUCTION_OBLIGATION') }]);
 });
 
-it('says so where a bug did not show', () => {
+it('reports that a bug was not triggered', () => {
   // The network is good.
   const bin = changedPackage(bench.folder, 'src/cli/plants/everywhere/everywhere.js', (source) =>
     source.replace("execArgv: ['--import', badNetwork],", ''),
@@ -50,7 +50,7 @@ it('says so where a bug did not show', () => {
   expect(json).toMatchObject({ planted: 1, shown: 0, broken: 0 });
 });
 
-it('tells of wrong answers, where no judge stops the host', () => {
+it('reports wrong replies if no judge stops the host', () => {
   const bin = changedPackage(bench.folder, 'src/cli/plants/everywhere/everywhere.js', (source) =>
     source.replace("check: 'inline'", "check: 'off'"),
   );

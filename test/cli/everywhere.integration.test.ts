@@ -8,7 +8,7 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-it('costs a cluster its host code, and clients nothing', async () => {
+it("disables a cluster's host code without affecting clients", async () => {
   const { code, stdout } = await bench.run('plants', '--everywhere', '--only', 'R47', '--seconds', '1', '--json');
   const json = lastJson(stdout);
   expect(json).toMatchObject({ ok: true, command: 'plants', planted: 1, shown: 1, broken: 0 });
@@ -16,7 +16,7 @@ it('costs a cluster its host code, and clients nothing', async () => {
   expect(code).toBe(0);
 });
 
-it('is not for bugs that the protocol has too', async () => {
+it('does not apply to bugs that the protocol shares', async () => {
   const { code, stderr } = await bench.run('plants', 'lock', '--everywhere', '--only', 'L1');
   expect(code).toBe(2);
   expect(stderr).toContain('a plant that changes only host code');

@@ -38,7 +38,7 @@ describe('ironkeel explore', () => {
     expect(json.seconds).toBeTypeOf('number');
   });
 
-  it('writes a trace to each goal, and takes random behaviors of what is too large', async () => {
+  it('writes a trace to each goal, and runs random walks on a model that is too large', async () => {
     const traces = join(bench.folder, 'traces');
     const { stdout } = await explored(bench, 'paxos', '--traces', traces);
     expect(stdout).toContain('reached: a value is chosen: in 2432 states, first after 6 steps');
@@ -53,7 +53,7 @@ describe('ironkeel explore', () => {
     await expectSameOnTwoThreads(bench, 'paxos');
   });
 
-  it('goes on from a checkpoint to the same result', async () => {
+  it('resumes from a checkpoint with the same result', async () => {
     const file = join(bench.folder, 'checkpoint');
     const first = await explored(bench, 'paxos', '--max-states', '1000', '--checkpoint', file, '--workers', '2');
     expect(first).toMatchObject({ code: 4, json: { ok: false, complete: false, stopped: 'states' } });
@@ -62,7 +62,7 @@ describe('ironkeel explore', () => {
   });
 
   it.each([...campaignOnly('1'), '2'])(
-    'judges by the rules of today what an earlier build explored, on %s threads',
+    "checks an earlier build's states against the current properties, on %s threads",
     async (workers) => {
       const file = join(bench.folder, 'checkpoint');
       await explored(bench, 'two-phase-commit', '--size', '5', '--max-states', '5000', '--checkpoint', file);
@@ -81,7 +81,7 @@ describe('ironkeel explore', () => {
     },
   );
 
-  it('exits with 4 where the bounds leave open whether a property holds, and says which', async () => {
+  it('exits with 4 if the bounds leave a property undecided, and names it', async () => {
     // The only step that fairness asks for after the first grant is to take it.
     const narrow: Patch = {
       file: 'systems/lock/exploration.js',
@@ -96,7 +96,7 @@ describe('ironkeel explore', () => {
     expect(stdout).toContain('0 violations; properties undecided within these bounds: 1');
   });
 
-  it('judges the induction of the lock', async () => {
+  it("checks the lock's inductive invariant", async () => {
     const { code, json } = await explored(bench, 'lock', '--inductive', '--size', '2', '--bound', '3');
     expect(code).toBe(0);
     expect(json).toMatchObject({ inductive: true, violations: 0, complete: true });
@@ -112,11 +112,11 @@ describe('ironkeel explore', () => {
       ['B6', 'no node joins the same bootstrap twice', 9],
       ['B7', 'no node starts before a quorum has joined the bootstrap', 5],
     ),
-  ])("finds %s planted in the protocol of a cluster's birth with a shortest trace", async (plant, rule, states) => {
+  ])('finds %s planted in the bootstrap protocol with a shortest trace', async (plant, rule, states) => {
     await expectShortestTrace(bench, 'birth', plant, rule, states);
   });
 
-  it('finds what is never heard of', async () => {
+  it('finds a session bound that never reaches the other host', async () => {
     const { code, json } = await explored(bench, 'ironkv-sessions', '--plant', 'K18');
     expect(code).toBe(1);
     expect(json.found).toMatchObject([
@@ -125,7 +125,7 @@ describe('ironkeel explore', () => {
   });
 
   it.each(['KA1', ...campaignOnly('KA2', 'KA3')])(
-    'finds %s, a wrong way to give requests of IronKV an age',
+    'finds %s, a bug in how IronKV limits the age of requests',
     async (plant) => {
       const { code, json } = await explored(bench, 'ironkv-age', '--plant', plant);
       expect(code).toBe(1);
@@ -135,7 +135,7 @@ describe('ironkeel explore', () => {
   );
 
   it.each([['lock-crashes', '2', 1271], ...campaignOnly<[string, string, number]>(['acceptor-crashes', '1', 9331])])(
-    'finds nothing in %s, whose nodes let out only what is on their disks',
+    'finds no violation in %s, whose nodes send only after their state is durable',
     async (model, bound, distinct) => {
       const { code, json } = await explored(bench, model, '--bound', bound);
       expect({ code, ...json }).toMatchObject({ code: 0, complete: true, violations: 0, distinct });
@@ -149,13 +149,13 @@ describe('ironkeel explore', () => {
       // It lies so deep that a search by breadth takes minutes.
       ['acceptor-crashes', 'U1', ['--bound', '1', '--random', '100'], 'at most one value is chosen'],
     ),
-  ])('finds in %s %s, by which something leaves before it is on a disk', async (model, plant, flags, rule) => {
+  ])('finds in %s %s, which sends a packet before its state is durable', async (model, plant, flags, rule) => {
     const { code, json } = await explored(bench, model, '--plant', plant, ...flags);
     expect(code).toBe(1);
     expect(json.found).toMatchObject([{ code: 'INVARIANT', rule }]);
   });
 
-  it('judges only the property asked for', async () => {
+  it('checks only the requested property', async () => {
     const { code, json } = await explored(bench, 'ironrsm', '--plant', 'R19', '--property', 'at most one batch');
     expect(code).toBe(1);
     expect(json.found).toMatchObject([{ rule: 'at most one batch is chosen for an operation' }]);
@@ -189,7 +189,7 @@ describe('ironkeel explore', () => {
     expect(code).toBe(2);
   });
 
-  it('ends with 130 when it is interrupted', async () => {
+  it('exits with 130 when it is interrupted', async () => {
     const running = bench.start('explore', 'two-phase-commit', '--size', '11');
     await running.printed('exploring');
     running.child.kill('SIGINT');

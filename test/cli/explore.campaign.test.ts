@@ -22,7 +22,7 @@ describe('ironkeel explore', () => {
     await expectSameOnTwoThreads(bench, model, ...args);
   });
 
-  it('goes on from a checkpoint of many states, on as many threads as asked, to the same result', async () => {
+  it('resumes from a large checkpoint on the requested number of threads, with the same result', async () => {
     const file = join(bench.folder, 'checkpoint');
     const size = ['two-phase-commit', '--size', '6'] as const;
     const first = await explored(bench, ...size, '--max-states', '20000', '--checkpoint', file);
@@ -62,7 +62,7 @@ describe('ironkeel explore', () => {
     ['B3', 'all participating nodes share one bootstrap', 12],
     ['B4', 'all participating nodes share one bootstrap', 15],
     ['B5', 'all participating nodes share one bootstrap', 11],
-  ])("finds %s planted in the protocol of a cluster's birth with a shortest trace", async (plant, rule, states) => {
+  ])('finds %s planted in the bootstrap protocol with a shortest trace', async (plant, rule, states) => {
     await expectShortestTrace(bench, 'birth', plant, rule, states);
   });
 
@@ -70,7 +70,7 @@ describe('ironkeel explore', () => {
     ['B4', 'at most one remembered bootstrap has had a quorum'],
     ['B2', 'a waiting node eventually starts, or learns that it cannot'],
     ['B2', 'if no node loses its state, all nodes start'],
-  ])('finds by %s planted that not always: %s', async (plant, property) => {
+  ])('finds that the plant %s violates: %s', async (plant, property) => {
     const { code, json } = await explored(bench, 'birth', '--plant', plant, '--property', property);
     expect(code).toBe(1);
     expect(json.found).toMatchObject([{ rule: property }]);
@@ -79,7 +79,7 @@ describe('ironkeel explore', () => {
   it.each([
     ['C1', 12],
     ['C2', 7],
-  ])('finds %s planted in a change of members with a shortest trace', async (plant, states) => {
+  ])('finds %s planted in reconfiguration with a shortest trace', async (plant, states) => {
     const { code, json } = await explored(bench, 'members', '--size', '1', '--plant', plant);
     expect(code).toBe(1);
     const [found] = json.found as readonly { readonly rule: string; readonly trace: readonly unknown[] }[];
@@ -101,7 +101,7 @@ describe('ironkeel explore', () => {
     expect(json).toMatchObject({ hosts: true, violations: 0, complete: true });
   });
 
-  it('is incomplete where memory runs out', async () => {
+  it('is incomplete if memory runs out', async () => {
     const env = { NODE_OPTIONS: '--max-old-space-size=150' };
     // The queue leaves a full heap, so the model itself must fill it.
     const path = join(bench.folder, 'hoard.mjs');

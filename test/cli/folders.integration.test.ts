@@ -14,32 +14,32 @@ afterEach(() => bench.clean());
 /** Where the system makes nothing, and says that there is nothing. */
 const hasProc = existsSync('/proc/self');
 
-describe('a folder', () => {
-  it('may be written, and is made where it does not exist', () => {
+describe('a directory', () => {
+  it('is writable, and is created if it does not exist', () => {
     const folder = join(bench.folder, 'a', 'b');
     expect([folderProblem(folder), folderProblem(folder), readdirSync(folder)]).toEqual([undefined, undefined, []]);
   });
 
-  it('is made with those that it lies in, each of which can be brought to the disk by its parent', () => {
+  it('is created with its ancestors, each of which can be synced through its parent', () => {
     const parents: string[] = [];
     const folder = join(bench.folder, 'a', 'b');
     for (let times = 0; times < 2; times++) makeFolder(folder, (parent) => parents.push(parent));
     expect(parents).toEqual([bench.folder, join(bench.folder, 'a')]);
   });
 
-  it('may not be one', () => {
+  it('is reported if the path is not a directory', () => {
     const file = bench.file('file', '');
     for (const path of [file, join(file, 'below', 'it')])
       expect(folderProblem(path)).toBe('it, or a part of its path, is not a directory (ENOTDIR)');
   });
 
-  it.runIf(hasProc)('may lie where the system makes no files', () => {
+  it.runIf(hasProc)('is reported if its file system cannot create files', () => {
     for (const path of ['/proc', '/proc/ironkeel', '/proc/ironkeel/journals'])
       expect(folderProblem(path)).toBe('files cannot be created there (ENOENT)');
   });
 
   // The system forbids its administrator nothing.
-  it.skipIf(process.getuid?.() === 0)('may be closed', () => {
+  it.skipIf(process.getuid?.() === 0)('is reported if permission is denied', () => {
     const folder = join(bench.folder, 'closed');
     mkdirSync(folder);
     chmodSync(folder, 0o500);
@@ -47,7 +47,7 @@ describe('a folder', () => {
   });
 });
 
-describe('a command that cannot write into its folder', () => {
+describe('a command that cannot write into its directory', () => {
   const ended = async (folder: string): Promise<void> => {
     const config = await bench.cluster(3);
     const serve = ['serve', '--config', config, '--node', 'a', '--in-memory'];
@@ -65,7 +65,9 @@ describe('a command that cannot write into its folder', () => {
     );
   };
 
-  it('ends at once with one sentence where that is a file', () => ended(bench.file('file', '')));
+  it('exits at once with one sentence if the path is a file', () => ended(bench.file('file', '')));
 
-  it.runIf(hasProc)('ends at once with one sentence where the system makes no files', () => ended('/proc/ironkeel'));
+  it.runIf(hasProc)('exits at once with one sentence if the file system cannot create files', () =>
+    ended('/proc/ironkeel'),
+  );
 });

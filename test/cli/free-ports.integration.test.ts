@@ -20,7 +20,7 @@ const canBind = (port: number): Promise<boolean> =>
   });
 
 describe('free ports', () => {
-  it('are distinct, can be bound, lie below those of sockets that ask for any, and are held until they are released', async () => {
+  it('are distinct, bindable, below the ephemeral range, and reserved until released', async () => {
     const ports = await freePorts(50);
     expect(new Set(ports).size).toBe(50);
     for (const port of ports) {

@@ -8,7 +8,7 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-it('hands over: with epochs of ten minutes another one answers', async () => {
+it('transfers leadership, so another replica answers despite ten-minute epochs', async () => {
   const epochs = 'parameters: { viewTimeoutMs: 600000, viewTimeoutMsMax: 600000 }\n';
   const config = await bench.cluster(3, `system: ironrsm\napplication: kv\n${epochs}`);
   const nodes = await bench.serveAll(config, ['a', 'b', 'c']);

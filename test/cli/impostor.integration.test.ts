@@ -157,7 +157,7 @@ const started = async (keys: boolean): Promise<Place & { readonly store: () => P
   return { cluster: made, me: third.address, birth: ready.birth, life: ready.life, store };
 };
 
-test('without keys an impostor ends replicas or changes what they hold', async () => {
+test('without keys, an impostor crashes replicas or changes their state', async () => {
   const place = await started(false);
   await speak(place, place.me);
   const [a, b] = place.cluster.nodes;
@@ -165,7 +165,7 @@ test('without keys an impostor ends replicas or changes what they hold', async (
   expect([a?.gone, b?.gone, told]).not.toEqual([false, false, E.right(bytes('100'))]);
 });
 
-test('with keys nothing changes and no node ends, whatever an impostor says, and the replica is back at once', async () => {
+test('with keys, an impostor changes no state and crashes no node, and the real replica is back at once', async () => {
   const place = await started(true);
   const { me, store } = place;
   const { keys, nodes, name: of, replicas } = place.cluster;

@@ -28,7 +28,7 @@ const clusterOf = async (key: string, more = ''): Promise<string> => {
 };
 
 describe('ironkeel keys', () => {
-  it('makes a key that its owner alone can read, and never overwrites one', async () => {
+  it('creates a key that only its owner can read, and never overwrites a key', async () => {
     const key = await newKey('a');
     const file = join(bench.folder, 'a.key');
     expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -44,7 +44,7 @@ describe('ironkeel keys', () => {
     ]);
   });
 
-  it('draws a password, and its hash for the file', async () => {
+  it('generates a password, and its hash for the configuration', async () => {
     const { password, hash } = lastJson((await bench.run('keys', 'password', '--json')).stdout);
     expect(password).toMatch(/^[\w-]{22}$/);
     const config = await clusterOf(await newKey('a'), `users: { web: ${hash} }\n`);
@@ -53,7 +53,7 @@ describe('ironkeel keys', () => {
 });
 
 describe('a node with keys', () => {
-  it('hears the clients that the file names, and tells the others why it does not hear them', async () => {
+  it('accepts the configured clients, and gives others the reason for refusing them', async () => {
     const [node, web, stranger] = [await newKey('a'), await newKey('web'), await newKey('stranger')];
     const config = await clusterOf(node, `keys: { clients: { web: ${web} } }\n`);
     const served = await bench.serve(config, 'a');
@@ -78,7 +78,7 @@ describe('a node with keys', () => {
     ]);
   });
 
-  it('does not start without its secret key, nor with that of another', async () => {
+  it("does not start without its secret key, or with another node's", async () => {
     const config = await clusterOf(await newKey('b'));
     const serve = (...flags: readonly string[]) =>
       bench.run('serve', '--config', config, '--node', 'a', '--in-memory', ...flags);
@@ -90,7 +90,7 @@ describe('a node with keys', () => {
   });
 });
 
-it('who has its share of sessions ends its own with the next one, and still loses and repeats nothing', async () => {
+it('a client at its session quota evicts its own session, and loses and repeats nothing', async () => {
   const name = 'share';
   const options = { name, nodes: 1, application: 'kv', check: 'inline', keys: true } as const;
   const cluster = await ProcessCluster.start({ system: 'ironrsm', ...options, parameters: { sessionShare: 1 } });
@@ -117,7 +117,7 @@ it('who has its share of sessions ends its own with the next one, and still lose
   }
 });
 
-it('a host of IronKV moves ranges for who has the key of an administrator, and for nobody else', async () => {
+it("an IronKV host moves ranges only for a client with an administrator's key", async () => {
   const [a, b, ops] = [await newKey('a'), await newKey('b'), await newKey('ops')];
   const [order, ...ports] = await bench.ports(3);
   const nodes = ports.map((port, i) => `  - { id: ${'ab'[i]}, address: "127.0.0.1:${port}", key: ${[a, b][i]} }\n`);
@@ -130,7 +130,7 @@ it('a host of IronKV moves ranges for who has the key of an administrator, and f
   expect(await shard('--key', join(bench.folder, 'ops.key'))).toMatchObject({ code: 0, stderr: '' });
 });
 
-describe("where sodium's binary does not load", () => {
+describe("if sodium's binary does not load", () => {
   const hidden = `
     import { Module } from 'node:module';
     const load = Module._load;
@@ -140,7 +140,7 @@ describe("where sodium's binary does not load", () => {
     };`;
   const execArgv = ['--import', `data:text/javascript,${encodeURIComponent(hidden)}`];
 
-  it('a cluster without keys runs all the same, and one with keys says why not', async () => {
+  it('a cluster without keys still runs, and a cluster with keys reports why it cannot', async () => {
     const config = await bench.cluster(1);
     const node = bench.startWith({ execArgv }, ['serve', '--config', config, '--node', 'a', '--in-memory']);
     await node.printed('"event":"ready"');
@@ -153,7 +153,7 @@ describe('a node that trusts its network', () => {
   const serve = (config: string, ...flags: readonly string[]) =>
     bench.run('serve', '--config', config, '--node', 'a', '--in-memory', ...flags);
 
-  it('says so, and runs without keys on other addresses than loopback ones only where it may', async () => {
+  it('logs that, and runs without keys on non-loopback addresses only if allowed', async () => {
     const nodes = 'nodes: [{ id: a, address: "192.0.2.1:7001" }]\n';
     const config = bench.file('open.yaml', `cluster: test\nsystem: ironrsm\napplication: kv\n${nodes}`);
     const refused = await serve(config);
@@ -166,7 +166,7 @@ describe('a node that trusts its network', () => {
     expect(trusting.stderr).toContain('is not an address of this machine');
   });
 
-  it('serves a gateway on other addresses only to users, or where it may', async () => {
+  it('serves a gateway on non-loopback addresses only with authentication, or if allowed', async () => {
     const config = await clusterOf(await newKey('a'));
     const refused = await serve(config, '--resp', '0.0.0.0:0');
     expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining('has no users') });

@@ -37,7 +37,7 @@ describe('the hosts of a cluster of IronKV', () => {
     expect([last.code, last.stderr]).toEqual([2, expect.stringContaining('b is the last member of the cluster')]);
   });
 
-  it('are not replaced by half: nobody joins for a host that cannot leave', async () => {
+  it('are never half replaced: no host joins in place of a host that cannot leave', async () => {
     const config = await kvCluster(bench, 2);
     const [port] = await bench.ports(1);
     appendFileSync(config, `  - { id: c, address: "127.0.0.1:${port}", joined: true }\n`);
@@ -51,7 +51,7 @@ describe('the hosts of a cluster of IronKV', () => {
     expect(lastJson((await member('list')).stdout)).toMatchObject({ members: [{ id: 'a' }, { id: 'b' }] });
   });
 
-  it('joins a cluster with keys, whose hosts do not have it in their file, and gets ranges there', {
+  it('joins an encrypted cluster whose configuration files do not list it, and receives ranges', {
     timeout: 60_000,
   }, async () => {
     const newKey = async (name: string): Promise<string> =>

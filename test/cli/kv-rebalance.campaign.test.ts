@@ -10,7 +10,7 @@ beforeEach(() => {
 afterEach(() => bench.clean());
 
 describe('a cluster of IronKV under load', () => {
-  it('keeps a hot key where it is, moves what lies around it, and then nothing', async () => {
+  it('keeps a hot key in place, moves the keys around it, and then stays stable', async () => {
     const config = await kvCluster(bench, 3, longPeriods);
     const nodes = await bench.serveAll(config, ['a', 'b', 'c']);
     const stop = await load(config, (n) => (n % 40 < 28 ? keyNamed(50) : keyNamed((n * 7) % 100)));

@@ -30,7 +30,7 @@ const status = async (config: string) => {
 };
 
 describe('the status of a cluster of IronKV', () => {
-  it('names the keys that nobody serves since their host has ended, though a majority answers', async () => {
+  it('names the keys that are unavailable because their host exited, although a majority answers', async () => {
     const config = await cluster(3);
     const [, b] = await start(config, 'a', 'b', 'c');
     expect((await client(config, 'shard', 'd', 'm', 'b')).code).toBe(0);
@@ -57,7 +57,7 @@ describe('the status of a cluster of IronKV', () => {
   });
 
   it.runIf(isCampaign)(
-    'is in order where the silent host has no keys, and an order to it is refused by name',
+    'is healthy if the unresponsive host has no keys, and a move to it is refused with its name',
     async () => {
       const config = await cluster(2);
       const [, b] = await start(config, 'a', 'b');
@@ -79,7 +79,7 @@ describe('the status of a cluster of IronKV', () => {
     },
   );
 
-  it('names keys that two hosts claim since they began apart from each other', async () => {
+  it('names keys that two hosts claim because they bootstrapped separately', async () => {
     const config = await cluster(2);
     const [a, b] = readFileSync(config, 'utf8').match(/^ {2}- .*$/gm) as [string, string];
     for (const [id, node] of Object.entries({ a, b })) {
@@ -96,7 +96,7 @@ describe('the status of a cluster of IronKV', () => {
     expect(shown.stdout).toMatch(/claimed twice from +to +by\s+[^\n]* a, b\n/);
   });
 
-  it('names keys that are lost since their host has ended, and whoever starts it again is refused', async () => {
+  it('names keys that were lost with their host, and a restart of that host is refused', async () => {
     const config = await cluster(2);
     const [, b] = await start(config, 'a', 'b');
     expect((await client(config, 'shard', 'd', '', 'b')).code).toBe(0);

@@ -99,7 +99,7 @@ describe('a cluster of IronKV', () => {
     expect(await client('status', 'x')).toMatch(/^2 ironkeel: Wrong arguments for "status"\. Usage: status$/);
   });
 
-  it('does not execute what waited at a paused host until its client had given it up', async () => {
+  it('does not execute a request that timed out while it waited at a paused host', async () => {
     const config = await kvCluster(bench, 1);
     const [node] = await bench.serveAll(config, ['a']);
     const [impatient, other] = [await clientOf(config), await clientOf(config)];
@@ -114,7 +114,7 @@ describe('a cluster of IronKV', () => {
     await Promise.all([impatient.close(), other.close()]);
   });
 
-  it('gives a busy host less to do with rebalance --apply', async () => {
+  it('moves load off a busy host with rebalance --apply', async () => {
     const config = await kvCluster(bench, 2, longPeriods);
     await bench.serveAll(config, ['a', 'b']);
     expect(await rebalance(bench, config, '--periods', '1')).toMatchObject({ ok: true, proposals: [], applied: 0 });
@@ -128,7 +128,7 @@ describe('a cluster of IronKV', () => {
     for (const { keys } of ranges) expect(Math.abs(keys - 50)).toBeLessThan(15);
   });
 
-  it('is not watched for rebalance --apply where nothing could be ordered', async () => {
+  it('is not sampled by rebalance --apply if no move could be requested', async () => {
     const { port } = await bench.socket();
     const taken = bench.file(
       'taken.yaml',
@@ -145,7 +145,7 @@ describe('a cluster of IronKV', () => {
     }
   });
 
-  it('refuses orders without administrators in the file, and rebalance for other systems', async () => {
+  it('refuses admin commands without configured administrators, and rebalance for other systems', async () => {
     const config = await bench.cluster(1, 'system: ironkv\n');
     const { code, stderr } = await bench.run('client', '--config', config, 'shard', '', '', 'a');
     expect([code, stderr]).toEqual([

@@ -18,8 +18,8 @@ interface Row {
 
 const patient = { timeoutMs: 30_000 };
 
-describe('a cluster whose leader was paused with a write that its client gave up', () => {
-  it('never executes that write after what somebody else wrote later', async () => {
+describe('a cluster whose leader was paused while a write timed out', () => {
+  it("never executes that write after another client's later write", async () => {
     const config = await bench.cluster(3);
     const ids = ['a', 'b', 'c'];
     const nodes = await bench.serveAll(config, ids);

@@ -36,7 +36,7 @@ const hard = [
 ];
 
 describe('ironkeel lincheck', () => {
-  it('ends with exit code 0 on a linearizable history', async () => {
+  it('exits with 0 on a linearizable history', async () => {
     const { code, stdout } = await lincheck(good.join('\n'), '--model', 'register', '--json');
     expect(code).toBe(0);
     expect(lastJson(stdout)).toMatchObject({
@@ -48,7 +48,7 @@ describe('ironkeel lincheck', () => {
     });
   });
 
-  it('ends with exit code 1 and a picture on one that is not', async () => {
+  it('exits with 1 and a diagram on a non-linearizable history', async () => {
     const { code, stdout } = await lincheck(bad.join('\n'), '--model', 'cas-register', '--json');
     expect(code).toBe(1);
     expect(stdout).toContain('NOT linearizable');
@@ -61,7 +61,7 @@ describe('ironkeel lincheck', () => {
     });
   });
 
-  it('judges each key as an object of its own, and is told where that cannot be found out', async () => {
+  it('checks each key as a separate object, and takes a flag if that cannot be detected', async () => {
     const written = [event(0, 'invoke', 'write', '[0 3]'), event(0, 'ok', 'write', '[0 3]')];
     const other = [event(1, 'invoke', 'write', '[1 4]'), event(1, 'ok', 'write', '[1 4]')];
     const read = (value: string): readonly string[] => [
@@ -82,7 +82,7 @@ describe('ironkeel lincheck', () => {
     expect([stale.code, stale.stdout]).toEqual([1, expect.stringContaining('The first 2 operations, of "0", up to')]);
   });
 
-  it('ends with exit code 4 where the time was too short', async () => {
+  it('exits with 4 if it runs out of time', async () => {
     const { code, stdout } = await lincheck(hard.join('\n'), '--model', 'queue', '--time-limit', '0.3', '--json');
     expect(code).toBe(4);
     expect(stdout).toContain('unknown: out of time');
@@ -97,7 +97,7 @@ describe('ironkeel lincheck', () => {
     expect([code, stderr]).toEqual([2, expect.stringMatching(/names an unknown model, "abacus"/)]);
   });
 
-  it('refuses bad input in one sentence with its place and exit code 2', async () => {
+  it('refuses bad input in one sentence, with its location and exit code 2', async () => {
     const refused = async (text: string, sentence: RegExp, ...flags: readonly string[]): Promise<void> => {
       const { code, stdout, stderr } = await lincheck(text, ...flags);
       expect(stderr).toMatch(/^ironkeel: [^\n]*\n$/);

@@ -21,8 +21,8 @@ const killed = async (node: Running | undefined): Promise<void> => {
   await node?.ended;
 };
 
-describe('a replica that lost its folder', () => {
-  it('is let in again with --join, remembers from then on, and others can do without theirs', async () => {
+describe('a replica that lost its data directory', () => {
+  it('rejoins with --join and is durable again, so that others can lose their directories too', async () => {
     const config = await bench.cluster(3);
     const ask = async (...words: readonly string[]): Promise<string> =>
       (await bench.run('client', '--config', config, ...words, '--timeout', '30000')).stdout;
@@ -47,7 +47,7 @@ describe('a replica that lost its folder', () => {
   it.each([
     ['in a cluster of two', 2, undefined, 'ironrsm clusters of three or more replicas'],
     ['of another system', 3, 'system: ironkv\n', '--join applies only to nodes marked'],
-  ])('is not let in %s', async (_, count, system, why) => {
+  ])('cannot rejoin %s', async (_, count, system, why) => {
     const config = await bench.cluster(count, system);
     const { code, stderr } = await start(config, 'a', '--join').ended;
     expect([code, stderr]).toEqual([2, expect.stringContaining(why)]);

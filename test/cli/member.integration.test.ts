@@ -31,7 +31,7 @@ const idsIn = ({ stdout }: Ended): readonly unknown[] =>
 const isReady = (node: Running): Promise<unknown> => node.printed('"event":"ready"');
 
 describe('ironkeel member', () => {
-  it('adds, replaces and removes replicas while clients go on with the file that they had', async () => {
+  it('adds, replaces and removes replicas while clients keep their old configuration', async () => {
     const config = await clusterOf(1, 3);
     const ask = async (...words: readonly string[]): Promise<string> =>
       (await bench.run('client', '--config', config, ...words, '--timeout', '20000')).stdout;
@@ -59,7 +59,7 @@ describe('ironkeel member', () => {
     expect([last.code, last.stderr]).toEqual([2, expect.stringContaining('c is the last member of the cluster')]);
   });
 
-  it('refuses what makes no sense in one sentence, and changes nothing', async () => {
+  it('refuses invalid changes in one sentence, and changes nothing', async () => {
     const config = await clusterOf(2, 4);
     const nodes = await bench.serveAll(config, ['a', 'b']);
     const refusal = async (...words: readonly string[]): Promise<string> => {
@@ -95,7 +95,7 @@ describe('ironkeel member', () => {
     );
   });
 
-  it('tells who was second that another change came first, and nobody that nothing changed where it yet may', async () => {
+  it('reports a conflict to the second of two changes, and never reports a pending change as failed', async () => {
     const file = await clusterOf(4, 4);
     const nodes = await bench.serveAll(file, ['a', 'b', 'c', 'd']);
     const { config } = await loadAsClient({ config: file });
@@ -113,7 +113,7 @@ describe('ironkeel member', () => {
     ]);
   });
 
-  it('is for systems whose members change, and for administrators', async () => {
+  it('requires a system with membership changes, and an administrator', async () => {
     const lock = await bench.cluster(2, 'system: lock\n');
     expect((await member(lock, 'list')).stderr).toContain('The system lock does not support membership changes');
     const config = await bench.cluster(2);

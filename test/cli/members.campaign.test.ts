@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { lastJson } from './command-line.js';
 
-test('from three replicas to five and back nothing that was answered is lost', { timeout: 240_000 }, () => {
+test('growing from three replicas to five and back loses no acknowledged write', { timeout: 240_000 }, () => {
   const words = ['scripts/bench.mjs', 'members'];
   const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
   expect(status, stderr.slice(-2000)).toBe(0);

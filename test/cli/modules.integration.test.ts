@@ -20,7 +20,7 @@ beforeEach(() => {
 afterEach(() => bench.clean());
 
 describe('a system in a module', () => {
-  it.runIf(isCampaign)('is simulated, with one thread and with two alike', async () => {
+  it.runIf(isCampaign)('is simulated with the same result on one thread and on two', async () => {
     const flags = ['--runs', '6', '--steps', '300', '--seed', '1', '--json'];
     const one = lastJson((await bench.run('simulate', system, ...flags, '--jobs', '1')).stdout);
     const two = lastJson((await bench.run('simulate', system, ...flags, '--jobs', '2')).stdout);
@@ -49,7 +49,7 @@ describe('a system in a module', () => {
     expect(await bench.run('replay', file, '--system', system)).toMatchObject({ code: 1 });
   });
 
-  it('is served by a cluster whose file names it, answers, and is audited', async () => {
+  it('is served by a cluster whose configuration names it, answers, and is audited', async () => {
     const config = await bench.cluster(2, 'system: ./tickets/system.ts\n');
     const journal = join(bench.folder, 'journal');
     const nodes = await bench.serveAll(config, ['a', 'b'], '--journal', journal);
@@ -65,7 +65,7 @@ describe('a system in a module', () => {
     expect(code).toBe(0);
   });
 
-  it('has a name in a command line of its own, whose threads know it too', async () => {
+  it('can be named in a custom command line, including its worker threads', async () => {
     const program = bench.file(
       'tickets.mjs',
       `import { main } from '${built}cli/main.js';
@@ -146,7 +146,7 @@ const mistakes: readonly (readonly [string, readonly string[], string, RegExp])[
 ];
 
 describe('a module that cannot be used', () => {
-  it.each(mistakes)('(it %s) is told so in one sentence', async (_, [command = '', ...flags], text, sentence) => {
+  it.each(mistakes)('(it %s) is reported in one sentence', async (_, [command = '', ...flags], text, sentence) => {
     const module = bench.file('m.ts', text);
     const { code, stderr } = await bench.run(command, module, ...flags);
     expect(stderr).toMatch(/^ironkeel: [^\n]*\.\n$/);
@@ -154,7 +154,7 @@ describe('a module that cannot be used', () => {
     expect(code).toBe(2);
   });
 
-  it('is told so where it fails in a worker thread alone', async () => {
+  it('is reported if it fails only in a worker thread', async () => {
     const onlyMain =
       "import { isMainThread } from 'node:worker_threads';\nif (!isMainThread) throw new Error('not here');\n";
     writeFileSync(join(bench.folder, 'tickets/alone.ts'), `${onlyMain}export { tickets } from './system.js';\n`);
@@ -171,14 +171,14 @@ describe('a module that cannot be used', () => {
     expect(explored.code).toBe(2);
   });
 
-  it('is told so where there is no such file, and no such package', async () => {
+  it('is reported if the file or package does not exist', async () => {
     expect((await bench.run('simulate', './none.ts')).stderr).toMatch(/none\.ts does not exist\.\n$/);
     expect((await bench.run('simulate', 'none')).stderr).toMatch(/no system "none": .* or name a module such as/);
   });
 });
 
 describe('ironkeel new', () => {
-  it('refuses a folder that is not empty, a name that is none, and a package that is not there', async () => {
+  it('refuses a non-empty directory, an invalid name, and a missing package', async () => {
     const before = process.cwd();
     process.chdir(bench.folder);
     try {

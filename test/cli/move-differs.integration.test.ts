@@ -16,7 +16,7 @@ const otherBuild = (): string =>
     source.replace('{ key, value: S.bytes(wireMax.valueBytes) }', '{ value: S.bytes(wireMax.valueBytes), key }'),
   );
 
-it('a host takes no pairs that are not what was sent, and `status` says so', async () => {
+it('a host refuses pairs that differ from those sent, and `status` reports it', async () => {
   const config = await kvCluster(bench, 2);
   const serve = (id: string) => ['serve', '--config', config, '--node', id, '--in-memory'];
   const nodes = [bench.start(...serve('a')), bench.startWith({ program: otherBuild() }, serve('b'))];

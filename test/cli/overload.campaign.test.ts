@@ -14,7 +14,7 @@ describe('asked to store a gigabyte a second', () => {
   afterEach(() => bench.clean());
 
   it.each(['rsm', 'kv'])(
-    '%s stays up, in bounded memory, and most of what fails is known as not executed',
+    '%s stays up in bounded memory, and most failed requests are reported as not executed',
     async (system) => {
       const load = [
         '--op',

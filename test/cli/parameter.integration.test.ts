@@ -18,7 +18,7 @@ const parameter = (config: string, ...words: readonly string[]): Promise<Ended> 
   bench.run('parameter', ...words, '--config', config, '--json');
 
 describe('ironkeel parameter', () => {
-  it('changes one on all replicas, which say that their file has another value, and go on with it', async () => {
+  it('changes a parameter on all replicas, which use it and report that their configuration differs', async () => {
     const config = await replica();
     const durable = ['serve', '--config', config, '--node', 'a', '--data-dir', `${bench.folder}/a`];
     const before = bench.start(...durable);
@@ -36,7 +36,7 @@ describe('ironkeel parameter', () => {
     expect((await parameter(config, 'set', 'sessionsMax', '77')).stderr).toContain('sessionsMax is already 77');
   });
 
-  it('refuses in one sentence what cannot be, before it asks anybody', async () => {
+  it('refuses an invalid change in one sentence, before it contacts a node', async () => {
     const config = await replica();
     const refusal = async (...words: readonly string[]): Promise<string> => {
       const { code, stderr } = await parameter(config, 'set', ...words);

@@ -23,7 +23,7 @@ describe('ironkeel plants', () => {
     expect(json.rows).toMatchObject([{ id: 'R16', caughtBy: 'RC', asExpected: true, stoppedBeforeRelease: true }]);
   });
 
-  it('notices a main loop that sends what it refused', async () => {
+  it('detects a main loop that sends the packets of a rejected step', async () => {
     const { code, stdout } = await bench.run('plants', 'lock', '--only', 'LD1', '--json');
     expect(code).toBe(0);
     const json = lastJson(stdout);
@@ -54,7 +54,7 @@ describe('ironkeel plants', () => {
     expect(await bench.run('plants', '--list', '--record')).toMatchObject({ code: 2 });
   });
 
-  it('counts a plant whose patch does not fit as FAILED, and ends with 1', async () => {
+  it('counts a plant whose patch does not apply as FAILED, and exits with 1', async () => {
     const bin = changedPackage(bench.folder, 'systems/ironrsm/host/learner.js', (source) =>
       source.replace('insertAscending(slot.senders, sender)', 'insertAscending(slot.senders, sender, undefined)'),
     );

@@ -91,7 +91,7 @@ describe('a node whose application throws', () => {
 });
 
 describe('host code that throws between its steps', () => {
-  it('costs one line for each question, and the node goes on', async () => {
+  it('causes one log line for each query, and the node keeps running', async () => {
     const [port = 0] = await bench.ports(1);
     const address = endPoint(`127.0.0.1:${port}`);
     const throwing = (what: string) => (): never => {
@@ -122,7 +122,7 @@ describe('host code that throws between its steps', () => {
 });
 
 describe('a request above the limit of the cluster', () => {
-  it('is refused by the replicas by name, and does not disturb the next one', async () => {
+  it('is refused by the replicas with a specific error, and does not affect the next request', async () => {
     const [port = 0] = await bench.ports(1);
     const address = endPoint(`127.0.0.1:${port}`);
     const onRefused = (refused: RefusedStep): void => expect(refused.violation).toBeUndefined();
@@ -149,7 +149,7 @@ describe('a request above the limit of the cluster', () => {
   });
 });
 
-describe('a node whose first state is not that of the protocol', () => {
+describe("a node whose initial state differs from the protocol's", () => {
   it('does not start', async () => {
     const [port = 0] = await bench.ports(1);
     const wrong: typeof ironrsmDefinition = {
@@ -170,7 +170,7 @@ describe('a node whose first state is not that of the protocol', () => {
   });
 });
 
-describe('a violation in words', () => {
+describe("a violation's message", () => {
   it('names the rule, the code, the component and both values', () => {
     const evidence = { component: 'executor', where: 'opsComplete', host: '4', protocol: '3', stack: 'at …' };
     expect(violationWords({ code: 'STATE_MISMATCH', rule: 'the states agree', evidence })).toBe(

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { lastJson } from './command-line.js';
 
-test.each(['ironrsm', 'ironkv'])('nodes of %s come back, and nothing is lost', { timeout: 240_000 }, (system) => {
+test.each(['ironrsm', 'ironkv'])('nodes of %s restart without losing data', { timeout: 240_000 }, (system) => {
   const words = ['scripts/bench.mjs', 'restarts', '--system', system, '--restarts', '6', '--operations', '5000'];
   const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
   expect(status, stderr.slice(-2000)).toBe(0);

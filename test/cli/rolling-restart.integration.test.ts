@@ -18,8 +18,8 @@ const killed = async (node: Running | undefined): Promise<void> => {
   await node?.ended;
 };
 
-describe('a cluster in memory', () => {
-  it('lets each of its nodes in again that was killed, and keeps what it answered', { timeout: 60_000 }, async () => {
+describe('an in-memory cluster', () => {
+  it('lets each killed node rejoin, and keeps acknowledged writes', { timeout: 60_000 }, async () => {
     const config = await bench.cluster(3);
     const ids = ['a', 'b', 'c'];
     const nodes = [...(await bench.serveAll(config, ids))];
@@ -45,7 +45,9 @@ describe('a cluster in memory', () => {
     await opened.right.close();
   });
 
-  it('lets nobody in where a majority forgot at once, and status says so', { timeout: 60_000 }, async () => {
+  it('lets no node rejoin if a majority lost its state at once, and status reports it', {
+    timeout: 60_000,
+  }, async () => {
     const config = await bench.cluster(3);
     const nodes = await bench.serveAll(config, ['a', 'b', 'c']);
     await Promise.all([killed(nodes[1]), killed(nodes[2])]);

@@ -10,7 +10,7 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-describe('nodes that run their protocol by itself', () => {
+describe('nodes that run their protocol without host code', () => {
   it('serve, and load no host code', async () => {
     const config = await bench.cluster(3, 'system: ironrsm\napplication: counter\n');
     const ids = ['a', 'b', 'c'];

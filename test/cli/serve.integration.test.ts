@@ -40,7 +40,7 @@ describe('a node', () => {
     expect(stopped?.stepsChecked).toBe(stopped?.steps);
   });
 
-  it('stops cleanly on a SIGTERM that comes in the moment in which it says that it is ready', async () => {
+  it('stops cleanly on a SIGTERM that arrives just as it reports readiness', async () => {
     const config = await bench.cluster(1);
     const impatient = `
       const write = process.stderr.write.bind(process.stderr);
@@ -79,7 +79,7 @@ describe('a node', () => {
     expect(stderr).toBe(`ironkeel: The node "z" is not in ${config}: its nodes are a, b, c.\n`);
   });
 
-  it('whose gateway cannot listen exits with 2 before it has taken part in its cluster', async () => {
+  it('whose gateway cannot listen exits with 2 before it joins its cluster', async () => {
     const [port] = await bench.ports(1);
     const [b, c] = [await bench.socket(), await bench.socket()];
     const nodes = [port, b.port, c.port].map((p, i) => `  - { id: ${'abc'[i]}, address: "127.0.0.1:${p}" }\n`);
@@ -105,7 +105,7 @@ describe('a node', () => {
     await bench.startNode(config, 'a', ...flags.slice(1), resp).printed('"event":"waiting","for":["b","c"]');
   });
 
-  it('closes what speaks HTTP to its gateway, and writes one line about all of it', async () => {
+  it('closes HTTP connections to its gateway, and logs one line for all of them', async () => {
     const node = await bench.serve(await bench.cluster(1), 'a', '--resp', '0');
     const resp = Number(/"resp":(\d+)/.exec(node.stderr)?.[1]);
     for (const body of ['SET pwned x\r\n', 'SET pwned y\r\n'])
@@ -156,7 +156,7 @@ describe('a node', () => {
     expect(Number(network.droppedTooShort) + Number(network.droppedMagic)).toBe(100);
   });
 
-  it('that its judge stops tells the violation in words, saves a trace that replay opens, and exits with 1', async () => {
+  it('stopped by its judge prints the violation, saves a trace that replay opens, and exits with 1', async () => {
     const config = await bench.cluster(1);
     // R47: a send before the last receive of a step.
     const loader = new URL('../../dist/src/cli/plants/plant-loader.js', import.meta.url).href;
@@ -189,7 +189,7 @@ describe('a node', () => {
 });
 
 describe('a cluster of three nodes', () => {
-  it('answers clients, tells its status, refuses large requests by name, and survives a killed node', async () => {
+  it('answers clients, reports its status, refuses large requests explicitly, and survives a killed node', async () => {
     const parameters = 'parameters: { requestBytesMax: 65536 }\n';
     const config = await bench.cluster(3, `system: ironrsm\napplication: kv\n${parameters}`);
     const nodes = await bench.serveAll(config, ['a', 'b', 'c']);
@@ -244,7 +244,7 @@ describe('a cluster of three nodes', () => {
     expect(codes.filter((code) => code === 0)).toHaveLength(2);
   });
 
-  it('counts, where it replicates the counter', async () => {
+  it('replicates the counter application', async () => {
     const config = await bench.cluster(1, 'system: ironrsm\napplication: counter\n');
     await bench.serve(config, 'a');
     for (const count of [1, 2]) {

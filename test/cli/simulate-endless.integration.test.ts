@@ -27,8 +27,8 @@ const ended = async (...args: readonly string[]) => {
   return { code, stdout, json: lastJson(stdout) };
 };
 
-describe('a host of which a step never ends', () => {
-  it.each([...campaignOnly('1'), '2'])('is told with seed and node, by %s threads', async (jobs) => {
+describe('a host with a step that never returns', () => {
+  it.each([...campaignOnly('1'), '2'])('is reported with seed and node, on %s threads', async (jobs) => {
     const { code, stdout, json } = await ended(...['simulate', 'lock', '--jobs', jobs, '--step-limit', '1']);
     expect(code).toBe(1);
     expect(stdout).toMatch(/^VIOLATION \(host failure\) in seed 1, without faults, at n\d: .*HOST_ENDLESS/m);
@@ -36,13 +36,13 @@ describe('a host of which a step never ends', () => {
     expect(json.found).toMatchObject([{ code: 'HOST_ENDLESS', seed: 1, replay }]);
   });
 
-  it.each(['1', ...campaignOnly('2')])('keeps no time limit from being kept, by %s threads', async (jobs) => {
+  it.each(['1', ...campaignOnly('2')])('does not defeat the time limit, on %s threads', async (jobs) => {
     const { code, stdout, json } = await ended(...['simulate', 'lock', '--jobs', jobs, '--time-limit', '6']);
     expect([code, json.complete]).toEqual([4, false]);
     expect(stdout).toMatch(/^inconclusive: out of time in seed 1, where step \d+ of 10\.0\.0\.\d:7000 had run for/m);
   });
 
-  it.runIf(isCampaign)('is told by a replay, within the limit that is there without a flag', async () => {
+  it.runIf(isCampaign)('is reported by a replay, within the default limit', async () => {
     const { code, json } = await ended('replay', 'lock', '--seed', '5');
     expect(code).toBe(1);
     expect(json.found).toMatchObject([{ code: 'HOST_ENDLESS' }]);

@@ -22,7 +22,7 @@ const tellsOfListeners = `data:text/javascript,${encodeURIComponent(`
   });`)}`;
 
 describe('simulate', () => {
-  it('ends with exit code 3 where a worker thread ends by itself', async () => {
+  it('exits with 3 if a worker thread exits unexpectedly', async () => {
     const { code, stderr, stdout } = await bench.startWith({ execArgv: ['--import', endsWorkers] }, [
       ...['simulate', 'lock', '--runs', '20000', '--jobs', '2', '--json'],
     ]).ended;
@@ -38,14 +38,14 @@ describe('simulate', () => {
     expect(stdout).not.toContain('liveness: met');
   });
 
-  it('ends with exit code 4 where it runs out of time', async () => {
+  it('exits with 4 if it runs out of time', async () => {
     const { code, stdout } = await bench.run(
       ...['simulate', 'lock', '--runs', '50000', '--jobs', '2', '--time-limit', '1', '--json'],
     );
     expect([code, json(stdout).complete]).toEqual([4, false]);
   });
 
-  it('ends with exit code 130 where it is interrupted', async () => {
+  it('exits with 130 if it is interrupted', async () => {
     const command = bench.startWith({ execArgv: ['--import', tellsOfListeners] }, [
       ...['simulate', 'lock', '--runs', '50000', '--jobs', '1'],
     ]);

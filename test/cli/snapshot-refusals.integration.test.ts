@@ -53,7 +53,7 @@ describe('ironkeel snapshot save', () => {
   const save = (directory: string, file: string, sentence: RegExp) =>
     expectRefused(sentence, 'save', '--data-dir', directory, file);
 
-  it('overwrites nothing, and never writes where the node does', async () => {
+  it("overwrites nothing, and never writes into the node's data directory", async () => {
     const before = readFileSync(counted);
     await save(clusters.folderOf('old', 'a'), counted, /already exists\. Choose a new file name/);
     expect(readFileSync(counted)).toEqual(before);
@@ -63,7 +63,7 @@ describe('ironkeel snapshot save', () => {
     await save(clusters.folderOf('old', 'a'), `${bench.folder}/no/where`, /cannot be written: .*ENOENT/);
   });
 
-  it('leaves the folder as it was, also that of a node that ended', async () => {
+  it('leaves the data directory unchanged, even that of a stopped node', async () => {
     const folder = clusters.folderOf('old', 'a');
     const held = heldIn(folder);
     const file = `${bench.folder}/later`;
@@ -71,7 +71,7 @@ describe('ironkeel snapshot save', () => {
     expect(heldIn(folder)).toEqual(held);
   });
 
-  it('refuses what is no folder of a node, and systems that have no snapshots', async () => {
+  it('refuses a path that is not a data directory, and systems without snapshots', async () => {
     const file = `${bench.folder}/never`;
     await save(
       `${bench.folder}/none`,
@@ -84,7 +84,7 @@ describe('ironkeel snapshot save', () => {
     expect(readdirSync(bench.folder)).not.toContain('never');
   });
 
-  it('refuses records that are damaged', async () => {
+  it('refuses a corrupt WAL', async () => {
     const folder = `${bench.folder}/damaged`;
     mkdirSync(folder);
     for (const name of readdirSync(clusters.folderOf('old', 'a'))) {
@@ -99,7 +99,7 @@ describe('ironkeel snapshot save', () => {
 });
 
 describe('ironkeel snapshot check', () => {
-  it('says what whole snapshots hold', async () => {
+  it('describes the contents of intact snapshots', async () => {
     const { code, stdout } = await bench.run('snapshot', 'check', counted, ...keys);
     expect(code).toBe(0);
     expect(stdout).toMatch(
@@ -110,7 +110,7 @@ describe('ironkeel snapshot check', () => {
     expect(json).toMatchObject({ ok: true, files: [{ cluster: 'old', node: 'a', system: 'ironrsm' }] });
   });
 
-  it('refuses a file that is damaged, cut off, foreign or not there', async () => {
+  it('refuses a corrupt, truncated, foreign or missing file', async () => {
     const whole = readFileSync(counted);
     const changed = Buffer.from(whole);
     changed.write('9', whole.length >> 1);
@@ -166,8 +166,8 @@ describe('ironkeel snapshot restore', () => {
   });
 });
 
-describe('a node that did not begin from the snapshots of the others', () => {
-  it('is refused by them, with none and with another', async () => {
+describe('a node that was not restored from the same snapshots as its peers', () => {
+  it('is refused, whether it has no snapshot or a different one', async () => {
     await clusters.restoreAll('next', 'ab', [counted]);
     const others = [clusters.start('next', 'a'), clusters.start('next', 'b')];
     const refused = async (): Promise<void> => {

@@ -34,8 +34,8 @@ const openCounter = async (cluster: string) => {
   return { increment, close: () => opened.right.close() };
 };
 
-describe('a cluster of IronRSM that begins from snapshots', () => {
-  it('has all that was answered before they were saved under load, and goes on, after restarts too', async () => {
+describe('an IronRSM cluster restored from snapshots', () => {
+  it('has every write acknowledged before a save under load, and keeps serving across restarts', async () => {
     await clusters.add('old', 3, counter);
     const old = await clusters.serve('old', 'abc');
     const client = await openCounter('old');
@@ -73,8 +73,8 @@ describe('a cluster of IronRSM that begins from snapshots', () => {
   });
 });
 
-describe.runIf(isCampaign)('a cluster of IronKV that begins from snapshots', () => {
-  it('has the keys of all hosts, whoever had them', async () => {
+describe.runIf(isCampaign)('an IronKV cluster restored from snapshots', () => {
+  it('has all keys, whichever host owned them', async () => {
     await clusters.add('old', 3, ironkv);
     const old = await clusters.serve('old', 'abc');
     const move = async (cluster: string, ...words: readonly string[]): Promise<void> => {

@@ -20,7 +20,7 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-it('hold all that was answered before', async () => {
+it('contain every previously acknowledged write', async () => {
   await clusters.add('old', 1, counter);
   const nodes = await clusters.serve('old', 'a');
   const opened = await RsmClient.open({ cluster: 'old', replicas: addressesIn(clusters.configOf('old')) });
@@ -69,7 +69,7 @@ const tableOf = (files: readonly string[]): HostState['table'] | string => {
   return E.isLeft(made) ? made.left : made.right.state.table;
 };
 
-it('hold all that was answered before, or do not add up, while keys move from host to host', async () => {
+it('contain every previously acknowledged write, or are refused as inconsistent, while keys move', async () => {
   await clusters.add('old', 2, ironkv);
   const nodes = await clusters.serve('old', 'ab');
   const config = clusters.configOf('old');

@@ -41,8 +41,8 @@ describe('a replica with another version of the application', () => {
   });
 });
 
-describe('a replica that counts otherwise than the others', () => {
-  it('stops, says after which batch they differed, and the others go on', async () => {
+describe('a replica whose counter diverges from the others', () => {
+  it('stops and names the batch after which it diverged, while the others continue', async () => {
     const nodes = await start(moduleOf({ by: 2 }));
     const odd = nodes[2] as Running;
     await Promise.all(nodes.map((node: Running) => node.printed('"event":"ready"')));

@@ -30,7 +30,7 @@ const startReplicas = async (config: string, more: readonly string[] = [], plant
   return nodes;
 };
 
-it('costs each replica its host code and a log line, and clients nothing', async () => {
+it("disables each replica's host code and logs a line, without affecting clients", async () => {
   const config = await bench.cluster(3, 'system: ironrsm\napplication: counter\n');
   const nodes = await startReplicas(config);
   for (const expected of [1, 2, 3, 4, 5]) {
@@ -49,7 +49,7 @@ it('costs each replica its host code and a log line, and clients nothing', async
   }
 });
 
-it('does not leave a gateway of the Redis protocol loading for ever', async () => {
+it('does not leave a Redis gateway loading forever', async () => {
   const config = await bench.cluster(3, 'system: ironrsm\napplication: kv\n');
   const nodes = await startReplicas(config, ['--resp', '0']);
   await Promise.all(nodes.map((node) => node.printed('"event":"violation"')));
@@ -61,7 +61,7 @@ it('does not leave a gateway of the Redis protocol loading for ever', async () =
   }
 });
 
-it('is no help where the protocol errs: the spec says so, and no wrong answer leaves', async () => {
+it('cannot mask a protocol bug: the spec check reports it, and no wrong reply is sent', async () => {
   const config = await bench.cluster(3, 'system: ironrsm\napplication: counter\n');
   const nodes = await startReplicas(config, [], 'R60');
   const replicas = nodes.map((node) => endPoint(/"address":"([^"]+)"/.exec(node.stderr)?.[1] ?? ''));

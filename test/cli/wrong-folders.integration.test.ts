@@ -45,7 +45,7 @@ const alone = ['unshare', '--map-root-user', '--mount'] as const;
 const mayMount = spawnSync(alone[0], [...alone.slice(1), 'mount', '-t', 'tmpfs', 'x', '/tmp']).status === 0;
 
 describe('a durable node', () => {
-  it('refuses a folder that lacks a file or has one of another life, and changes nothing', async () => {
+  it("refuses a data directory with a missing file or another incarnation's file, and changes nothing", async () => {
     const config = await bench.cluster(1);
     for (const prefix of ['other-', 'own-']) {
       for (const key of ['in the state', 'in the records']) {
@@ -88,7 +88,7 @@ describe('a durable node', () => {
   it.skipIf(!mayMount).each([
     ['read-only', 'mount -o remount,ro disk', 'the file system is read-only', 2],
     ['full', 'cat /dev/zero > disk/filler 2> /dev/null', 'the disk is full', 3],
-  ])('ends on a disk that is %s, and overwrites nothing (unshare)', async (_, spoil, why, exitCode) => {
+  ])('exits on a disk that is %s, and overwrites nothing (unshare)', async (_, spoil, why, exitCode) => {
     const config = await bench.cluster(1);
     const nodes = await begin(config, ['a'], '');
     await client(config, 'set', 'k', 'kept');
@@ -105,7 +105,7 @@ describe('a durable node', () => {
     expect(await client(config, 'get', 'k')).toContain('kept');
   });
 
-  it('keeps a second process out of a folder, also where that has the address to itself', async () => {
+  it('locks a second process out of a data directory, even if it can bind the address', async () => {
     const config = await bench.cluster(1);
     await begin(config, ['a'], '');
     const [port] = await bench.ports(1);
@@ -114,7 +114,7 @@ describe('a durable node', () => {
     expect([code, stderr]).toEqual([2, expect.stringContaining('is in use by another process')]);
   });
 
-  it("ends a node whose folder is another node's, or of an earlier beginning of its cluster", async () => {
+  it('stops a node whose data directory belongs to another node or to an earlier bootstrap', async () => {
     const config = await bench.cluster(3);
     const earlier = await begin(config, ['a', 'b', 'c'], 'earlier-');
     await client(config, 'set', 'k', 'earlier');

@@ -48,7 +48,7 @@ const toldWith = (cores: number, ...options: readonly string[]): unknown => {
   return JSON.parse(String(run.stdout));
 };
 
-describe('the engine of a node', () => {
+describe("a node's V8 configuration", () => {
   it('lets a heap grow by 48 MB at most, until it is so large that V8 decides', () => {
     expect([4, 16, 48, 96, 160, 161, 4000].map((mb) => growthPercentOf(mb * megabyte))).toEqual([
       300, 300, 100, 50, 30, 0, 0,
@@ -62,7 +62,7 @@ describe('the engine of a node', () => {
     );
   });
 
-  it.runIf(isNode20)('keeps the threads of its young collections where there are cores for them', () => {
+  it.runIf(isNode20)('keeps parallel scavenging if there are enough cores', () => {
     expect(toldWith(3)).toMatchObject({ alone: [false, false], inlinesLess: false });
   });
 

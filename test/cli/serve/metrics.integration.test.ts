@@ -25,7 +25,7 @@ const figureIn = (text: string, name: string): number =>
 const metricsPortOf = (stderr: string): number => Number(/"event":"metrics","port":(\d+)/.exec(stderr)?.[1]);
 
 describe('a node with --metrics', () => {
-  it('of IronRSM tells real figures: what its clients asked, its steps, its view and its sessions', async () => {
+  it("exports IronRSM's real metrics: client requests, steps, view and sessions", async () => {
     const node = await bench.serve(await bench.cluster(1), 'a', '--metrics', '0', '--resp', '0');
     const port = metricsPortOf(node.stderr);
     const { createClient } = await import('redis');
@@ -52,13 +52,13 @@ describe('a node with --metrics', () => {
     client.destroy();
   });
 
-  it('of IronKV tells its ranges', async () => {
+  it("exports IronKV's ranges", async () => {
     const node = await bench.serve(await bench.cluster(1, 'system: ironkv\n'), 'a', '--metrics', '0');
     const { text } = await get(metricsPortOf(node.stderr), '/metrics');
     expect([figureIn(text, 'ironkeel_ranges_owned'), figureIn(text, 'ironkeel_ready')]).toEqual([1, 1]);
   });
 
-  it('of a system that tells nothing of itself tells what is known of every node', async () => {
+  it('exports the generic node metrics for a system that defines none', async () => {
     const config = await bench.cluster(2, 'system: lock\n');
     const [lock] = await bench.serveAll(config, ['a', 'b'], '--metrics', '0');
     const port = metricsPortOf(lock?.stderr ?? '');
@@ -68,7 +68,7 @@ describe('a node with --metrics', () => {
     expect(figureIn(ofLock.text, 'ironkeel_steps_total')).toBeGreaterThan(0);
   });
 
-  it('is alive and not ready while it waits for others, and says for whom', async () => {
+  it('is live but not ready while it waits for peers, and names them', async () => {
     const node = bench.startNode(await bench.cluster(3), 'a', '--metrics', '0');
     await node.printed('"event":"metrics"');
     const port = metricsPortOf(node.stderr);
@@ -83,7 +83,7 @@ describe('a node with --metrics', () => {
     expect(posted.status).toBe(405);
   });
 
-  it('refuses a public address unless the network is to be trusted, in one sentence', async () => {
+  it('refuses a public address in one sentence, unless the network is trusted', async () => {
     const flags = ['serve', '--config', await bench.cluster(1), '--node', 'a', '--in-memory', '--metrics'];
     const refused = await bench.run(...flags, '0.0.0.0:0');
     expect(refused.stderr).toBe(
@@ -106,7 +106,7 @@ describe('a node with --metrics', () => {
 });
 
 describe('a node that gets SIGTERM', () => {
-  it('answers the commands that it took, ends the connections, and ends with 0', async () => {
+  it('answers the accepted commands, closes the connections, and exits with 0', async () => {
     const node = await bench.serve(await bench.cluster(1), 'a', '--resp', '0');
     const { RawClient, command } = await import('../../gateway/raw-client.js');
     const client = new RawClient(Number(/"resp":(\d+)/.exec(node.stderr)?.[1]));

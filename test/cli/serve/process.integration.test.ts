@@ -219,7 +219,7 @@ describe('a data directory', () => {
     await clusters.serve('new', 'a');
   });
 
-  it('of somebody else is refused, and keeps its mode', async () => {
+  it('owned by another user is refused, and keeps its mode', async () => {
     newVolume(dataDir());
     bench.file('a/notes.txt', '');
     expect((await start(await bench.cluster(1, counter)).ended).code).toBe(2);

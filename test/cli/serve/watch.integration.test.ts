@@ -17,7 +17,7 @@ const unreadyAt = async (node: Running | undefined): Promise<string> => {
   return response.status === 200 ? '' : await response.text();
 };
 
-it('each other node logs the new leader, and the peer that is lost and back; ready is who can serve', async () => {
+it("the other nodes log the new leader and the peer's loss and return; a node is ready if it can serve", async () => {
   const config = await bench.cluster(3);
   const [a, b, c] = await bench.serveAll(config, ['a', 'b', 'c'], '--metrics', '0');
   a?.child.kill('SIGKILL');
