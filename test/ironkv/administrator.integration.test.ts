@@ -29,8 +29,8 @@ const scripted = async (count: number) => {
 const everything = [range('', null, 0, true)];
 const nothing = [range('', null, 0, false)];
 
-describe('an order to move a range', () => {
-  it('to a host that is dead is never given, and nothing is moved', async () => {
+describe('a command to move a range', () => {
+  it('is never issued if the recipient is dead, and nothing moves', async () => {
     const real = await LoopbackCluster.start(2);
     toClose.push({ close: () => real.stop() });
     const [, second] = real.configuration.hosts;
@@ -47,7 +47,7 @@ describe('an order to move a range', () => {
     expect(real.violations).toEqual([]);
   });
 
-  it('waits, as long as there is time, for a recipient that is slow', async () => {
+  it('waits for a slow recipient until its deadline', async () => {
     const { hosts, administrator } = await scripted(2);
     const [source, recipient] = hosts as [ScriptedHost, ScriptedHost];
     let isDone = false;
@@ -69,7 +69,7 @@ describe('an order to move a range', () => {
     expect(asked[0]).toBeGreaterThanOrEqual(patience);
   });
 
-  it('is given to no second owner once the recipient is silent', async () => {
+  it('is not sent to a second owner once the recipient is unresponsive', async () => {
     const { hosts, administrator } = await scripted(3);
     const [first, second, recipient] = hosts as [ScriptedHost, ScriptedHost, ScriptedHost];
     first.onStatus = () => ({ ranges: [range('', 'm', 0, true), range('m', null, 1, false)] });
@@ -87,7 +87,7 @@ describe('an order to move a range', () => {
     expect([first.orders.length, second.orders.length]).toEqual([1, 0]);
   });
 
-  it('that does not go on since the recipient fell silent ends with its name', async () => {
+  it("fails with the recipient's name if it stalls because the recipient stopped responding", async () => {
     const { hosts, administrator } = await scripted(2);
     const [source, recipient] = hosts as [ScriptedHost, ScriptedHost];
     source.onStatus = () => ({ ranges: everything });
@@ -107,7 +107,7 @@ describe('an order to move a range', () => {
     );
   });
 
-  it('for a range that no host has which answers ends with the names of the silent ones', async () => {
+  it('fails with the names of the unresponsive hosts if no responding host owns the range', async () => {
     const { hosts, administrator } = await scripted(3);
     const [source, recipient] = hosts as [ScriptedHost, ScriptedHost];
     source.onStatus = () => ({ ranges: [range('', 'm', 0, true), range('m', null, 2, false)] });

@@ -29,7 +29,7 @@ test('under all faults they keep every promise, and answer and move ranges once 
   expect([...reached]).toEqual(expect.arrayContaining(['executed write', 'range moved in pieces', 'move completed']));
 });
 
-test('one sends few pieces of a move in a step, then sleeps until they are acked or due again', () => {
+test('a host sends few pieces of a move per step, then sleeps until they are acked or due again', () => {
   const { configuration } = new HostCluster(2, { delegateKeysMax: 1 });
   const { deliveriesMax, resendMs } = configuration.parameters;
   const host = definition.createHost(configuration, hostAt(0));

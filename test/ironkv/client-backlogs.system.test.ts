@@ -72,7 +72,7 @@ class World {
 }
 
 describe('a client of several hosts', () => {
-  it('gets nine tenths of what a host can do that is asked for ten times as much, and all of the other', () => {
+  it('gets 90 percent of the capacity of a host under tenfold overload, and all replies from the other', () => {
     const world = new World();
     world.messageMs[0] = 10;
     world.run(4);
@@ -84,7 +84,7 @@ describe('a client of several hosts', () => {
     expect(world.open.size).toBe(0);
   });
 
-  it('is answered by the other while one is gone', () => {
+  it('gets replies from one host while the other is down', () => {
     const world = new World();
     world.run(1);
     world.messageMs[0] = Infinity;
@@ -102,7 +102,7 @@ describe('a client of several hosts', () => {
     expect(ends['a not executed']).toBeUndefined();
   });
 
-  it('asks others too for what waits behind the keys of a host that is gone', () => {
+  it('also tries other hosts for requests queued behind the keys of a dead host', () => {
     const world = new World();
     world.timeoutMs = 10_000;
     world.owners[1] = 0;
@@ -112,7 +112,7 @@ describe('a client of several hosts', () => {
     expect(world.run(4)['b answered']).toBeGreaterThan(3900);
   });
 
-  it('gives up nothing for the time that its keys are on their way, again and again', () => {
+  it('abandons no request while its keys move repeatedly', () => {
     const world = new World();
     world.timeoutMs = 30_000;
     world.messageMs.fill(0.125);
@@ -129,7 +129,7 @@ describe('a client of several hosts', () => {
     expect(new Set(ends.flatMap(Object.keys))).toEqual(new Set(['a answered', 'b answered']));
   });
 
-  it('learns where the keys are of a host that handed them on and ended', () => {
+  it('finds the keys of a host that transferred them and exited', () => {
     const world = new World();
     world.timeoutMs = 10_000;
     world.messageMs[1] = 0.125;

@@ -75,7 +75,7 @@ describe('a client of IronKV', () => {
     expect(new Set(nonces).size).toBe(1);
   });
 
-  it('asks the owner at once after it was told who that is', () => {
+  it('contacts the owner immediately after a redirect', () => {
     const world = new World(2, good);
     world.shard('m', null, 0, 1);
     for (let ms = 0; ms < 50; ms++) world.tick();
@@ -92,7 +92,7 @@ describe('a client of IronKV', () => {
     ).toHaveLength(1);
   });
 
-  it('gives a request up at its time, says what is known, and is not misled by a late answer', () => {
+  it('abandons a request at its deadline, reports the known outcome, and ignores a late reply', () => {
     const world = new World(3, { ...good, lost: 1 });
     const client = world.client();
     const id = client.ask(set('a', '1'), 500);
@@ -108,7 +108,7 @@ describe('a client of IronKV', () => {
     expect(asking.settled.at(-1)).toMatchObject({ id: late, settlement: { error: { known: 'unknown' } } });
   });
 
-  it('in an ordered session gives up what comes behind a request that is given up', () => {
+  it('abandons the requests that follow an abandoned request in an ordered session', () => {
     const world = new World(4, { ...good });
     const client = world.client({ ordered: true });
     client.ask(set('a', '1'));
@@ -127,7 +127,7 @@ describe('a client of IronKV', () => {
     expect(new Set(sessions).size).toBe(2);
   });
 
-  it('reports a write of an expired session as unknown, and asks a read again in a new one', () => {
+  it('reports a write of an expired session as unknown, and retries a read in a new session', () => {
     const world = new World(5, good, 1, { sessionsMax: 8 });
     const client = world.client();
     client.ask(set('a', '1'));
@@ -143,7 +143,7 @@ describe('a client of IronKV', () => {
     expect(client.told(again)).toBe('2');
   });
 
-  it('believes no stranger, no other session, and no redirect that it did not ask for', () => {
+  it('ignores unknown senders, other sessions, and unsolicited redirects', () => {
     const world = new World(6, good);
     const client = world.client();
     client.ask(set('a', '1'));
@@ -169,7 +169,7 @@ describe('a client of IronKV', () => {
     expect(client.told(id)).toBe('1');
   });
 
-  it('throws on a command that no message has room for, and keeps nothing of it', () => {
+  it('throws on a command that fits in no message, and retains nothing', () => {
     const world = new World(8, good);
     const client = world.client({ window: 1 });
     const key = new Uint8Array(65_537);
@@ -196,7 +196,7 @@ describe('a client of IronKV', () => {
 });
 
 describe('a client of IronKV in the process of a host', () => {
-  it('has nothing overtake a read whose reply was lost on its way from another host', () => {
+  it('lets nothing overtake a read whose reply from another host was lost', () => {
     const world = new World(9, good, 2);
     world.shard('b', 'e', 0, 1);
     world.pass(50);
@@ -246,7 +246,7 @@ describe('a client of IronKV in the process of a host', () => {
 });
 
 describe('the ranges that a client knows', () => {
-  it('are those told last, wherever they overlap', () => {
+  it('follow the latest report wherever they overlap', () => {
     const random = new Random(8);
     const cache = new RangeCache();
     const model = new Map<string, number>();
@@ -264,7 +264,7 @@ describe('the ranges that a client knows', () => {
   });
 });
 
-describe('a client whose session is not known where it writes', () => {
+describe('a client whose session is unknown to the host that it writes to', () => {
   it('is answered once its session is announced there', () => {
     let ignored = 0;
     for (const seed of [21, 22, ...campaignOnly(23, 24, 25)]) {
@@ -279,7 +279,7 @@ describe('a client whose session is not known where it writes', () => {
     expect(ignored).toBeGreaterThan(0);
   });
 
-  it('loses its session to an attack once, and gets another one that serves', () => {
+  it('loses its session to an attack once, and gets a working replacement', () => {
     const sessionsAnnounced = 1 << 20;
     const world = new World(3, good, 2, { sessionsAnnounced, sessionsMax: 8 });
     const victims = [0.1, 0.9].map((first) => world.client({ random: () => first }));

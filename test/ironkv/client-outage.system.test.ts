@@ -51,7 +51,7 @@ describe.for([false, true])('ordered: %s', (ordered) => {
   });
 });
 
-test('a read that has asked another host in vain goes to its owner next, also where it was postponed', () => {
+test('a read that another host did not answer goes to its owner next, even if it was postponed', () => {
   const ways = Array.from({ length: 20 }, (_, i) => 100 * (i + 1)).flatMap((outageMs) => {
     const world = new World(1, good);
     const client = world.client({ window: 256, retryMsMax, random: () => 0 });
@@ -67,7 +67,7 @@ test('a read that has asked another host in vain goes to its owner next, also wh
   expect(ways.filter((way) => /[12]{2}/.test(way))).toEqual([]);
 });
 
-test('reads whose keys turn out to be with the host beside their gateway are all repeated at once', () => {
+test("reads are all retried at once if their keys turn out to be on the gateway's local host", () => {
   const world = new World(1, good);
   const ranges = new RangeCache();
   ranges.learn('', null, 1);

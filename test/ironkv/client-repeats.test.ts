@@ -69,7 +69,7 @@ const set = (length: number): Command => ({
   when: 'always',
 });
 
-test('a client that was never answered repeats eight reads at a time, each in its turn', () => {
+test('a client without any reply retries eight reads at a time, in turn', () => {
   const d = new Dialogue();
   d.ask(get('k'), 20);
   expect(d.asked()).toEqual(to(0, 20));
@@ -79,7 +79,7 @@ test('a client that was never answered repeats eight reads at a time, each in it
   expect([...seen].sort((a, b) => a - b)).toEqual(to(0, 20));
 });
 
-test('a client repeats so few in each wait, however its waits for single answers lie, and fewer while none comes', () => {
+test('a client limits retries per interval, however they are staggered, and lowers the limit without replies', () => {
   const d = new Dialogue();
   for (let n = 0; n < 20; n++) {
     d.ask(get('k'), 1);
@@ -93,7 +93,7 @@ test('a client repeats so few in each wait, however its waits for single answers
   expect([between(0, 200), between(200, 400), between(400, 800), between(800, 1200)]).toEqual([8, 8, 8, 8]);
 });
 
-test('a client repeats all reads at once where values are short', () => {
+test('a client retries all reads at once if values are short', () => {
   const d = new Dialogue();
   d.ask(get('k'), 40);
   for (const seqno of to(0, 30)) d.answer(seqno, 100);
@@ -101,7 +101,7 @@ test('a client repeats all reads at once where values are short', () => {
   expect(d.round()).toEqual(to(30, 60));
 });
 
-test('a client repeats what it postponed as soon as a short answer shows that it may', () => {
+test('a client sends postponed retries as soon as a short reply allows it', () => {
   const d = new Dialogue();
   d.ask(get('k'), 20);
   expect(d.round()).toEqual(to(0, 8));
@@ -110,7 +110,7 @@ test('a client repeats what it postponed as soon as a short answer shows that it
   expect(d.answer(2, 1)).toEqual([]);
 });
 
-test('a client repeats one read at a time where values are long, and another one for each answer', () => {
+test('a client retries one read at a time if values are long, and another for each reply', () => {
   const d = new Dialogue();
   d.ask(get('k'), 6);
   expect(d.answer(0, 8 << 20)).toEqual([]);
@@ -124,7 +124,7 @@ test('a client repeats one read at a time where values are long, and another one
   expect([d.settled.length, d.core.busy]).toEqual([6, false]);
 });
 
-test('a client repeats all short writes at once, and long ones one at a time', () => {
+test('a client retries all short writes at once, and long writes one at a time', () => {
   const short = new Dialogue();
   short.ask(set(1000), 40);
   expect(short.round()).toEqual(to(0, 40));
@@ -133,7 +133,7 @@ test('a client repeats all short writes at once, and long ones one at a time', (
   expect(long.round()).toEqual([0]);
 });
 
-test('ordered clients that share a socket repeat together what one would, and another long read for each answer', () => {
+test('ordered clients on one socket share a retry limit, and retry another long read for each reply', () => {
   const repeats = new Repeats();
   const asked: number[] = [];
   const settled: number[] = [];

@@ -19,8 +19,8 @@ const silence = (world: World): void => {
   world.isLost = ({ source, target }) => source === hostAt(1) || target === hostAt(1);
 };
 
-describe('a client of which one host does not answer', () => {
-  it.each([{ renewMs: 60_000 }, { renewMs: 500 }])('goes on asking the others (%o)', (options) => {
+describe('a client with one unresponsive host', () => {
+  it.each([{ renewMs: 60_000 }, { renewMs: 500 }])('keeps sending to the others (%o)', (options) => {
     const world = twoHosts(1);
     const client = world.client({ window: 4, ...options });
     client.ask(set('z', '1'));
@@ -41,7 +41,7 @@ describe('a client of which one host does not answer', () => {
     expect(stuck.map((id) => client.told(id))).toEqual(['2', expect.stringMatching(/^[12]$/)]);
   });
 
-  it('leaves only so many sessions behind', () => {
+  it('abandons a bounded number of sessions', () => {
     const world = twoHosts(2);
     const client = world.client({ window: 2 });
     client.ask(set('a', '1'));
@@ -61,7 +61,7 @@ describe('a client of which one host does not answer', () => {
     expect(reader.told(id)).toBe('100');
   });
 
-  it('keeps the order of an ordered session all the same', () => {
+  it('still keeps the order of an ordered session', () => {
     const world = twoHosts(3);
     const client = world.client({ window: 4, ordered: true, renewMs: 500 });
     client.ask(set('z', '5'));
@@ -77,7 +77,7 @@ describe('a client of which one host does not answer', () => {
 });
 
 describe('a client whose session expired', () => {
-  it('promises of the refused request alone that it will not be executed any more', () => {
+  it('guarantees only for the refused request that it will not execute later', () => {
     const world = twoHosts(4, 8);
     // Opened at the first host, which tells the second one of the horizon only where a range moves.
     const client = world.client({ random: () => 0.1 });

@@ -24,7 +24,7 @@ describe('a client of IronKV over real sockets', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  it('reads what it wrote, by each command', async () => {
+  it('reads its own writes, with each command', async () => {
     cluster = await LoopbackCluster.start(1);
     const client = await cluster.client();
     expect(right(await client.get(bytes('a')))).toBe(null);
@@ -43,7 +43,7 @@ describe('a client of IronKV over real sockets', () => {
     expect(right(await client.delete(bytes('a')))).toBe(false);
   });
 
-  it('writes several keys at one moment, where they hold what is expected and live on one host', async () => {
+  it('writes several keys atomically if they have the expected values and are on one host', async () => {
     cluster = await LoopbackCluster.start(2);
     const client = await cluster.client();
     const [a, b] = [bytes('a'), bytes('b')];
@@ -95,7 +95,7 @@ describe('a client of IronKV over real sockets', () => {
     expect(await client.keys('é')).toEqual(E.right([new TextEncoder().encode('é')]));
   });
 
-  it('refuses what is no request by name, and keeps nothing of it', async () => {
+  it('refuses an invalid request with a specific error, and retains nothing', async () => {
     cluster = await LoopbackCluster.start(1);
     const client = await cluster.client({ window: 1 });
     const wrong = [
@@ -139,7 +139,7 @@ describe('a client of IronKV over real sockets', () => {
     expect(cluster.hostAt(0).counters.requestsRedirected).toBe(redirected);
   });
 
-  it('counts each increment once while its range moves to and fro', async () => {
+  it('counts each increment once while its range moves back and forth', async () => {
     cluster = await LoopbackCluster.start(2, { delegateKeysMax: 2 });
     const [first, second] = cluster.configuration.hosts;
     if (first === undefined || second === undefined) throw new Error('two hosts');
@@ -171,7 +171,7 @@ describe('a client of IronKV over real sockets', () => {
     expect(sum).toBe(acknowledged);
   });
 
-  it('tells an administrator why a range is not moved', async () => {
+  it('reports to an administrator why a range is not moved', async () => {
     cluster = await LoopbackCluster.start(2);
     const administrator = await cluster.administrator();
     const [first] = cluster.configuration.hosts;
@@ -187,7 +187,7 @@ describe('a client of IronKV over real sockets', () => {
     await expect(cluster.administrator()).rejects.toThrow(/no address under "administrators" is available/);
   });
 
-  it('tells an administrator whose clock went back why nobody obeys', async () => {
+  it('explains to an administrator whose clock went back why its commands are ignored', async () => {
     cluster = await LoopbackCluster.start(2);
     const [, second] = cluster.configuration.hosts;
     if (second === undefined) throw new Error('two hosts');

@@ -13,7 +13,7 @@ const mistakes = (...args: Parameters<typeof kvConfiguration>): readonly string[
 };
 
 describe('a configuration', () => {
-  it('has defaults, and takes what it is given', () => {
+  it('has defaults, and accepts overrides', () => {
     expect(kvConfiguration(hosts)).toEqual(E.right({ hosts, administrators: [], parameters: defaultParameters }));
     expect(kvConfiguration(hosts, administrators, { movesMax: 3 })).toEqual(
       E.right({ hosts, administrators, parameters: { ...defaultParameters, movesMax: 3 } }),

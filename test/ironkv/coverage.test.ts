@@ -26,13 +26,13 @@ const fine = { unserved: [], contested: [] };
 const first = { ranges: [range('', 'm', 0, true), range('m', null, 1, false)] };
 const second = { ranges: [range('', 'm', 0, false), range('m', null, 1, true)] };
 
-describe('what hosts say of themselves', () => {
-  it('is in order where each key has one owner, whoever else is silent', () => {
+describe("key coverage from the hosts' reports", () => {
+  it('is healthy if each key has one owner, even if other hosts are unresponsive', () => {
     expect(shown(coverageOf([look(first, second)]))).toEqual(fine);
     expect(shown(coverageOf([look(first, second, undefined)]))).toEqual(fine);
   });
 
-  it('shows keys that nobody who answers has, at the ends and in between', () => {
+  it('shows keys that no responding host owns, at the ends and in between', () => {
     expect(shown(coverageOf([look(first, undefined)]))).toEqual({ ...fine, unserved: ['m-end'] });
     expect(shown(coverageOf([look(undefined, second)]))).toEqual({ ...fine, unserved: ['-m'] });
     expect(shown(coverageOf([look(undefined, undefined)]))).toEqual({ ...fine, unserved: ['-end'] });
@@ -47,12 +47,12 @@ describe('what hosts say of themselves', () => {
     expect(shown(coverageOf([three])).contested).toEqual(['k-m 0,2', 'm-p 0,1,2', 'p-end 0,1']);
   });
 
-  it('of one host on pages of two moments contests nothing', () => {
+  it("shows no conflict between one host's pages from different times", () => {
     const pages = { ranges: [range('', 'c', 0, true), range('b', 'm', 0, true)] };
     expect(shown(coverageOf([look(pages, second)]))).toEqual(fine);
   });
 
-  it('is wrong only where both looks say so', () => {
+  it('reports a problem only if both samples show it', () => {
     const [gap, all] = [{ ranges: [range('', 'k', 0, true)] }, { ranges: [range('', null, 0, true)] }];
     // On its way between the answers: the old owner does not have it any more, the new one not yet, or the other way
     // round.
@@ -66,7 +66,7 @@ describe('what hosts say of themselves', () => {
     expect(shown(coverageOf([look(early, second), look(late, second)]))).toEqual(fine);
   });
 
-  it('explains keys on their way by the move, as long as its recipient answers', () => {
+  it('attributes keys in transit to their move, as long as its recipient answers', () => {
     const source = {
       ranges: [range('', 'c', 0, true), range('c', 'f', 1, false), range('f', null, 0, true)],
       moves: [move('f', 'z', 1)],
@@ -91,7 +91,7 @@ describe('what hosts say of themselves', () => {
     expect(shown(coverageOf([look(early, nothing)])).unserved).toEqual(['-f']);
   });
 
-  it('tells bounds of any bytes apart', () => {
+  it('distinguishes bounds with arbitrary bytes', () => {
     const ends = { ranges: [{ ...range('', null, 0, true), hi: Uint8Array.of(0x61, 0xff) }] };
     const rest = { ranges: [{ ...range('b', null, 1, true) }] };
     expect(shown(coverageOf([look(ends, rest)])).unserved).toEqual(['a\xff-b']);

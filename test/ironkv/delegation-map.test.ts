@@ -29,7 +29,7 @@ const within = (key: string, { lo, hi }: Gift['range']): boolean => key >= lo &&
 const mapOf = (gifts: readonly Gift[]): DelegationMap =>
   gifts.reduce<DelegationMap>((map, g) => given(map, g.range, g.host), initialMap);
 
-test('a key belongs to whom it was last given, else to the first host', () => {
+test('a key belongs to the host that it was last delegated to, or else to the first host', () => {
   fc.assert(
     fc.property(fc.array(gift, { maxLength: 8 }), (gifts) => {
       const map = mapOf(gifts);
@@ -42,7 +42,7 @@ test('a key belongs to whom it was last given, else to the first host', () => {
   );
 });
 
-test('a map starts at the empty key, ascends, and has no two neighbours of one host', () => {
+test('a map starts at the empty key, ascends, and has no adjacent entries with the same host', () => {
   fc.assert(
     fc.property(fc.array(gift, { maxLength: 8 }), (gifts) => {
       const map = mapOf(gifts);
@@ -66,7 +66,7 @@ test('a host owns all of a range if and only if it owns each key in it, and some
   );
 });
 
-test('two ranges meet if and only if they share a key', () => {
+test('two ranges overlap if and only if they share a key', () => {
   fc.assert(
     fc.property(range, range, (a, b) => {
       expect(meet(a, b)).toBe(probes.some((key) => within(key, a) && within(key, b)));

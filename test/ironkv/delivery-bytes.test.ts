@@ -49,7 +49,7 @@ const nextResend = (cluster: HostCluster, start: number): readonly [atMs: number
 };
 
 describe('a host that moves large values', () => {
-  test('sends pieces until so many bytes are unacked, and goes on as they are acked', () => {
+  test('sends pieces up to the limit of unacked bytes, and continues as they are acked', () => {
     const cluster = hostWith([20, 30, 40, 50, 60], { deliveryBytesMax: 120 });
     cluster.shard(1, '', null, 1);
     // 32 + 20 + 30 leave room, with 40 more they do not: a body may go beyond the bound, and then none follows.
@@ -85,7 +85,7 @@ describe('a host that moves large values', () => {
     expect(cluster.host().peers.get(1)).toMatchObject({ sent: 2, unackedBytes: toldBytes + 500 });
   });
 
-  test('counts what it tells of sessions: 16 bytes for each, and for each of its records', () => {
+  test('counts the session data that it sends: 16 bytes per session and per record', () => {
     const cluster = new HostCluster(2, { sessionsPerMessageMax: 2, sessionWindowMax: 8, deliveryBytesMax: 100 });
     for (const n of [1, 2, 3, 4, 5])
       for (const seqno of [0, 1]) cluster.request(set('a', valueFor(20)), { of: session(n), seqno, floor: 0 });
@@ -107,7 +107,7 @@ describe('a host that moves large values', () => {
     expect([1, 2].map((to) => cluster.host().peers.get(to)?.sent)).toEqual([1, 1]);
   });
 
-  test('sends again what is unacked, which is little: less than the bound, and one body', () => {
+  test('retransmits the unacked data, which is less than the limit plus one body', () => {
     const cluster = hostWith([20, 30, 500, 40, 50], { deliveryBytesMax: 100 });
     const start = cluster.nowMs;
     cluster.shard(1, '', null, 1);
@@ -117,7 +117,7 @@ describe('a host that moves large values', () => {
     expect(piecesOf(cluster)).toBe(6);
   });
 
-  test('goes on at once after a loss: what came too early is sent again with what was lost', () => {
+  test('recovers at once from a loss, by resending out-of-order bodies with the lost body', () => {
     const cluster = hostWith(new Array(12).fill(20), {});
     cluster.shard(1, '', null, 1);
     expect(piecesOf(cluster)).toBe(8);
@@ -129,7 +129,7 @@ describe('a host that moves large values', () => {
     expect([cluster.host(1).table.size, cluster.host().moves]).toEqual([12, []]);
   });
 
-  test('waits longer for what is large before it sends it again, and no longer once that is acked', () => {
+  test('waits longer to retransmit a large body, and resets the wait once it is acked', () => {
     const cluster = hostWith([968, 30, 40], { deliveryBytesMax: 2000, deliveryBytesPerMs: 10 });
     const start = cluster.nowMs;
     cluster.shard(1, '', null, 1);
@@ -180,7 +180,7 @@ describe('the protocol of a host that moves large values', () => {
     expect(isEnabled(stepped(both, { tag: 'settle', witness: 1, timeMs: 0 }), delegate)).toBe(true);
   });
 
-  test('sends again after a wait that grows with what is unacked', () => {
+  test('retransmits after a wait that grows with the unacked bytes', () => {
     const parameters = { deliveryBytesMax: 61, deliveryBytesPerMs: 10 };
     const two = stepped(stepped(started([60, 500, 20], parameters), delegate), delegate);
     expect([isEnabled(two, resend(50 + 55)), isEnabled(two, resend(50 + 56))]).toEqual([false, true]);

@@ -11,7 +11,7 @@ describe('IronKV within bounds', () => {
     [1, 2, { distinct: 2_176, generated: 28_017 }],
     [2, 0, { distinct: 10_936, generated: 164_017, depth: 34 }],
   ])(
-    'keeps every invariant and refines one table in all states with %i writes and %i orders to refuse',
+    'keeps every invariant and refines one table in all states with %i writes and %i invalid move commands',
     async (writes, refused, counts) => {
       const result = await explore(ironkvExploration(writes, refused));
       expectGood(result);
@@ -34,8 +34,8 @@ describe('sessions of IronKV within bounds', () => {
   );
 });
 
-describe('host code of IronKV under the explorer', () => {
-  it('is what the protocol allows, in all orders of delivery, with two writes and five steps of a host', async () => {
+describe("IronKV's host code in the model checker", () => {
+  it('refines the protocol in all delivery orders, with two writes and five steps per host', async () => {
     const result = await explore(ironkvHosts(2, 5));
     expectGood(result);
     expect(result).toMatchObject({ distinct: 1_526, generated: 18_699, cut: 839 });

@@ -26,7 +26,7 @@ describe('sessions of IronKV within bounds', () => {
 });
 
 describe('a write to a key of IronKV that moves', () => {
-  it('takes no effect after what was asked when its client had given it up', async () => {
+  it('never takes effect after a request that was sent after it timed out', async () => {
     const result = await explore(ageModel(2, 5));
     expectGood(result);
     expect(result).toMatchObject({ distinct: 23_085, generated: 151_092 });
@@ -43,8 +43,8 @@ class GreedyHost extends KvHost {
   }
 }
 
-describe('host code of IronKV under the explorer', () => {
-  it('is what the protocol allows, in all orders of delivery, with a write and seven steps of a host', async () => {
+describe("IronKV's host code in the model checker", () => {
+  it('refines the protocol in all delivery orders, with one write and seven steps per host', async () => {
     const result = await explore(ironkvHosts(1, 7));
     expectGood(result);
     expect(result).toMatchObject({ distinct: 410 });

@@ -9,7 +9,7 @@ import { type Client, good, increment, World } from './client-world.js';
 import { get, HostCluster, hostAt, session, set, short } from './host-cluster.js';
 
 describe('a host', () => {
-  it('executes a write, or an ordered read, while its time is below what the request says', () => {
+  it("executes a write or an ordered read only before the request's deadline", () => {
     const cluster = new HostCluster();
     const until = cluster.nowMs + 10;
     cluster.nowMs = until - 1;
@@ -21,7 +21,7 @@ describe('a host', () => {
     expect(short(cluster.request(set('k', 'b'), { seqno: 1, until: until + 1 }))).toBe('done true');
   });
 
-  it('answers a retry of what it executed however late it comes', () => {
+  it('answers a retry of an executed request, however late it arrives', () => {
     const cluster = new HostCluster();
     const until = cluster.nowMs + 1;
     expect(short(cluster.request(increment('k'), { until }))).toBe('number 1');
@@ -35,7 +35,7 @@ describe('a host', () => {
     expect(short(cluster.request(increment('k'), { seqno: 1, until: 0 }))).toBe('refused SESSION_EXPIRED');
   });
 
-  it('tells the time of its clock in each answer, and counts no late request as refused', () => {
+  it('includes its clock in each reply, and does not count late requests as refused', () => {
     const cluster = new HostCluster(2);
     const time = cluster.nowMs;
     expect(cluster.ask({ tag: 'open', nonce: 1 })).toMatchObject([{ tag: 'opened', time }]);
@@ -64,7 +64,7 @@ const valueAt = (world: World, key: string): string | undefined => {
   return reader.told(id);
 };
 
-describe('a write that its client gave up', () => {
+describe('a write that its client abandoned', () => {
   it.each([false, true])('does not overwrite what another client wrote since (ordered: %s)', (ordered) => {
     const world = new World(1, good, 2);
     const [first, second] = [world.client({ ordered }), world.client()];
@@ -98,7 +98,7 @@ describe('a client', () => {
   const asked = ({ sent }: Client): readonly { readonly host: number; readonly until: number }[] =>
     sent.flatMap(({ host, message }) => (message.tag === 'request' ? [{ host, until: message.until }] : []));
 
-  it('learns the time of a host that it does not know by asking, and asks again at once', () => {
+  it("learns an unknown host's clock from a first request, and retries at once", () => {
     const world = new World(2, good, 2);
     world.shard('', null, 0, 1);
     world.pass(20);
@@ -115,7 +115,7 @@ describe('a client', () => {
     expect(more).toEqual([]);
   });
 
-  it('asks for ever where it never gives up', () => {
+  it('sends requests without a deadline if it has no timeout', () => {
     const world = new World(3, good, 1);
     const client = world.client();
     client.ask(increment('k'));
@@ -123,25 +123,28 @@ describe('a client', () => {
     expect(asked(client)).toEqual([{ host: 0, until: natMax }]);
   });
 
-  it.each([false, true])('does not ask again for an old copy while another is under way (ordered: %s)', (ordered) => {
-    const world = new World(4, good, 1);
-    const client = world.client({ ordered, retryMs: 10_000, retryMsMax: 10_000 });
-    client.ask(increment('k'), 5000);
-    world.run();
-    client.ask(increment('k'), 5000);
-    const last = client.sent.at(-1)?.message;
-    if (last?.tag !== 'request') throw new Error('it sends at once');
-    const count = client.sent.length;
-    const { session: of, seqno, until } = last;
-    const late = (time: number): KvMessage => ({ tag: 'refused', session: of, seqno, time, reason: 'TOO_LATE' });
-    client.core.onPacket(hostAt(0), late(until - 1), world.nowMs);
-    expect(client.sent).toHaveLength(count);
-    client.core.onPacket(hostAt(0), late(until), world.nowMs);
-    expect(client.sent).toHaveLength(count + 1);
-    expect(asked(client).at(-1)?.until).toBeGreaterThan(until);
-  });
+  it.each([false, true])(
+    'does not retry because of an old copy while another is in flight (ordered: %s)',
+    (ordered) => {
+      const world = new World(4, good, 1);
+      const client = world.client({ ordered, retryMs: 10_000, retryMsMax: 10_000 });
+      client.ask(increment('k'), 5000);
+      world.run();
+      client.ask(increment('k'), 5000);
+      const last = client.sent.at(-1)?.message;
+      if (last?.tag !== 'request') throw new Error('it sends at once');
+      const count = client.sent.length;
+      const { session: of, seqno, until } = last;
+      const late = (time: number): KvMessage => ({ tag: 'refused', session: of, seqno, time, reason: 'TOO_LATE' });
+      client.core.onPacket(hostAt(0), late(until - 1), world.nowMs);
+      expect(client.sent).toHaveLength(count);
+      client.core.onPacket(hostAt(0), late(until), world.nowMs);
+      expect(client.sent).toHaveLength(count + 1);
+      expect(asked(client).at(-1)?.until).toBeGreaterThan(until);
+    },
+  );
 
-  it('has requests of an ordered session executed until the first of them is given up, with which all end', () => {
+  it("lets an ordered session's requests execute until the first times out, which ends them all", () => {
     const world = new World(5, good, 1);
     const client = world.client({ ordered: true });
     client.ask(increment('k'));
@@ -160,7 +163,7 @@ describe('a client', () => {
   });
 });
 
-describe("a host's time as a client knows it", () => {
+describe("a deadline converted to a host's clock", () => {
   /** Clocks that cut off fractions, the host's at `rate` of the client's. */
   const clocks = fc.record({
     rate: fc.double({ min: 1 - 1 / 1024, max: 1.5, noNaN: true }),
@@ -170,7 +173,7 @@ describe("a host's time as a client knows it", () => {
     timeoutMs: fc.integer({ min: 0, max: 1e8 }),
   });
 
-  it('has come when the client gives up, if the clock of the host is at most a thousandth slower', () => {
+  it("has passed when the client times out, if the host's clock is at most a thousandth slower", () => {
     fc.assert(
       fc.property(clocks, ({ rate, hostMs, clientMs, travelMs, timeoutMs }) => {
         const times = new HostTimes();
@@ -184,7 +187,7 @@ describe("a host's time as a client knows it", () => {
     );
   });
 
-  it('is nothing where the host told none, and stays within the integers', () => {
+  it('is zero if the host reported no time, and stays within the integer range', () => {
     const times = new HostTimes();
     expect([times.at(0, 100), times.at(0, Infinity)]).toEqual([0, natMax]);
     times.heard(0, natMax, 0);

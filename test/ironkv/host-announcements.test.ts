@@ -47,7 +47,7 @@ describe('a session that is not announced', () => {
     expect(cluster.host().counters).toMatchObject({ requestsUnannounced: 2, requestsRefused: 0 });
   });
 
-  test('does not matter to an unordered read, to the rules before, and to who is no owner', () => {
+  test('does not affect unordered reads, earlier rules, or hosts that do not own the key', () => {
     const cluster = new HostCluster(2, { sessionsAnnounced: 8 });
     const invented = of(1, 2 ** 43);
     expect(short(cluster.request(get('n'), { of: invented }))).toBe('value null');
@@ -56,7 +56,7 @@ describe('a session that is not announced', () => {
     expect(cluster.host().counters.requestsUnannounced).toBe(0);
   });
 
-  test('is taken where a peer has told of it, and its siblings are not', () => {
+  test('is accepted if a peer has reported it, but its siblings are not', () => {
     const cluster = new HostCluster(3, { sessionsAnnounced: 4 });
     const [early, other] = [of(2, 5), of(2, 5, 8)];
     const announcement: Body = { tag: 'announce', bound: 9, horizon: 0 };
@@ -90,7 +90,7 @@ describe('an opener', () => {
     ]);
   });
 
-  test('that is alone opens for ever', () => {
+  test('opens sessions indefinitely if it is the only host', () => {
     const cluster = new HostCluster(1, { sessionsAnnounced: 1 });
     for (let count = 0; count < 10; count++) {
       expect(open(cluster)).toEqual(of(0, count));
@@ -98,7 +98,7 @@ describe('an opener', () => {
     }
   });
 
-  test('goes on for others while a peer does not answer, and tells that one the last bound in the end', () => {
+  test('keeps serving while a peer is unresponsive, and eventually sends that peer the latest bound', () => {
     const cluster = new HostCluster(3, { sessionsAnnounced: 2, deliveriesMax: 1 });
     const silent = hostAt(2);
     const opened: (Session | undefined)[] = [];
@@ -123,7 +123,7 @@ describe('an opener', () => {
     expect(cluster.host(2).bounds[1]).toBe(bound);
   });
 
-  test('never gives out a number twice, nor one that it knows to be expired (any order of opens and warnings)', () => {
+  test('never issues a number twice, or a number known to be expired (any order of opens and warnings)', () => {
     const event = fc.oneof(fc.constant('open' as const), fc.nat(40 * 256));
     fc.assert(
       fc.property(fc.array(event, { maxLength: 30 }), fc.integer({ min: 1, max: 5 }), (events, sessionsAnnounced) => {
@@ -167,8 +167,8 @@ describe('an opener', () => {
   });
 });
 
-describe('invented sessions', () => {
-  test('expire what was announced, and nothing that is opened later', () => {
+describe('forged sessions', () => {
+  test('expire announced sessions, but none opened later', () => {
     const cluster = new HostCluster(3, { sessionsAnnounced: 16, sessionsMax: 8 });
     flood(cluster, of(1, 15));
     expect(cluster.host().horizons[1]).toBe(15 * 256 + 1 + 1);
@@ -183,7 +183,7 @@ describe('invented sessions', () => {
     expect(cluster.host().horizons[1]).toBe(15 * 256 + 1 + 1);
   });
 
-  test('may be repeated, block by block, and each time the opener goes on', () => {
+  test('may be repeated, block by block, and each time the opener continues', () => {
     const cluster = new HostCluster(2, { sessionsAnnounced: 4, sessionsMax: 8 });
     for (let round = 0; round < 5; round++) {
       flood(cluster, of(1, (cluster.host().bounds[1] as number) - 1));
@@ -209,7 +209,7 @@ describe('invented sessions', () => {
 });
 
 describe('an announcement', () => {
-  test('comes from peers alone: one of anyone else is counted as a stranger', () => {
+  test('is accepted only from peers, and counted as unauthorized otherwise', () => {
     const cluster = new HostCluster(2);
     const deliver: KvMessage = { tag: 'deliver', seqno: 1, body: { tag: 'announce', bound: 9999, horizon: 9 } };
     for (const source of [clientAt(), administrator]) cluster.ask(deliver, { source });

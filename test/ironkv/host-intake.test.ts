@@ -100,7 +100,7 @@ describe('a step takes', () => {
     expect(taken(filled(), requests(commands))).toEqual(counts);
   });
 
-  test('as many reads of long values as fit, once others were deleted too', () => {
+  test('as many reads of long values as fit, even after others were deleted', () => {
     const cluster = filled();
     cluster.request({ tag: 'delete', key: bytes('5000') }, { of: session(1), seqno: 5001 });
     expect(taken(cluster, requests(times(12, get('5000'))))).toEqual([10, 2]);
@@ -120,7 +120,7 @@ describe('a step takes', () => {
     expect(cluster.answers.at(-1)?.message).toMatchObject({ tag: 'reply', seqno: 0 });
   });
 
-  test('nothing less where all values are short: the replies to a full step are within the limit', () => {
+  test('a full batch if all values are short, because its replies are within the limit', () => {
     const cluster = filled();
     expect(taken(cluster, requests([set('k', long(100)), ...times(9, get('k'))]))).toEqual([10]);
   });

@@ -25,7 +25,7 @@ const standings = ({ hosts }: HostCluster, at: number): readonly string[] =>
   (hosts[at]?.roster.hosts ?? []).map(({ standing }) => standing);
 
 describe('a host that joins', () => {
-  test('is known to all, then gets keys, and clients are sent on to it', () => {
+  test('becomes known to all hosts, then receives keys, and clients are redirected to it', () => {
     const cluster = withSpare();
     expect(short(cluster.request(get('a'), { host: 2 }))).toBe('redirect  null 0');
     expect(cluster.ask({ tag: 'open', nonce: 1 }, { host: 2 })).toEqual([]);
@@ -45,7 +45,7 @@ describe('a host that joins', () => {
     ['names the sender and itself', [0, 1, 2], 2],
     ['omits the sender', [0, 2], -1],
     ['omits the founder', [1, 2], -1],
-  ])('is told by an earlier newcomer of a list that %s', (_, indices, expectedIndex) => {
+  ])('receives from a previously joined host a list that %s', (_, indices, expectedIndex) => {
     const cluster = new HostCluster(3, {}, 2);
     const hosts = indices.map((i) => ({ address: hostAt(i), key: '', standing: 'member' as const }));
     const body = { tag: 'introduce' as const, roster: { version: 3, hosts }, bounds: hosts.map(() => 0) };
@@ -53,7 +53,7 @@ describe('a host that joins', () => {
     expect(cluster.host(2).index).toBe(expectedIndex);
   });
 
-  test('believes nobody whom it does not know', () => {
+  test('ignores unknown senders', () => {
     const cluster = withSpare();
     const roster = { version: 1, hosts: [{ address: hostAt(2), key: '', standing: 'member' as const }] };
     const body = { tag: 'introduce' as const, roster, bounds: [1] };
@@ -66,7 +66,7 @@ describe('a host that joins', () => {
 });
 
 describe('a host that leaves', () => {
-  test('gets nothing more, hands over what it has, and is of no use once all know', () => {
+  test('receives no more keys, transfers its own, and can stop once all hosts know', () => {
     const cluster = new HostCluster(3);
     for (const [seqno, key] of ['a', 'k', 'z'].entries()) cluster.request(set(key, key), { seqno });
     cluster.shard(1, 'k', null, 1);
@@ -109,7 +109,7 @@ describe('a host that leaves', () => {
     expect([standings(cluster, 0)[1], cluster.host(0).moves]).toEqual(['left', []]);
   });
 
-  test('takes no open move with it: what is left of one to it stays', () => {
+  test('must be removed through the host that keeps the host list, which moves with the lowest key', () => {
     const cluster = new HostCluster(3, { delegateKeysMax: 1, deliveriesMax: 1 });
     for (const [seqno, key] of ['a', 'k', 'z'].entries()) cluster.request(set(key, key), { seqno });
     cluster.shard(1, '', null, 1);
@@ -157,11 +157,11 @@ test.each([0, 1])('host and protocol accept an order to move a range from the me
   expect(cluster.shard(1, 'k', null, 2, { source: hostAt(index) })).toBe('moving');
 });
 
-describe('a move that is taken back', () => {
+describe('a cancelled move', () => {
   const takeBack = (cluster: HostCluster, seqno: number): readonly KvMessage[] =>
     cluster.ask({ tag: 'takeBack', seqno, recipient: hostAt(1) }, { source: administrator });
 
-  test('leaves the keys where they were, though the recipient has ended', () => {
+  test('leaves the keys in place, even if the recipient has exited', () => {
     const cluster = new HostCluster(2);
     cluster.request(set('k', 'v'));
     cluster.shard(1, '', null, 1);
@@ -171,7 +171,7 @@ describe('a move that is taken back', () => {
     expect(cluster.host().moves).toEqual([]);
   });
 
-  test("is never the recipient's, even if it had come, or comes late", () => {
+  test('never gives the recipient ownership, even if the piece had arrived or arrives late', () => {
     const cluster = new HostCluster(2);
     cluster.request(set('k', 'v'));
     cluster.shard(1, '', null, 1);
@@ -186,7 +186,7 @@ describe('a move that is taken back', () => {
     expect(short(cluster.request(get('k')))).toBe('value new');
   });
 
-  test("is the recipient's where that has acknowledged it", () => {
+  test('gives the recipient the pieces that it has acknowledged', () => {
     const cluster = new HostCluster(2);
     cluster.request(set('k', 'v'));
     cluster.shard(1, '', null, 1);

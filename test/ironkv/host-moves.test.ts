@@ -35,8 +35,8 @@ const filled = (size: number, parameters: Readonly<Record<string, number>>, keys
   return cluster;
 };
 
-describe('an order to move', () => {
-  test('is taken from administrators and hosts alone', () => {
+describe('a move command', () => {
+  test('is accepted only from administrators and hosts', () => {
     const cluster = new HostCluster(2);
     expect(cluster.shard(1, 'a', 'b', 1, { source: clientAt() })).toBe('NOT_ADMINISTRATOR');
     expect([cluster.host().shards.size, cluster.host().moves.length]).toEqual([0, 0]);
@@ -59,7 +59,7 @@ describe('an order to move', () => {
     expect(cluster.host().counters.shardsRefused).toBe(1);
   });
 
-  test('to an unknown host, to oneself, and for a range not owned is refused', () => {
+  test('is refused for an unknown recipient, the host itself, or a range that it does not own', () => {
     const cluster = new HostCluster(2);
     expect(cluster.shard(1, '', null, 5)).toBe('UNKNOWN_HOST');
     expect(cluster.shard(2, '', null, 0)).toBe('SAME_HOST');
@@ -79,7 +79,7 @@ describe('an order to move', () => {
     expect(cluster.shard(21, 'd', null, 1)).toBe('moving');
   });
 
-  test('for what is already moving is refused, and one beside it is not', () => {
+  test('is refused for a range that is already moving, but not for an adjacent range', () => {
     const cluster = filled(3, { delegateKeysMax: 1, deliveriesMax: 1 }, ['c', 'd', 'e']);
     cluster.shard(1, 'c', 'f', 1);
     // The piece with c was handed over in that step; what is left begins at d.
@@ -105,7 +105,7 @@ describe('an order to move', () => {
     expect(cluster.shard(9, 'e', 'f', 1)).toBe('moving');
   });
 
-  test('is answered again as often as it comes, until a later one overtakes it', () => {
+  test('gets a reply to every retry, until a later command supersedes it', () => {
     const cluster = new HostCluster(2);
     cluster.shard(5, 'a', 'b', 1);
     expect(cluster.shard(5, 'a', 'b', 1)).toBe('moving');
@@ -150,7 +150,7 @@ describe('a piece', () => {
     expect(cluster.host().wakeAtMs()).toBe(cluster.nowMs + 50);
   });
 
-  test('has pairs up to the limit of bytes, sixteen for each beside key and value, but one at least', () => {
+  test('has at least one pair, and more up to the byte limit, with 16 bytes of overhead each', () => {
     // Each pair counts 1 + 3 + 16 = 20.
     const sizes = (delegateBytesMax: number): number[] => {
       const cluster = filled(2, { delegateBytesMax }, ['a', 'b', 'c', 'd'], 'xyz');
@@ -164,7 +164,7 @@ describe('a piece', () => {
     expect([sizes(1), sizes(39), sizes(40), sizes(59), sizes(60), sizes(80)].flat()).toEqual([4, 4, 2, 2, 2, 1]);
   });
 
-  test('without any key moves the range all the same, to the end of all keys too', () => {
+  test('moves its range even without keys, including an unbounded range', () => {
     const cluster = new HostCluster(2);
     cluster.shard(1, 'm', null, 1);
     expect(cluster.host().moves[0]).toMatchObject({ next: null, hi: null, last: 1 });
@@ -176,7 +176,7 @@ describe('a piece', () => {
     expect(cluster.host().counters.requestsRedirected).toBe(1);
   });
 
-  test('is one in a step, to the recipients in turn, of the oldest move to each', () => {
+  test('is sent once per step, to the recipients in turn, from the oldest move to each', () => {
     const keys = ['a', 'b', 'c', 'd', 'e', 'f'];
     const cluster = filled(3, { delegateKeysMax: 1 }, keys);
     for (const [i, [lo, hi, to]] of (
@@ -193,7 +193,7 @@ describe('a piece', () => {
     expect(steps).toEqual([0, 2, 0, 2, 1, 1].map((witness) => [{ action: 'delegate', witness }]).concat([[]]));
   });
 
-  test('passes over a recipient that must ack first', () => {
+  test('skips a recipient that must ack first', () => {
     const cluster = filled(3, { delegateKeysMax: 1, deliveriesMax: 1 }, ['a', 'b', 'c', 'd']);
     cluster.shard(1, 'a', 'c', 1);
     cluster.shard(2, 'c', null, 2);
@@ -227,7 +227,7 @@ describe('a piece', () => {
     expect([cluster.host().table.size, cluster.host(1).table.size]).toEqual([0, 4]);
   });
 
-  test('leaves copies of its values, and none of its bytes: the message may be much larger', () => {
+  test('has its values copied, so that they do not retain the much larger message', () => {
     const large = 'v'.repeat(defaultSizes.slabValueBytesMax + 1);
     const cluster = filled(2, {}, ['a', 'b', 'c'], large);
     cluster.shard(1, '', null, 1);
@@ -235,7 +235,7 @@ describe('a piece', () => {
     for (const value of cluster.host(1).table.values()) expect(value.buffer.byteLength).toBe(large.length);
   });
 
-  test('takes deleted keys for absent: they do not come back', () => {
+  test('treats deleted keys as absent, so they do not reappear', () => {
     const cluster = filled(2, {}, ['a', 'b']);
     cluster.request({ tag: 'delete', key: bytes('a') }, { seqno: 5 });
     cluster.shard(1, '', null, 1);
@@ -282,7 +282,7 @@ describe('single delivery', () => {
     expect(short(cluster.request(get('k'), { host: 1 }))).toBe('value new');
   });
 
-  test('believes acks of what was sent alone', () => {
+  test('accepts acks only for bodies that it sent', () => {
     const cluster = filled(2, { delegateKeysMax: 1 }, ['a', 'b', 'c']);
     cluster.shard(1, '', null, 1);
     cluster.step();
@@ -310,7 +310,7 @@ describe('single delivery', () => {
     expect(cluster.host().wakeAtMs()).toBe(Infinity);
   });
 
-  test('ends a move by the ack of its own recipient alone', () => {
+  test('ends a move only on an ack from its recipient', () => {
     const cluster = new HostCluster(3);
     cluster.shard(1, 'a', 'b', 1);
     cluster.shard(2, 'c', 'd', 2);
@@ -318,7 +318,7 @@ describe('single delivery', () => {
     expect(cluster.host().moves.map((m) => m.seqno)).toEqual([1]);
   });
 
-  test('sends the oldest bodies again, later each time, up to a bound', () => {
+  test('retransmits the oldest bodies, with bounded backoff', () => {
     const cluster = filled(2, { delegateKeysMax: 1, resendMs: 50, resendMsMax: 300, resendMax: 2 }, ['a', 'b', 'c']);
     const start = cluster.nowMs;
     cluster.shard(1, '', null, 1);
@@ -335,7 +335,7 @@ describe('single delivery', () => {
     expect(cluster.host().peers.get(1)?.waitMs).toBe(300);
   });
 
-  test('takes acks for a sign of life: it waits anew, and sends nothing again', () => {
+  test('restarts its timer on an ack, and retransmits nothing', () => {
     const cluster = filled(2, { delegateKeysMax: 1 }, ['a', 'b', 'c']);
     const start = cluster.nowMs;
     cluster.shard(1, '', null, 1);
@@ -354,7 +354,7 @@ describe('single delivery', () => {
     expect(deliveries(cluster.step().sent).map((m) => m.seqno)).toEqual([2, 3, 4]);
   });
 
-  test('starts the wait anew when nothing was unacked', () => {
+  test('restarts its timer if nothing was unacked', () => {
     const cluster = new HostCluster(2);
     cluster.shard(1, 'a', 'b', 1);
     cluster.nowMs += 50;
@@ -369,7 +369,7 @@ describe('single delivery', () => {
   });
 });
 
-describe('what is known of sessions', () => {
+describe('session data', () => {
   test('moves with the keys: a retry at the new owner is not executed again', () => {
     const cluster = new HostCluster(2);
     cluster.request(increment);
@@ -382,7 +382,7 @@ describe('what is known of sessions', () => {
     expect(short(cluster.request(increment, { seqno: 1 }))).toBe('redirect n o 1');
   });
 
-  test('is told once: what changed since, in order of change', () => {
+  test('is sent once, as the changes since the last send, in order', () => {
     const cluster = new HostCluster(2);
     for (const n of [1, 2, 3]) cluster.request(increment, { of: session(n) });
     cluster.request(increment, { of: session(1), seqno: 1 });
@@ -394,7 +394,7 @@ describe('what is known of sessions', () => {
     expect(cluster.host().peers.get(1)?.told).toBe(5);
   });
 
-  test('goes ahead of the keys where it is too much for one message', () => {
+  test('goes ahead of the keys if it is too much for one message', () => {
     const cluster = new HostCluster(2, { sessionsPerMessageMax: 2, sessionWindowMax: 8 });
     for (const n of [1, 2, 3, 4, 5]) cluster.request(increment, { of: session(n) });
     cluster.shard(1, '', null, 1);
@@ -412,7 +412,7 @@ describe('what is known of sessions', () => {
     expect(cluster.host(1).sessions.size).toBe(5);
   });
 
-  test('keeps what it told apart from what happens later', () => {
+  test('is not changed by later events once it is sent', () => {
     const cluster = new HostCluster(2);
     cluster.request(increment, { seqno: 0, floor: 0 });
     cluster.shard(1, 'a', 'b', 1);
@@ -427,7 +427,7 @@ describe('what is known of sessions', () => {
     cluster.ask({ tag: 'deliver', seqno, body }, { source: hostAt(1) });
   };
 
-  test('is joined with what another tells: the higher floor and next, and all records from there', () => {
+  test("is merged with a peer's: the higher floor and next, and all records from there", () => {
     const cluster = new HostCluster(2);
     for (const seqno of [1, 3, 5]) cluster.request(increment, { seqno, floor: 0 });
     const records = [2, 3, 4, 6].map((seqno) => ({ seqno, outcome: done }));
@@ -442,7 +442,7 @@ describe('what is known of sessions', () => {
     expect(entry).toMatchObject({ floor: 3, next: 2, stamp: 4 });
   });
 
-  test('gets no stamp where another tells nothing new', () => {
+  test('gets no stamp if a peer reports nothing new', () => {
     const cluster = new HostCluster(2);
     for (const seqno of [3, 4]) cluster.request(increment, { seqno, floor: 3, ordered: true });
     const records = [1, 2, 3].map((seqno) => ({ seqno, outcome: done }));
@@ -455,13 +455,13 @@ describe('what is known of sessions', () => {
     expect(cluster.host().sessions.get(`${9 * 256}.7`)).toMatchObject({ floor: 0, next: 0, records: [], stamp: 4 });
   });
 
-  test('without records below the floor that is told with them', () => {
+  test('omits records below the floor that is sent with them', () => {
     const cluster = new HostCluster(2);
     learn(cluster, 1, [{ session: session(), floor: 2, next: 0, records: [{ seqno: 1, outcome: done }] }]);
     expect(cluster.host().sessions.get('0.7')).toMatchObject({ floor: 2, records: [] });
   });
 
-  test('ends at the horizons that another tells, and expired sessions are not learned', () => {
+  test('expires at the horizons that a peer reports, and expired sessions are not learned', () => {
     const cluster = new HostCluster(2);
     for (const n of [1, 2]) cluster.request(increment, { of: session(n) });
     const records = [{ seqno: 0, outcome: done }];
@@ -497,7 +497,7 @@ describe('what is known of sessions', () => {
     expect(short(cluster.request(increment, { of: { number: 513, nonce: 7 } }))).toBe('refused SESSION_EXPIRED');
   });
 
-  test('expires until it is within its bound, the first host first where several have most', () => {
+  test('expires until it is within its limit, with ties going to the first host', () => {
     const cluster = new HostCluster(2, { sessionsMax: 8 });
     for (let n = 1; n <= 6; n++) for (const opener of [1, 0]) cluster.put(0, clientAt(), write(n * 256 + opener));
     const io = cluster.step();

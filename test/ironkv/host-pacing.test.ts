@@ -16,7 +16,7 @@ const sent = (c: HostCluster, peer = 1): number => c.host().peers.get(peer)?.sen
 const acksFrom = (c: HostCluster): Packet<KvMessage>[] => c.underWay.filter((p) => p.message.tag === 'ack');
 
 describe('a host that moves a range', () => {
-  test('rests after each piece, sleeps meanwhile, and goes on when the rest is over', () => {
+  test('pauses after each piece, sleeps meanwhile, and continues after the pause', () => {
     const c = cluster(2, 5, { delegateRestMs: 7 });
     c.shard(1, '', null, 1);
     const start = c.nowMs;
@@ -28,14 +28,14 @@ describe('a host that moves a range', () => {
     expect(c.host().wakeAtMs()).toBe(start + 14);
   });
 
-  test('answers requests while it rests, and sends no piece for them', () => {
+  test('answers requests during a pause, without sending a piece', () => {
     const c = cluster(2, 5, { delegateRestMs: 7 });
     c.shard(1, '', null, 1);
     for (let n = 0; n < 20; n++) expect(c.request(get('0004'))).toMatchObject({ tag: 'reply' });
     expect(sent(c)).toBe(1);
   });
 
-  test('hands over a piece in each interval however many requests wait: none can keep a move from its end', () => {
+  test('sends a piece in each interval, so waiting requests cannot starve a move', () => {
     const c = cluster(2, 40, { delegateRestMs: 2, receiveMax: 4 });
     c.shard(1, '', null, 1);
     let steps = 0;
@@ -57,7 +57,7 @@ describe('a host that moves a range', () => {
     expect(steps).toBeLessThan(45);
   });
 
-  test('rests once for all recipients: the more there are, the less each gets', () => {
+  test('shares one pause among all recipients, so each gets less if there are more', () => {
     const c = cluster(3, 12, { delegateRestMs: 5 });
     c.shard(1, '', '0006', 1);
     c.nowMs += 5;
@@ -70,7 +70,7 @@ describe('a host that moves a range', () => {
     expect([sent(c, 1), sent(c, 2)]).toEqual([4, 4]);
   });
 
-  test('does not rest before the first piece of a move that comes long after another', () => {
+  test('does not pause before the first piece of a move that starts long after another', () => {
     const c = cluster(2, 2, { delegateRestMs: 1000 });
     c.shard(1, '0000', '0001', 1);
     expect(sent(c)).toBe(1);
@@ -79,7 +79,7 @@ describe('a host that moves a range', () => {
     expect(sent(c)).toBe(2);
   });
 
-  test('takes no time of a host without moves', () => {
+  test('sets no timer once it has no moves', () => {
     const c = cluster(2, 2, { delegateRestMs: 5 });
     expect(c.host().wakeAtMs()).toBe(Infinity);
     c.shard(1, '', null, 1);

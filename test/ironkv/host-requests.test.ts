@@ -50,7 +50,7 @@ describe('commands', () => {
     ).toEqual(['value null', 'length null', 'done true', 'value v', 'length 1', 'done true', 'done false']);
   });
 
-  test('set only where the key is absent, or only where it is present', () => {
+  test('set only if the key is absent, or only if it is present', () => {
     const answers = run(
       new HostCluster(),
       when('k', 'a', 'present'),
@@ -74,7 +74,7 @@ describe('commands', () => {
     ]);
   });
 
-  test('append tells the new length, and makes an absent key present', () => {
+  test('append returns the new length, and creates an absent key', () => {
     expect(run(new HostCluster(), append('k', ''), get('k'), append('k', 'ab'), append('k', 'c'), get('k'))).toEqual([
       'number 0',
       'value ',
@@ -145,7 +145,7 @@ describe('commands', () => {
     );
   });
 
-  test('keep no view of the message: small values share slabs, larger ones have bytes of their own', () => {
+  test('keep no view of the message: small values share slabs, and larger values get their own buffers', () => {
     const cluster = new HostCluster();
     const large = 'v'.repeat(defaultSizes.slabValueBytesMax + 1);
     const commands = [set('k', 'v'), append('a', 'v'), swap('s', null, 'v'), set('l', large), swap('m', null, large)];
@@ -160,7 +160,7 @@ describe('commands', () => {
     ]);
   });
 
-  test('keep the values of others as they are, however many share a slab', () => {
+  test('leave other values intact, however many share a slab', () => {
     const cluster = new HostCluster();
     const value = (n: number): string => String(n).repeat((n * 37) % 200);
     for (let n = 0; n < 300; n++) cluster.request(set(String(n), value(n)), { seqno: n });
@@ -171,7 +171,7 @@ describe('commands', () => {
 });
 
 describe('a request', () => {
-  test('with a key or value above the limit is refused by name, and nothing is stored', () => {
+  test('with an oversized key or value is refused with a specific error, and nothing is stored', () => {
     const cluster = new HostCluster(1, { keyBytesMax: 4, valueBytesMax: 32 });
     const long = 'x'.repeat(33);
     expect(short(cluster.request(get('12345')))).toBe('refused KEY_TOO_LONG');
@@ -197,7 +197,7 @@ describe('a request', () => {
     expect(short(cluster.request(set('k', 'v'), { seqno: last, floor: last, ordered: true }))).toBe('done true');
   });
 
-  test('that writes is executed once, and a copy is answered with the outcome of that time', () => {
+  test('that writes is executed once, and a duplicate gets the original outcome', () => {
     const cluster = new HostCluster();
     expect(short(cluster.request(increment('n')))).toBe('number 1');
     const stamp = cluster.host().stamp;
@@ -214,14 +214,14 @@ describe('a request', () => {
     expect(short(cluster.request(increment('n'), { seqno: 1 }))).toBe('failed NOT_AN_INTEGER');
   });
 
-  test('is of the session that it names, nonce included, whatever its end point', () => {
+  test('belongs to the session that it names, including the nonce, whatever its endpoint', () => {
     const cluster = new HostCluster();
     cluster.request(increment('n'));
     expect(short(cluster.request(increment('n'), { of: { number: 0, nonce: 8 } }))).toBe('number 2');
     expect(cluster.host().sessions.size).toBe(2);
   });
 
-  test('below the floor that the client told is not executed: it is an old copy', () => {
+  test("below the client's reported floor is a stale duplicate, and is not executed", () => {
     const cluster = new HostCluster();
     cluster.request(increment('n'), { seqno: 0 });
     cluster.request(increment('n'), { seqno: 2, floor: 2 });
@@ -232,7 +232,7 @@ describe('a request', () => {
     expect(short(cluster.request(get('n'), { seqno: 1 }))).toBe('value 2');
   });
 
-  test('may come before its elders, whose records stand in order', () => {
+  test('may arrive before lower seqnos, and the records stay sorted', () => {
     const cluster = new HostCluster();
     for (const seqno of [3, 1, 2, 0]) cluster.request(increment('n'), { seqno, floor: 0 });
     const records = cluster.host().sessions.get('0.7')?.records;
@@ -263,7 +263,7 @@ describe('a request', () => {
     expect(stateOf(cluster.host())).toEqual(before);
   });
 
-  test('of a session whose opener is no host waits until one is there: it may be about to join', () => {
+  test("waits if its session's opener is an unknown host, which may be about to join", () => {
     const cluster = new HostCluster();
     const of = { number: 1, nonce: 0 };
     expect(short(cluster.request(set('k', 'v'), { of }))).toBe('nothing');
@@ -286,7 +286,7 @@ describe('an ordered request', () => {
     expect(cluster.host().sessions.get('0.7')?.next).toBe(6);
   });
 
-  test('that reads can be asked again while it is the last one', () => {
+  test('that reads can be retried while it is the latest request', () => {
     const cluster = new HostCluster();
     expect(short(cluster.request(get('k'), { seqno: 0, floor: 0, ordered }))).toBe('value null');
     cluster.request(set('k', 'v'), { of: session(1) });
@@ -296,7 +296,7 @@ describe('an ordered request', () => {
     expect(short(cluster.request(get('k'), { seqno: 0, floor: 0, ordered }))).toBe('refused OUT_OF_ORDER');
   });
 
-  test('that writes is out of turn behind the next seqno even where its floor is its seqno', () => {
+  test('that writes is out of turn below the next seqno, even if its floor equals its seqno', () => {
     const cluster = new HostCluster();
     cluster.request(get('k'), { seqno: 4, floor: 0, ordered });
     cluster.request(get('k'), { seqno: 4, floor: 4, ordered });
@@ -306,7 +306,7 @@ describe('an ordered request', () => {
     expect(short(cluster.request(set('k', 'v'), { seqno: 5, floor: 5, ordered }))).toBe('refused OUT_OF_ORDER');
   });
 
-  test('leaves the place of unordered ones free', () => {
+  test('advances the next seqno, which an unordered request does not', () => {
     const cluster = new HostCluster();
     cluster.request(set('k', 'v'), { seqno: 3, floor: 3, ordered });
     cluster.request(set('k', 'w'), { seqno: 9, floor: 3 });
@@ -315,7 +315,7 @@ describe('an ordered request', () => {
 });
 
 describe('open and status', () => {
-  test('open gives each asker a session of its own, and keeps none', () => {
+  test('open gives each client its own session, and stores none', () => {
     const cluster = new HostCluster(3);
     const answers = [0, 1].flatMap((nonce) => cluster.ask({ tag: 'open', nonce }, { host: 2 }));
     expect(answers).toEqual([
@@ -325,7 +325,7 @@ describe('open and status', () => {
     expect([cluster.host(2).opened, cluster.host(2).sessions.size]).toEqual([2, 0]);
   });
 
-  test('a status tells of each range its owner, and of the own ones the load, which the action records', () => {
+  test("a status reports each range's owner and the load of owned ranges, which the action records", () => {
     const cluster = new HostCluster(2);
     for (const [seqno, key] of ['a', 'm', 'z'].entries()) cluster.request(set(key, 'xyz'), { seqno });
     expect(cluster.shard(1, 'm', 'n', 1)).toBe('moving');
@@ -365,7 +365,7 @@ describe('open and status', () => {
     expect(io.actions).toEqual([{ action: 'answerStatus', index: 0, witness: { loads: [load, load], counters } }]);
   });
 
-  test('a status begins with the range of the key asked for, and says where to go on', () => {
+  test("a status starts with the requested key's range, and says where to continue", () => {
     const cluster = new HostCluster(2, { rangesPerStatusMax: 2 });
     for (const [i, lo] of ['b', 'd', 'f'].entries()) cluster.shard(i, lo, `${lo}x`, 1);
     cluster.settle();
@@ -377,7 +377,7 @@ describe('open and status', () => {
     expect(last.next).toBeNull();
   });
 
-  test('a status tells of moves what is left of them', () => {
+  test('a status reports the remaining part of each move', () => {
     const cluster = new HostCluster(2, { deliveriesMax: 1, delegateKeysMax: 1 });
     for (const [seqno, key] of ['a', 'b'].entries()) cluster.request(set(key, ''), { seqno });
     cluster.shard(7, 'a', 'c', 1);
@@ -391,7 +391,7 @@ describe('open and status', () => {
 });
 
 describe('a host', () => {
-  test('takes at most so many packets in a step, and records each once, in order', () => {
+  test('receives a bounded number of packets per step, and records each once, in order', () => {
     const cluster = new HostCluster(1, { receiveMax: 3 });
     for (let nonce = 0; nonce < 5; nonce++) cluster.put(0, clientAt(), { tag: 'open', nonce });
     const processed = [0, 1, 2].map((index) => ({ action: 'open', index }));
@@ -405,12 +405,12 @@ describe('a host', () => {
     expect(cluster.hosts.map((h) => h.wakeAtMs())).toEqual([Infinity, Infinity]);
   });
 
-  test('owns nothing and has no place where the configuration does not name it', () => {
+  test('owns nothing and has no index if the configuration does not list it', () => {
     const host = new KvHost(new HostCluster().configuration, clientAt());
     expect([host.index, host.map.hostAt(0), host.peers.size]).toEqual([-1, 0, 1]);
   });
 
-  test('counts packets of hosts that come from strangers, and changes nothing', () => {
+  test('counts host-only packets from unauthorized senders, and changes nothing', () => {
     const cluster = new HostCluster(2);
     cluster.request(set('k', 'v'));
     const before = stateOf(cluster.host());

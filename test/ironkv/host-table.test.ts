@@ -51,7 +51,7 @@ describe('the ordered table', () => {
     );
   });
 
-  test('stays so over many chunks, as they are cut and joined', () => {
+  test('stays ordered across many chunks, as they split and merge', () => {
     const number = fc.nat(3000);
     const run = fc.record({ from: number, count: fc.nat(1500), step: fc.constantFrom(1, -1, 7), remove: fc.boolean() });
     const text = (n: number): string => String(((n % 3001) + 3001) % 3001).padStart(4, '0');
@@ -123,7 +123,7 @@ describe('the delegation map', () => {
     );
   });
 
-  test('says of a range whether one host owns all of it, and whether any', () => {
+  test('reports whether a host owns all of a range, and whether it owns any of it', () => {
     const owns = fc.record({ lo: someKey, hi: fc.option(someKey) }).filter(({ lo, hi }) => hi === null || lo < hi);
     fc.assert(
       fc.property(fc.array(assignment, { maxLength: 8 }), owns, (assignments, { lo, hi }) => {
@@ -142,7 +142,7 @@ describe('the delegation map', () => {
     );
   });
 
-  test('hands out a list that later changes leave alone', () => {
+  test('returns a list that later changes do not affect', () => {
     const map = new DelegationMap(0);
     const before = map.entries();
     map.assign('a', 'b', 1);
@@ -161,7 +161,7 @@ describe('the load', () => {
     return loads;
   };
 
-  test('is counted over full periods, and forgotten with the period after', () => {
+  test('is counted over full periods, and discarded after the next period', () => {
     const loads = new LoadSample(1000);
     loads.begin(5000);
     for (let i = 0; i < 10; i++) loads.count('k');
@@ -174,13 +174,13 @@ describe('the load', () => {
     expect(loads.of('', null).requests).toBe(0);
   });
 
-  test('is forgotten when a period was slept through', () => {
+  test('is discarded if the host slept through a period', () => {
     const loads = seen(['k']);
     loads.begin(8000);
     expect(loads.of('', null).requests).toBe(0);
   });
 
-  test('is cut into sixteenths of what was asked of the host, none of fewer than eight requests', () => {
+  test("is split into sixteenths of the host's requests, each with at least eight requests", () => {
     const loads = seen(Array.from({ length: 160 }, (_, i) => keyOf(i)));
     const every = (step: number, end: number) =>
       Array.from({ length: Math.ceil(end / step) - 1 }, (_, i) => ({
@@ -198,7 +198,7 @@ describe('the load', () => {
     expect(seen(Array.from({ length: 40 }, (_, i) => keyOf(i))).of('', null).cuts).toEqual(every(8, 40));
   });
 
-  test('is cut on both sides of a hot key, never at the lowest key, and not at all where one key has all of it', () => {
+  test('is split on both sides of a hot key, never at the lowest key, and not at all if one key has all of it', () => {
     const cold = Array.from({ length: 20 }, (_, i) => keyOf(i));
     const hot = (n: number) => Array.from({ length: 70 }, () => keyOf(n));
     expect(seen([...hot(10), ...cold]).of('', null).cuts).toEqual([
@@ -212,7 +212,7 @@ describe('the load', () => {
     expect(seen(cold.slice(0, 8)).of('', null).cuts).toEqual([]);
   });
 
-  test('of many requests is estimated from a sample that favours nobody', () => {
+  test('of many requests is estimated from an unbiased sample', () => {
     const loads = seen(Array.from({ length: 50 * defaultSizes.sampleMax }, (_, i) => keyOf(i % 1000)));
     const all = loads.of('', null).requests;
     expect(all).toBe(50 * defaultSizes.sampleMax);
@@ -225,7 +225,7 @@ describe('the load', () => {
     }
   });
 
-  test('is cut strictly above the lowest key, truly, into small parts or single keys, and not too often', () => {
+  test('is split accurately, strictly above the lowest key, into a bounded number of small parts or single keys', () => {
     fc.assert(
       fc.property(
         fc.array(someKey, { minLength: 1, maxLength: 400 }),

@@ -325,8 +325,8 @@ const broken = (name: string): readonly (readonly [boolean, boolean])[] => {
   return verdicts;
 };
 
-describe('an invariant is reported, from scratch and by change, where it is broken', () => {
-  it('is stated for each of the list', () => {
+describe('a broken invariant is reported by both the full and the incremental check', () => {
+  it('has a case for each listed invariant', () => {
     expect([...new Set(Object.keys(breaks).map(invariantOf))].sort()).toEqual(
       ironkvInvariants.map(({ name }) => name).sort(),
     );

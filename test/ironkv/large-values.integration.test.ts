@@ -55,7 +55,7 @@ describe('hosts of IronKV', () => {
   });
 
   it.runIf(isCampaign)(
-    'move many values of 16 MB one after the other: none is dropped below for being too much',
+    'move many 16 MB values in sequence, and the transport drops none for lack of memory',
     async () => {
       cluster = await LoopbackCluster.start(2);
       const client = await cluster.client();
@@ -73,7 +73,7 @@ describe('hosts of IronKV', () => {
     120_000,
   );
 
-  it('answer many reads of a large value that are asked at once, a few in each step', async () => {
+  it('answer many concurrent reads of a large value, a few in each step', async () => {
     cluster = await LoopbackCluster.start(1);
     const client = await cluster.client();
     const value = madeValue(2 << 20, 1);

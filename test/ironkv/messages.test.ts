@@ -35,7 +35,7 @@ const get = (changes: Partial<Message<'request'>>): KvMessage => ({
 });
 
 describe('the codec', () => {
-  it('gives back what it wrote, and different bytes for different messages', () => {
+  it('round-trips messages, and encodes different messages differently', () => {
     fc.assert(
       fc.property(messages, messages, (a, b) => {
         const bytes = kvCodec.encode(a);
@@ -47,7 +47,7 @@ describe('the codec', () => {
     );
   });
 
-  it('answers damaged bytes with a message that has these bytes, or with none', () => {
+  it('decodes corrupt bytes to a message with exactly that encoding, or rejects them', () => {
     const seen = { accepted: 0, refused: 0 };
     fc.assert(
       fc.property(messages, fc.nat(), fc.nat(255), (message, where, by) => {
@@ -62,7 +62,7 @@ describe('the codec', () => {
     expect(Math.min(seen.accepted, seen.refused)).toBeGreaterThan(0);
   });
 
-  it('refuses a message that was cut anywhere', () => {
+  it('refuses a message truncated at any position', () => {
     fc.assert(
       fc.property(messages, fc.nat(), (message, where) => {
         const bytes = kvCodec.encode(message);
@@ -77,7 +77,7 @@ describe('the codec', () => {
     expect(clientKinds.filter((kind) => !tags.has(kind))).toEqual([]);
   });
 
-  it('carries what is a little above the limits, so that a host can name it, and nothing far above', () => {
+  it('carries values slightly above the limits, so that a host can report them, but none far above', () => {
     const ofKey = (length: number): KvMessage => get({ command: { tag: 'get', key: new Uint8Array(length) } });
     expect(E.isRight(kvCodec.decode(kvCodec.encode(ofKey(4097))))).toBe(true);
     expect(() => kvCodec.encode(ofKey(wireMax.keyBytes + 1))).toThrow();
@@ -103,7 +103,7 @@ describe('the codec', () => {
     expect(kvCodec.encode(message).length).toBeLessThanOrEqual(40);
   });
 
-  it('carries a shard to any end point, so that an unknown host can be refused by name', () => {
+  it('carries a shard command for any endpoint, so that an unknown host gets a specific error', () => {
     const shard: KvMessage = {
       tag: 'shard',
       seqno: 1,
@@ -128,7 +128,7 @@ describe('the text of a key', () => {
     );
   });
 
-  it('reads the bytes of a view, not of what it is a view of', () => {
+  it('reads the bytes of a view, not its whole buffer', () => {
     expect(textOfKey(Uint8Array.of(1, 65, 66, 2).subarray(1, 3))).toBe('AB');
   });
 });

@@ -48,19 +48,19 @@ const totalsAfter = (
 };
 
 describe('a plan to rebalance', () => {
-  it('cuts a hot range where that halves its load', () => {
+  it('splits a hot range at the point that halves its load', () => {
     const plan = planMoves([range('', null, 0, 1000, { g: 250, m: 480, t: 750 })], two);
     expect(plan).toEqual([{ lo: bytes(''), hi: bytes('m'), from: 0, to: 1, requests: 480, isPart: true }]);
   });
 
-  it('gives the lower part to a recipient that has the range below, the upper one to one that has the range above', () => {
+  it('gives the lower part to the owner of the range below, and the upper part to the owner of the range above', () => {
     const ranges = [range('', 'b', 1, 10), range('b', null, 0, 1000, { m: 500 })];
     expect(planMoves(ranges, two)).toMatchObject([{ lo: bytes('b'), hi: bytes('m'), from: 0, to: 1 }]);
     const others = [range('', 'x', 0, 1000, { m: 500 }), range('x', null, 1, 10)];
     expect(planMoves(others, two)).toMatchObject([{ lo: bytes('m'), hi: bytes('x'), from: 0, to: 1 }]);
   });
 
-  it('moves a whole range where that serves', () => {
+  it('moves a whole range if that helps', () => {
     const ranges = [range('', 'b', 0, 500, { a: 250 }), range('b', 'c', 1, 0), range('c', null, 0, 500, { m: 250 })];
     expect(planMoves(ranges, two)).toMatchObject([{ lo: bytes(''), hi: bytes('b'), to: 1, isPart: false }]);
   });
@@ -70,7 +70,7 @@ describe('a plan to rebalance', () => {
     expect(totalsAfter(ranges, four)).toEqual([200, 200, 200, 200]);
   });
 
-  it('lets be what is balanced, what is nearly idle, what may be noise, and a single hot key', () => {
+  it('ignores balanced load, near-idle load, possible noise, and a single hot key', () => {
     expect(planMoves([range('', 'm', 0, 510, { g: 250 }), range('m', null, 1, 490)], two)).toEqual([]);
     expect(planMoves([range('', null, 0, 99, { m: 50 })], two)).toEqual([]);
     // A quarter more than the mean, of so few requests.
@@ -79,7 +79,7 @@ describe('a plan to rebalance', () => {
     expect(planMoves([range('', null, 0, 5000, { m: 2500 })], [0])).toEqual([]);
   });
 
-  it('takes what lies around a hot key away, and not the hot key', () => {
+  it('moves the keys around a hot key, but not the hot key', () => {
     const plan = planMoves([range('', null, 0, 1000, { h: 50, i: 950 })], two);
     expect(plan).toMatchObject([
       { lo: bytes(''), hi: bytes('h'), requests: 50 },
@@ -91,17 +91,17 @@ describe('a plan to rebalance', () => {
     expect(planMoves([range('', null, 0, 1000, { b: 500 })], three)).toMatchObject([{ requests: 500, from: 0 }]);
   });
 
-  it('relieves the second busiest host where the busiest cannot be relieved', () => {
+  it('relieves the second busiest host if the busiest cannot be relieved', () => {
     const ranges = [range('', 'm', 0, 900), range('m', null, 1, 500, { t: 250 })];
     expect(planMoves(ranges, three)).toMatchObject([{ from: 1, to: 2, requests: 250, isPart: true }]);
   });
 
-  it('leaves hosts alone of which nothing is known', () => {
+  it('ignores hosts without load data', () => {
     const ranges = [range('', 'm', 0, 900, { g: 450 }), range('m', null, 1, 500, { t: 250 })];
     expect(planMoves(ranges, [0, 2])).toMatchObject([{ from: 0, to: 2, requests: 450 }]);
   });
 
-  it('averages the load of a range over those observations in which it was the same, and its cuts with it', () => {
+  it("averages a range's load and split points over the observations with the same bounds", () => {
     const observations = [
       [range('', null, 0, 900)],
       [range('', 'm', 0, 100, { g: 40 }), range('m', null, 1, 50)],
@@ -110,7 +110,7 @@ describe('a plan to rebalance', () => {
     expect(averagedRanges(observations)).toEqual([range('', 'm', 0, 150, { h: 67.5 }), range('m', null, 1, 50)]);
   });
 
-  it('shows the cut that is nearest to the middle', () => {
+  it('shows the split point nearest to the middle', () => {
     expect(middleCut(100, range('', null, 0, 100, { a: 10, b: 45, c: 90 }).cuts)).toEqual({
       key: bytes('b'),
       below: 45,
@@ -144,7 +144,7 @@ const settles = (seen: readonly { totals: readonly number[]; moves: number }[]):
   expect(seen.slice(-5).map(({ moves }) => moves)).toEqual([0, 0, 0, 0, 0]);
 };
 
-describe('rebalancing, round by round, under a load that stays', () => {
+describe('repeated rebalancing under a steady load', () => {
   it.each([
     [0.9, 2],
     [0.9, 3],
@@ -153,7 +153,7 @@ describe('rebalancing, round by round, under a load that stays', () => {
     [0.55, 2],
     [0.34, 3],
     [0.3, 5],
-  ])('leaves a key with %d of all requests where it is, of %d hosts', (share, hosts) => {
+  ])('does not move a key with %d of all requests, with %d hosts', (share, hosts) => {
     const model = new LoadModel(hotKey(share), hosts, 1500);
     const seen = rounds(model, 20);
     settles(seen);
@@ -172,7 +172,7 @@ describe('rebalancing, round by round, under a load that stays', () => {
   });
 
   it.each([3, ...campaignOnly(2, 5, 8)])(
-    'brings a uniform load to within a quarter of the mean, of %d hosts',
+    'brings a uniform load to within a quarter of the mean, with %d hosts',
     (hosts) => {
       const model = new LoadModel(uniform, hosts, 5000);
       const seen = rounds(model, 12);
@@ -189,7 +189,7 @@ describe('rebalancing, round by round, under a load that stays', () => {
     expect([first > 0, later]).toEqual([true, 0]);
   });
 
-  it.each(['even', 'random'] as const)('settles for any weights, wherever ranges lie at first, requests %s', (draw) => {
+  it.each(['even', 'random'] as const)('converges for any weights and initial placement, with requests %s', (draw) => {
     const weights = fc.array(fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 100 }), fc.constant(2000)), {
       minLength: 2,
       maxLength: 60,

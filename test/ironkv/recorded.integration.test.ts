@@ -69,7 +69,7 @@ const judged = (recorder: Recorded, index = -1, change: (line: string) => string
 };
 
 describe('a recorded client of IronKV', () => {
-  it('records each command with what it was told', async () => {
+  it('records each command with its reply', async () => {
     const recorder: Recorded = new HistoryRecorder(() => performance.now() * 1e6);
     await session(recorder);
     expect(asked(recorder)).toEqual([
@@ -97,7 +97,7 @@ describe('a recorded client of IronKV', () => {
     expect(judged(recorder)).toBe('linearizable');
   });
 
-  it('shows a wrong answer to any of them', async () => {
+  it('exposes a wrong reply to any command', async () => {
     const recorder: Recorded = new HistoryRecorder(() => performance.now() * 1e6);
     await session(recorder);
     const wrong = new Map<unknown, string>([
@@ -118,7 +118,7 @@ describe('a recorded client of IronKV', () => {
     });
   });
 
-  it('records many requests under way in lanes, and an outcome that nobody knows', async () => {
+  it('records concurrent requests in separate lanes, and records an unknown outcome', async () => {
     const recorder: Recorded = new HistoryRecorder(() => performance.now() * 1e6);
     const client = await cluster.client();
     const store = new RecordedKvStore(client, recorder, 'c');

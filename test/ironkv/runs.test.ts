@@ -64,7 +64,7 @@ describe('the Gets and Sets of a connection', () => {
     expect(w.sizes()).toEqual(sizes);
   });
 
-  it.each([done, lost])('each end as their run does: $tag', async (settlement) => {
+  it.each([done, lost])('each get the outcome of their run: $tag', async (settlement) => {
     const { ask, sent, told } = world();
     ask(...sets(3));
     await endOfTurn();
@@ -76,24 +76,27 @@ describe('the Gets and Sets of a connection', () => {
     ['takes place', [done]],
     ['is lost', [lost]],
     ['is asked anew one by one', [apart, ...sets(followedRunMin).map(() => done)]],
-  ])('have all settled only once their run %s, and what waited behind it has too', async (_, settlements) => {
-    const { runs, ask, sent } = world();
-    await runs.allSettled();
-    ask(...sets(followedRunMin), ttl('a'));
-    let isSettled = false;
-    void runs.allSettled().then(() => {
-      isSettled = true;
-    });
-    for (const [i, settlement] of [...settlements, lost].entries()) {
+  ])(
+    'are all settled only once their run %s, and the commands queued behind it have settled',
+    async (_, settlements) => {
+      const { runs, ask, sent } = world();
+      await runs.allSettled();
+      ask(...sets(followedRunMin), ttl('a'));
+      let isSettled = false;
+      void runs.allSettled().then(() => {
+        isSettled = true;
+      });
+      for (const [i, settlement] of [...settlements, lost].entries()) {
+        await new Promise(setImmediate);
+        expect(isSettled).toBe(false);
+        sent[i]?.settled(settlement);
+      }
       await new Promise(setImmediate);
-      expect(isSettled).toBe(false);
-      sent[i]?.settled(settlement);
-    }
-    await new Promise(setImmediate);
-    expect(isSettled).toBe(true);
-  });
+      expect(isSettled).toBe(true);
+    },
+  );
 
-  it('tell no guess where their run is lost', async () => {
+  it('return no guessed value if their run is lost', async () => {
     const { ask, sent, told } = world();
     ask(...gets(2));
     await endOfTurn();
@@ -101,7 +104,7 @@ describe('the Gets and Sets of a connection', () => {
     expect(told).toEqual(gets(2).map((command) => [command, lost]));
   });
 
-  it('wait for one run at most where nothing is answered', async () => {
+  it('wait for at most one run if nothing is answered', async () => {
     const { ask, sent, told } = world();
     ask(...gets(1000));
     for (const _ of ['the run', 'all that waited']) for (const { settled } of sent.splice(0)) settled(lost);
@@ -109,7 +112,7 @@ describe('the Gets and Sets of a connection', () => {
     expect([told.length, sent.length]).toEqual([1000, 0]);
   });
 
-  it('are each looked at a few times, however many wait', async () => {
+  it('are each inspected only a few times, however many wait', async () => {
     const { ask, sent, told } = world();
     let looks = 0;
     const watched = new Proxy(get('k'), { get: (command, name) => ++looks && Reflect.get(command, name) });
@@ -119,7 +122,7 @@ describe('the Gets and Sets of a connection', () => {
     expect(looks).toBeLessThan(20 * 10_000);
   });
 
-  it('tell what was confirmed, whatever the host has written into its bytes since', async () => {
+  it('return the confirmed value, even if the host has since overwritten its bytes', async () => {
     const held = bytes('old');
     const { ask, sent, told } = world(() => held);
     ask(...gets(2));
@@ -143,7 +146,7 @@ describe('the Gets and Sets of a connection', () => {
     expect(await round(done)).toEqual([2]);
   });
 
-  it('tell what they would one by one, however wrong the guesses are', async () => {
+  it('return the same replies as sequential execution, however wrong the guesses are', async () => {
     const key = fc.constantFrom('a', 'b', 'c');
     const asked = fc.record({ key, value: fc.option(fc.constantFrom('', '1', '2'), { freq: 2, nil: undefined }) });
     const turn = fc.record({ asked: fc.array(asked, { maxLength: 12 }), lies: fc.boolean(), other: fc.option(key) });
@@ -191,7 +194,7 @@ describe('the Gets and Sets of a connection', () => {
     expect(sent).toEqual([]);
   });
 
-  it('are executed once and in order with all else, wherever their keys turn out to be apart', async () => {
+  it('execute once and in order with other commands, even if their keys turn out to be on different hosts', async () => {
     const event = fc.oneof(
       fc.array(fc.constantFrom('set', 'set', 'set', 'set', 'set', 'set', 'ttl', 'far'), { maxLength: 24, size: 'max' }),
       fc.constantFrom('turn', 'answer', 'apart', 'askAgain'),

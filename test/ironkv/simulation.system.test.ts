@@ -21,7 +21,7 @@ import { RandomWalk } from './random-walk.js';
 
 const faults = faultNames.filter((name) => name !== 'crash');
 
-test('between a client and the host that it is beside nothing is lost, repeated or reordered', async () => {
+test('nothing is lost, duplicated or reordered between a client and its local host', async () => {
   const asked = 200;
   const told: number[] = [];
   const beside: typeof ironkvSimulation = {
@@ -60,7 +60,7 @@ test('a history that no order explains is not linearizable', () => {
   expect(history.judge(true).answer).toBe('not');
 });
 
-test('in an ordered session what was asked took effect before the answer to what was asked later', () => {
+test('in an ordered session, a request takes effect before the reply to a later request', () => {
   const [asker, writer] = ['10.0.2.1:9000', '10.0.2.2:9000'].map(endPoint) as [EndPoint, EndPoint];
   const [a, b] = [Buffer.from('a'), Buffer.from('b')];
   const judged = (sequence: Sequence | undefined): string => {
@@ -122,14 +122,14 @@ test('a seed gives the same run twice', async () => {
   expect(one?.traceHash).toBe(two?.traceHash);
 });
 
-test('hosts that crash leave nothing wrong behind', async () => {
+test('host crashes cause no violation', async () => {
   for (let seed = 700; seed < sized(702, 706); seed++) {
     const result = await simulate(ironkvSimulation, { seed, steps: 300, faults: ['crash', 'loss'], nodes: undefined });
     expect(result.found, `seed ${seed}`).toBeUndefined();
   }
 });
 
-test('a host that takes orders from strangers is caught before it answers', async () => {
+test('a host that accepts unauthorized admin commands is caught before it replies', async () => {
   class Obedient extends KvHost {
     override next(io: StepIo<KvMessage, KvAction>): void {
       super.next({
@@ -164,7 +164,7 @@ test('a host that takes orders from strangers is caught before it answers', asyn
   throw new Error('too few strangers gave orders');
 });
 
-test('a state that was written to a trace and read again goes on like the one before', () => {
+test('a state that round-trips through a trace behaves like the original', () => {
   const walk = new RandomWalk(11);
   walk.run(600);
   for (const [me, state] of walk.cluster.hosts) {

@@ -56,7 +56,7 @@ describe('hosts of a new cluster', () => {
     expect([[...made.right.state.table.keys()], [...made.right.state.ends]]).toEqual([['c', 'd'], [['c', 3970]]]);
   });
 
-  it('begin with all keys at the first, and none at the others', () => {
+  it('start with all keys on the first host', () => {
     const then = [
       hostWith(0, 'ab', ['m', 'p', 1], ['p', null, 2]),
       hostWith(1, 'no', ['m', 'p', 1]),
@@ -72,7 +72,7 @@ describe('hosts of a new cluster', () => {
 });
 
 describe('snapshots of hosts', () => {
-  it('are refused where one is missing', () => {
+  it('are refused if one is missing', () => {
     expect(refusal(hostWith(1, ''))).toMatch(/the snapshots of a, c are needed too/);
   });
 
@@ -87,7 +87,7 @@ describe('snapshots of hosts', () => {
     expect(refusal(after, taker, none)).toBe('nothing is refused');
   });
 
-  it('do without a host that is gone for good, whose keys are lost, where that is asked for', () => {
+  it('can omit a permanently lost host and its keys, on request', () => {
     const then = [hostWith(0, 'a', ['m', 'p', 1], ['p', null, 2]), hostWith(2, 'xyz', ['p', null, 2])];
     expect(refusal(...then)).toMatch(
       /the snapshots of b are needed too\. List hosts that are permanently lost in --lose/,
@@ -98,7 +98,7 @@ describe('snapshots of hosts', () => {
     expect(made.right.lacks).toBe('every key from "m" up to "p", which only b had');
   });
 
-  it('lose no key that was on its way between two others, and follow one that was handed on', () => {
+  it('lose no key in transit between two other hosts, and follow a key that was forwarded', () => {
     // The first gave it to the third, whose snapshot was taken before it came.
     const given = hostWith(0, 'a', ['m', 'p', 2], ['p', null, 1]);
     expect(refusalWithout(['b'], given, hostWith(2, ''))).toMatch(
@@ -108,7 +108,7 @@ describe('snapshots of hosts', () => {
     expect(refusalWithout(['b'], given, hostWith(2, '', ['m', null, 1]))).toBe('nothing is refused');
   });
 
-  it('go by the order in which hosts joined, whatever the files say, and do without those that left', () => {
+  it('use the order in which hosts joined, whatever the files say, and omit hosts that left', () => {
     const [a, b, c] = hosts as [EndPoint, EndPoint, EndPoint];
     const roster: Roster = {
       version: 4,
@@ -133,7 +133,7 @@ describe('snapshots of hosts', () => {
     expect(keysAndLack([ofB], [c], was.nodes.slice(0, 2))).toEqual(E.right(['xy', expect.stringContaining(c)]));
   });
 
-  it('are refused where the new cluster could not move a key', () => {
+  it('are refused if the new cluster could not move a key', () => {
     const then = [hostWith(0, 'a'), hostWith(1, ''), hostWith(2, '')];
     const large = { ...then[0], state: { ...hostAt(0), table: OrderedMap.of([['long', new Uint8Array(2000)]]) } };
     const small = hostAt(0, configurationWith({ valueBytesMax: 1024 }));

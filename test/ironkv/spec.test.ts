@@ -102,7 +102,7 @@ describe('the service', () => {
     expect(O.isNone(service.next(reached(failed, step(2, set('a', '1'))), step(1, increment('a'))))).toBe(true);
   });
 
-  it('tells sessions apart that share a number or a nonce', () => {
+  it('distinguishes sessions that share a number or a nonce', () => {
     const state = reached(service.init, step(0, increment('a')));
     for (const of of [
       { number: 256, nonce: 78 },
@@ -134,7 +134,7 @@ describe('the service', () => {
     expect(codeOf(service.justifies(state, reply(0, { tag: 'number', number: 2 }), nothing))).toBe('REPLY_UNJUSTIFIED');
   });
 
-  it('does not answer for a reply that no host sent, nor for other kinds', () => {
+  it('does not constrain replies that no host sent, or other message kinds', () => {
     const forged = { ...reply(0, { tag: 'done', done: true }), source: client };
     expect(codeOf(service.justifies(service.init, forged, nothing))).toBeUndefined();
     const refused: KvMessage = { tag: 'refused', session, seqno: 0, time: 0, reason: 'SESSION_EXPIRED' };
@@ -155,7 +155,7 @@ describe('the service', () => {
     expect(codeOf(service.asked(step(0, increment('a', 2)), sent))).toBe('EXECUTED_UNASKED');
   });
 
-  it('lets a host answer from the moment that an administrator lets it join, and clients see nothing of it', () => {
+  it('lets a host reply as soon as an administrator adds it, invisibly to clients', () => {
     const sent = new SentPackets<KvMessage>(kvCodec.encode);
     const order = { tag: 'member', host: client, key: '', change: 'join' } as const;
     const joins = { packet: { source: administrator, target: host, message: order } };
@@ -191,7 +191,7 @@ describe('the service', () => {
 });
 
 describe('a command', () => {
-  it('sets always, only what is absent, or only what is present', () => {
+  it('sets a key unconditionally, only if absent, or only if present', () => {
     const yes: Outcome = { tag: 'done', done: true };
     const no: Outcome = { tag: 'done', done: false };
     expect(run(undefined, set('k', '1', 'present'), set('k', '2', 'absent'), set('k', '3', 'absent'))).toEqual({
@@ -214,7 +214,7 @@ describe('a command', () => {
     expect(run('old', cas('old')).value).toBe('new');
   });
 
-  it('deletes, and says whether there was something', () => {
+  it('deletes a key, and returns whether it existed', () => {
     const del: KeyCommand = { tag: 'delete', key: bytes('k') };
     expect(run('', del, del)).toEqual({
       value: undefined,
@@ -222,7 +222,7 @@ describe('a command', () => {
     });
   });
 
-  it('tells values and lengths, null for an absent key', () => {
+  it('returns values and lengths, or null for an absent key', () => {
     const length: KeyCommand = { tag: 'length', key: bytes('k') };
     expect(run(undefined, get('k'), length).outcomes).toEqual([
       { tag: 'value', value: null },
@@ -244,7 +244,7 @@ describe('a command', () => {
   });
 
   it.each(['', ' 1', '1 ', '01', '-0', '+1', '1.0', '1e3', '0x1', 'a', '\u00b2', `${'9'.repeat(31)}a`])(
-    'does not increment %j, which is no integer',
+    'does not increment %j, which is not an integer',
     (value) => {
       expect(run(value, increment('k'))).toEqual({
         value,

@@ -24,14 +24,14 @@ const isHeld = (before: HostState, after: HostState): boolean =>
 
 const high = { received: 5, sent: 5, acked: 5, told: 5, announced: 5000, warned: 5 };
 
-test.each(Object.keys(high))('a step in which %s of a peer goes back is reported', (name) => {
+test.each(Object.keys(high))('a step in which %s of a peer decreases is reported', (name) => {
   const before = withPeer(state(), high);
   const back = withPeer(before, { [name]: high[name as keyof typeof high] - 1 });
   expect(isHeld(before, withPeer(before, { [name]: 10_000 }))).toBe(true);
   expect(isHeld(before, back)).toBe(false);
 });
 
-test.each(['horizons', 'bounds'] as const)('a step in which one of the %s goes back is reported', (name) => {
+test.each(['horizons', 'bounds'] as const)('a step in which one of the %s decreases is reported', (name) => {
   const before = { ...state(), horizons: [7, 7], bounds: [7, 7] };
   expect(isHeld(before, { ...before, [name]: [7, 8] })).toBe(true);
   expect(isHeld(before, { ...before, [name]: [8, 6] })).toBe(false);

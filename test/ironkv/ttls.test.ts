@@ -21,8 +21,8 @@ const asker = (cluster: HostCluster) => {
   return (command: Command, host = 0): string => short(cluster.request(command, { seqno: seqno++, host }));
 };
 
-describe('a key that does not live for ever', () => {
-  test('is there until its time is over by the clock of its host, and then for nobody', () => {
+describe('a key with a TTL', () => {
+  test("exists until it expires by its host's clock, and is then invisible to all clients", () => {
     const cluster = new HostCluster();
     const ask = asker(cluster);
     ask(lend('k', 100));
@@ -46,7 +46,7 @@ describe('a key that does not live for ever', () => {
     expect(ask(ttl('k'))).toBe(`life true ${leftMs}`);
   });
 
-  test('is removed though nobody asks for it', () => {
+  test('is removed even if it is never read', () => {
     const cluster = new HostCluster();
     const ask = asker(cluster);
     for (let n = 0; n < 100; n++) ask(lend(`k${n}`, 50));
@@ -56,7 +56,7 @@ describe('a key that does not live for ever', () => {
     expect([...cluster.host().table.keys()]).toEqual(['stays']);
   });
 
-  test('takes what is left of its TTL along when it moves, and none of the way counts', () => {
+  test('keeps its remaining TTL when it moves, and the time in transit does not count', () => {
     const cluster = new HostCluster(2);
     const ask = asker(cluster);
     ask(lend('a', 500));
@@ -71,7 +71,7 @@ describe('a key that does not live for ever', () => {
     expect(ask(get('a'), 1)).toBe('value null');
   });
 
-  test('is gone at once where it gets no time to live at all', () => {
+  test('expires at once with a TTL of zero', () => {
     const ask = asker(new HostCluster());
     expect([ask(lend('k', 0)), ask(get('k'))]).toEqual(['done true', 'value null']);
     ask(set('k', 'v'));
@@ -80,7 +80,7 @@ describe('a key that does not live for ever', () => {
   });
 });
 
-describe('several commands at one moment', () => {
+describe('the commands of a transaction', () => {
   const together = (expected: Record<string, string | null>, ...commands: readonly KeyCommand[]): Command => ({
     tag: 'together',
     key: bytes('a'),
@@ -96,20 +96,23 @@ describe('several commands at one moment', () => {
     [99, null, false, 1],
     [100, 'v', false, 0],
     [100, null, true, 0],
-  ])('that expect of a key of 100 ms, after %i, %s: %s, in host and protocol', (afterMs, value, done, keysLeft) => {
-    const cluster = new HostCluster();
-    const ask = asker(cluster);
-    ask(lend('a', 100));
-    cluster.nowMs += afterMs;
-    expect([ask(together({ a: value })), cluster.host().table.size]).toEqual([`done ${done}`, keysLeft]);
+  ])(
+    'on a key with a 100 ms TTL, after %i ms, expecting %s: %s, in host and protocol',
+    (afterMs, value, done, keysLeft) => {
+      const cluster = new HostCluster();
+      const ask = asker(cluster);
+      ask(lend('a', 100));
+      cluster.nowMs += afterMs;
+      expect([ask(together({ a: value })), cluster.host().table.size]).toEqual([`done ${done}`, keysLeft]);
 
-    const [first, all] = [initHost(cluster.configuration, hostAt(0)), { lo: '', hi: null }];
-    const lent = { ...first, ...resultOf(first, lend('a', 100), all, 0).contents };
-    const { outcome, contents } = resultOf(lent, together({ a: value }), all, afterMs);
-    expect([outcome, contents.table.size, contents.ends.size]).toEqual([{ tag: 'done', done }, keysLeft, keysLeft]);
-  });
+      const [first, all] = [initHost(cluster.configuration, hostAt(0)), { lo: '', hi: null }];
+      const lent = { ...first, ...resultOf(first, lend('a', 100), all, 0).contents };
+      const { outcome, contents } = resultOf(lent, together({ a: value }), all, afterMs);
+      expect([outcome, contents.table.size, contents.ends.size]).toEqual([{ tag: 'done', done }, keysLeft, keysLeft]);
+    },
+  );
 
-  test('take place if all that is expected is so, and else none of them', () => {
+  test('all execute if every expectation holds, and otherwise none does', () => {
     const ask = asker(new HostCluster());
     const both = [set('a', '1'), set('b', '2')] as KeyCommand[];
     expect(ask(together({ a: null, b: null }, ...both))).toBe('done true');
@@ -119,7 +122,7 @@ describe('several commands at one moment', () => {
     expect([ask(get('a')), ask(get('b'))]).toEqual(['value 1', 'value 2']);
   });
 
-  test('are refused whole where another host has one of their keys, and are not executed later', () => {
+  test('are all refused if another host owns one of their keys, and are not executed later', () => {
     const cluster = new HostCluster(2);
     const ask = asker(cluster);
     cluster.shard(1, 'b', null, 1);
@@ -134,7 +137,7 @@ describe('several commands at one moment', () => {
   });
 });
 
-test('a search meets all keys that live, host after host', () => {
+test('a scan returns all live keys, host by host', () => {
   const cluster = new HostCluster(2);
   const ask = asker(cluster);
   for (const key of ['a', 'b', 'c', 'x', 'y']) ask(set(key, 'v'));
@@ -147,7 +150,7 @@ test('a search meets all keys that live, host after host', () => {
   expect(from('x', 1)).toMatch(/^redirect m null 1/);
 });
 
-test('a host does what the language says, for any command on any key', () => {
+test('a host follows the command semantics for any command on any key', () => {
   const commands = arbitraryOf(commandSchemaOf({ keyBytes: 1, valueBytes: 3 }));
   fc.assert(
     fc.property(fc.array(fc.tuple(commands, fc.nat(30)), { maxLength: 30 }), (asked) => {

@@ -93,7 +93,7 @@ describe('a host that owns k to n', () => {
   const delivered = (cluster: HostCluster, body: Body, source = hostAt(1), seqno = 1): KvMessage[] =>
     cluster.ask({ tag: 'deliver', seqno, body }, { source });
 
-  test.each(owned)('holds %s, and is not told that it is its own: that would overwrite what it has', (_, body) => {
+  test.each(owned)('holds %s, but refuses to settle it, which would overwrite its data', (_, body) => {
     const cluster = recipient();
     expect(delivered(cluster, body)).toEqual([ack]);
     const before = stateOf(cluster.host());
@@ -104,7 +104,7 @@ describe('a host that owns k to n', () => {
     expect([cluster.host().held.size, cluster.host().map.entries().length]).toEqual([0, 3]);
   });
 
-  test.each(wrong)('neither takes nor acks a delivery with %s, and counts it', (_, body) => {
+  test.each(wrong)('neither accepts nor acks a delivery with %s, and counts it', (_, body) => {
     const cluster = recipient();
     const before = stateOf(cluster.host());
     expect(delivered(cluster, body)).toEqual([]);
@@ -115,7 +115,7 @@ describe('a host that owns k to n', () => {
     expect(cluster.host().counters.delegatesRefused).toBe(1);
   });
 
-  test.each(right)('takes one with %s, and acks a copy of it, whose range it owns by now', (_, body) => {
+  test.each(right)('accepts a delivery with %s, and acks a duplicate although it now owns the range', (_, body) => {
     const cluster = recipient();
     expect(delivered(cluster, body)).toEqual([ack]);
     expect(cluster.host().peers.get(1)?.received).toBe(1);
@@ -123,7 +123,7 @@ describe('a host that owns k to n', () => {
     expect(cluster.host().counters.delegatesRefused).toBe(0);
   });
 
-  test('neither takes nor acks one that seems to come from itself, and counts it', () => {
+  test('neither accepts nor acks a delivery that appears to come from itself, and counts it', () => {
     const cluster = recipient();
     const before = stateOf(cluster.host());
     expect(delivered(cluster, delegate, hostAt(0))).toEqual([]);
@@ -147,7 +147,7 @@ describe('the protocol of a host that owns k to n', () => {
     return O.toUndefined(ironkvProtocol.step(s, { tag: 'deliver', packet, timeMs: 0 }));
   };
 
-  test.each(owned)('holds %s, and is not told that it is its own: that would overwrite what it has', (_, body) => {
+  test.each(owned)('holds %s, but refuses to settle it, which would overwrite its data', (_, body) => {
     const holding = processed(recipient, body)?.state as HostState;
     expect(holding.held.size).toBe(1);
     expect(processed(holding, settle(), hostAt(1), 2)).toEqual({ state: holding, sends: [] });
@@ -155,13 +155,13 @@ describe('the protocol of a host that owns k to n', () => {
     expect([after?.held.size, after?.map]).toEqual([0, recipient.map]);
   });
 
-  test.each(wrong)('neither takes nor acks a delivery with %s', (_, body) => {
+  test.each(wrong)('neither accepts nor acks a delivery with %s', (_, body) => {
     const { state, sends } = processed(recipient, body) ?? {};
     expect(sends).toEqual([]);
     expect(state).toBe(recipient);
   });
 
-  test.each(right)('takes one with %s, and acks a copy of it, whose range it owns by now', (_, body) => {
+  test.each(right)('accepts a delivery with %s, and acks a duplicate although it now owns the range', (_, body) => {
     const first = processed(recipient, body);
     expect(first?.sends.map((p) => p.message)).toEqual([ack]);
     expect(first?.state.peers.get(1)?.received).toBe(1);
@@ -170,7 +170,7 @@ describe('the protocol of a host that owns k to n', () => {
     expect(again?.state).toBe(first?.state);
   });
 
-  test('neither takes nor acks one that seems to come from itself', () => {
+  test('neither accepts nor acks a delivery that appears to come from itself', () => {
     expect(processed(recipient, delegate, hostAt(0))).toEqual({ state: recipient, sends: [] });
   });
 });
