@@ -17,12 +17,12 @@ describe.each([
   ['as they are', simulationOf(ironrsmNodes)],
   // Batches of a simulation are short. And whatever a system says here must cost neither safety nor progress.
   ...campaignOnly(['and put off whatever they can', simulationOf({ ...ironrsmNodes, answersFirst: () => true })]),
-])('replicas that run their protocol by themselves, %s', (_, simulation) => {
+])('replicas that run their protocol without host code, %s', (_, simulation) => {
   const reached = new Map<string, number>();
 
   // Without progress after the faults a run finds something, too.
   it.each(Array.from({ length: sized(3, 8) }, (_, i) => i + 1))(
-    'are right and live in 600 steps of seed %i',
+    'are safe and live in 600 steps of seed %i',
     async (seed) => {
       const run = await simulate(simulation, { seed, steps: 600, faults: faultNames, nodes: undefined });
       expect(run.found).toBeUndefined();
@@ -31,7 +31,7 @@ describe.each([
     },
   );
 
-  it('executed, changed views, proposed again what an earlier ballot had, and caught up in both ways', () => {
+  it("executed requests, changed views, re-proposed an earlier ballot's value, and caught up in both ways", () => {
     const goals = ['executed request', 'view change', 'inherited vote or filled gap', 'truncation'];
     for (const goal of [...goals, 'catch-up from the log', 'state transfer'])
       expect(reached.get(goal), goal).toBeGreaterThan(0);

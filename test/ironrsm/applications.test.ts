@@ -50,7 +50,7 @@ describe('the counter', () => {
     );
   });
 
-  test('goes in one piece, and comes back from it', () => {
+  test('round-trips through a single piece', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: natMax }), fc.uint8Array(), (count, cursor) => {
         const piece = counter.piece(count, null, 1);
@@ -61,7 +61,7 @@ describe('the counter', () => {
     );
   });
 
-  test('takes nothing else for a piece', () => {
+  test('rejects an invalid piece', () => {
     expect(E.isLeft(counter.join(0, new Uint8Array(7)))).toBe(true);
     expect(E.isLeft(counter.join(0, new Uint8Array(8).fill(255)))).toBe(true);
   });
@@ -328,7 +328,7 @@ describe('the key-value application', () => {
     }
   });
 
-  test('gives by applyMany what apply gives, for as many as it takes', () => {
+  test('gives the same results with applyMany as with apply, for the prefix that it handles', () => {
     const taken = new Set<string>();
     const lists = fc.array(commands, { maxLength: 6 });
     fc.assert(
@@ -352,14 +352,14 @@ describe('the key-value application', () => {
     expect([...taken]).toEqual(expect.arrayContaining(['get', 'set', 'delete', 'increment', 'expire', 'setWithTtl']));
   });
 
-  test('leaves long replies to apply, which is not asked for more than a message holds', () => {
+  test('leaves long replies to apply, which is not called beyond the message size limit', () => {
     const key = bytes('k');
     const { state } = run([{ tag: 'set', key, value: new Uint8Array(valueBytesMax), when: 'always' }]);
     const gets = Array.from({ length: 100 }, () => encodeCommand({ tag: 'get', key }));
     expect(kv.applyMany(state, gets, 0).replies).toHaveLength(1);
   });
 
-  test('leaves the state before a command as it was, and the command too', () => {
+  test('mutates neither the previous state nor the command', () => {
     fc.assert(
       fc.property(fc.array(commands, { maxLength: 20 }), commands, (list, last) => {
         const { state } = run(list);
@@ -397,7 +397,7 @@ describe('the key-value application', () => {
     );
   });
 
-  test('comes back from its pieces, of any size, and shares no memory with them', () => {
+  test('is restored from pieces of any size, and shares no memory with them', () => {
     let several = 0;
     fc.assert(
       fc.property(fc.array(commands, { maxLength: 30 }), fc.integer({ min: 1, max: 60 }), (list, size) => {
@@ -416,7 +416,7 @@ describe('the key-value application', () => {
     expect(several).toBeGreaterThan(10);
   });
 
-  test('goes in pieces of the size that is asked for, except that a large value goes whole', () => {
+  test('is split into pieces of the requested size, but keeps a large value whole', () => {
     const small = Array.from({ length: 5000 }, (_, i): [string, Uint8Array] => [`k${i}`, bytes(`${i}`)]);
     const state = { ...kv.initial, values: PersistentMap.of([...small, ['large', new Uint8Array(10_000)]]) };
     const pieces = piecesOf(state, 4096);
@@ -426,7 +426,7 @@ describe('the key-value application', () => {
     expect(joined.values.equals(state.values, (a, b) => Buffer.compare(a, b) === 0)).toBe(true);
   });
 
-  test('has no piece behind a key that it does not hold', () => {
+  test('has no piece after a key that it does not hold', () => {
     const { state } = run([{ tag: 'set', key: bytes('a'), value: bytes('1'), when: 'always' }]);
     expect(kv.piece(state, bytes('b'), 100)).toBeUndefined();
     expect(kv.piece(state, new Uint8Array(70_000), 100)).toBeUndefined();
@@ -434,7 +434,7 @@ describe('the key-value application', () => {
     expect(kv.piece(kv.initial, null, 100)).toEqual({ bytes: Uint8Array.of(0x92, 0, 0x90), next: null });
   });
 
-  test('takes no bytes for a piece that it would not have written, nor a key twice', () => {
+  test('rejects non-canonical pieces and duplicate keys', () => {
     fc.assert(
       fc.property(fc.uint8Array(), (garbage) => {
         const joined = kv.join(kv.initial, garbage);
@@ -454,7 +454,7 @@ describe('the key-value application', () => {
     expect(contents(state)).toEqual(new Map([['a', '1']]));
   });
 
-  test('never throws, on a piece cut or changed anywhere', () => {
+  test('never throws on a truncated or altered piece', () => {
     const { state } = run(
       ['a', 'b', 'c'].map((key) => ({ tag: 'set', key: bytes(key), value: bytes('value'), when: 'always' }) as const),
     );
@@ -490,7 +490,7 @@ describe('the key-value application', () => {
     }
   });
 
-  test('answers whatever is no command with an error, and changes nothing', () => {
+  test('answers an invalid command with an error, and changes nothing', () => {
     const { state } = run([{ tag: 'set', key: bytes('a'), value: bytes('1'), when: 'always' }]);
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (garbage) => {
@@ -501,7 +501,7 @@ describe('the key-value application', () => {
     );
   });
 
-  test('never throws, on commands cut or changed anywhere', () => {
+  test('never throws on truncated or altered commands', () => {
     fc.assert(
       fc.property(arbitraryOf(kvCommand), fc.nat(), fc.nat(255), (command, where, by) => {
         const request = encodeCommand(command);
@@ -513,7 +513,7 @@ describe('the key-value application', () => {
     );
   });
 
-  test('removes keys that ended, though nobody asks for them again, by what it executes', () => {
+  test('removes expired keys while it executes commands, even if they are never read', () => {
     const lend = (i: number): KvCommand => ({
       ...{ tag: 'setWithTtl', key: bytes(`k${i}`), value: bytes('v'), when: 'always', ttlMs: 10 },
     });
@@ -527,7 +527,7 @@ describe('the key-value application', () => {
     expect(later.ends.size).toBe(0);
   });
 
-  test('reads without the log only what does not depend on the time', () => {
+  test('bypasses the log only for reads that do not depend on the time', () => {
     const { state } = run([
       { tag: 'setWithTtl', key: bytes('a'), value: bytes('1'), when: 'always', ttlMs: 1000 },
       { tag: 'set', key: bytes('b'), value: bytes('1'), when: 'always' },
@@ -555,7 +555,7 @@ describe('the key-value application', () => {
     expect(state.values.get('k')?.at(-1)).toBe(2);
   });
 
-  test('executes nothing of several commands whose reply would be too large, and all of those whose reply just fits', () => {
+  test('executes none of a transaction whose reply is too large, and all of it if the reply just fits', () => {
     const key = bytes('k');
     const large = valueBytesMax / 2;
     const { state } = run([{ tag: 'set', key, value: new Uint8Array(large), when: 'always' }]);
@@ -577,7 +577,7 @@ describe('the key-value application', () => {
     expect(refused.state).toBe(state);
   });
 
-  test('takes keys up to their bound, and no longer ones', () => {
+  test('accepts keys only up to the length limit', () => {
     const key = new Uint8Array(keyBytesMax).fill(200);
     expect(run([{ tag: 'set', key, value: key, when: 'always' }]).state.values.get(stateKey(key))).toEqual(key);
     expect(() => encodeCommand({ tag: 'get', key: new Uint8Array(keyBytesMax + 1) })).toThrow();

@@ -10,7 +10,7 @@ import { fineGrained, projection } from './fine-grained.js';
 const leaveOut = /vote was sent|vote held|is kept/;
 
 describe('IronRSM within bounds', () => {
-  it('chooses one batch an operation, in all states with 3 acceptors, 2 ballots and 2 operations', async () => {
+  it('chooses one batch per operation, in all states with 3 acceptors, 2 ballots and 2 operations', async () => {
     const result = await explore(boundedIronrsm({ acceptors: 3, ballots: 2, operations: 2 }));
     expectGood(result);
     expect(result).toMatchObject({ distinct: 383_937, cut: 87_616, depth: 16, ends: 0 });

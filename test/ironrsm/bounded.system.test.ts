@@ -13,7 +13,7 @@ import { acceptorInduction } from '../../systems/ironrsm/checks/models/induction
 import { expectGood } from '../checks/explorer/good-exploration.js';
 
 describe('IronRSM within bounds', () => {
-  it('has as many states up to the names of acceptors as there are classes of states', async () => {
+  it('has one state per equivalence class under acceptor symmetry', async () => {
     const model = boundedIronrsm({ acceptors: 3, ballots: 2, operations: 1 });
     const classes = new Set<string>();
     const collect = always<BoundedState>('collected', (state) => {
@@ -28,7 +28,7 @@ describe('IronRSM within bounds', () => {
     expect(reduced.distinct).toBeLessThan(1_000);
   });
 
-  it('notices a step that reaches into another role', () => {
+  it("detects a step that accesses another role's state", () => {
     const configuration = boundedConfiguration(3);
     const acceptor = new Role(configuration, 0, shapes.acceptor, (packet) => [packet]);
     expect(() => acceptor.take(acceptor.initial, 'view', () => [{ tag: 'enterNewView', timeMs: 0 }])).toThrow(
@@ -47,7 +47,7 @@ describe("the invariants of IronRSM's acceptors and ballots", () => {
 });
 
 describe('the host code of IronRSM', () => {
-  it('is what the protocol allows, in all orders of delivery to 3 replicas of 3 steps each', async () => {
+  it('refines the protocol in all delivery orders, with 3 replicas of 3 steps each', async () => {
     const result = await explore(ironrsmHosts(3, 3));
     expectGood(result);
     expect(result.distinct).toBeGreaterThan(200);

@@ -234,7 +234,7 @@ describe('a client in front of a lossy service', () => {
     });
   }
 
-  it('has the operations of an ordered session executed in the order in which they were asked for', () => {
+  it("has an ordered session's operations executed in submission order", () => {
     const numbersOf = (values: readonly string[]): number[] => values.map((v) => Number(/^v(\d+)/.exec(v)?.[1]));
     let long = 0;
     fc.assert(
@@ -249,7 +249,7 @@ describe('a client in front of a lossy service', () => {
     expect(long).toBeGreaterThan(10);
   });
 
-  it('promises no order in another session, and does not keep it', () => {
+  it('neither guarantees nor keeps the order in an unordered session', () => {
     let unordered = 0;
     for (let seed = 0; seed < 20; seed++) {
       const run = new ModelRun(seed, lossy, { window });

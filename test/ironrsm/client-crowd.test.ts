@@ -37,18 +37,18 @@ describe('a client whose sessions end', () => {
     return pauses;
   };
 
-  it('asks for the next one at once, but pauses longer and longer where one after the other dies young', () => {
+  it('opens the next session at once, but backs off if successive sessions end early', () => {
     expect(pausesOf(10, 8)).toEqual([0, 100, 200, 400, 800, 1600, 3200, 3200]);
   });
 
-  it('does not pause where each was of use for a while', () => {
+  it('does not back off if each session was useful for a while', () => {
     expect(pausesOf(400, 5)).toEqual([0, 0, 0, 0, 0]);
   });
 
   it.each([
     ['close when they are done', true],
     ['fall idle when they are done', false],
-  ])('is one of many that are all answered, with five times as many as sessions, where they %s', (_, closes) => {
+  ])('gets replies even with five times as many clients as sessions, when they %s', (_, closes) => {
     const sessionIdleMs = 500;
     const service = new ModelService(8, requestBytesMax, { sessionsMax: 4, sessionIdleMs });
     const random = randomOf(5);
@@ -102,7 +102,7 @@ describe('a client whose sessions end', () => {
 
 const lossy: Faults = { loss: 0.15, duplicates: 0.15, delayMsMax: 60 };
 
-describe('a client that believes that requests may be larger than they may', () => {
+describe('a client that overestimates the request size limit', () => {
   it.each([
     ['unordered', false],
     ['ordered', true],

@@ -39,7 +39,7 @@ const clientOf = (membersMs?: number) => {
 };
 
 describe('a client of IronRSM', () => {
-  it('asks who the members are where it is sent to one of a later configuration, and goes there', () => {
+  it('fetches the member list after a redirect to a later configuration, and follows the redirect', () => {
     const { client, sent, keys } = clientOf();
     client.onPacket(replicaAt(0), { tag: 'redirect', view: later }, 1);
     expect(sent.at(-1)).toEqual([[replicaAt(0)], 'statusRequest']);
@@ -51,13 +51,13 @@ describe('a client of IronRSM', () => {
     expect([client.session?.id, sent.at(-1)]).toEqual([3, [[comer], 'request']]);
   });
 
-  it('asks all for it where nobody answers', () => {
+  it('asks all replicas for the member list if none answers', () => {
     const { client, sent } = clientOf(1000);
     client.onTime(5000);
     expect(sent.map(([targets, tag]) => [targets.length, tag])).toContainEqual([3, 'statusRequest']);
   });
 
-  it('asks all of its file where none of the members that it heard of last answers', () => {
+  it('falls back to all configured nodes if none of the last known members answers', () => {
     const { client, sent } = clientOf(1000);
     client.onPacket(replicaAt(0), status([replicaAt(0)]), 1);
     client.onTime(5000);
@@ -65,7 +65,7 @@ describe('a client of IronRSM', () => {
     expect(sent.at(-1)).toEqual([[replicaAt(0)], 'open']);
   });
 
-  it('looks by one member after the other, and by all that it knows after a look without an answer', () => {
+  it('polls the members in turn, and all known nodes after an unanswered poll', () => {
     const { client, sent } = clientOf();
     const look = () => {
       client.look();

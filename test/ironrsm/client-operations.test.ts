@@ -27,7 +27,7 @@ const grouped = (operations: readonly (readonly [string, number])[], options = {
 };
 
 describe('a reply', () => {
-  it('with more or fewer parts than the request has operations is the reply to nothing that was asked', () => {
+  it("is ignored if its number of parts differs from the request's number of operations", () => {
     const { core, outcomes } = grouped([
       ['a', 5000],
       ['b', 5000],
@@ -40,7 +40,7 @@ describe('a reply', () => {
     expect(outcomes).toHaveLength(2);
   });
 
-  it('that is empty says that no message has room for the replies, and that nothing was executed', () => {
+  it('that is empty means that the replies fit in no message, and that nothing was executed', () => {
     const { core, outcomes } = grouped([
       ['a', 5000],
       ['b', 5000],
@@ -55,7 +55,7 @@ describe('a reply', () => {
   });
 });
 
-describe('operations that wait at the same moment', () => {
+describe('concurrently queued operations', () => {
   it('share a request, in their order, and each is settled with its own reply', () => {
     const { core, sent, outcomes } = grouped([
       ['a', 5000],
@@ -74,7 +74,7 @@ describe('operations that wait at the same moment', () => {
     expect(core.session).toEqual({ id: 9, floor: 2, next: 2 });
   });
 
-  it('are at most 64 to a request', () => {
+  it('are limited to 64 per request', () => {
     const { sent } = grouped(Array.from({ length: 130 }, (_, i) => [`${i}`, 5000] as const));
     expect(groupsOf(sent).map((group) => group.length)).toEqual([64, 64, 2]);
     expect(groupsOf(sent).flat()).toEqual(Array.from({ length: 130 }, (_, i) => `${i}`));
@@ -110,7 +110,7 @@ describe('operations that wait at the same moment', () => {
     expect(rsmCodec.encode(message).length).toBeLessThanOrEqual(52 + 20 * 100);
   });
 
-  it('go alone where one is larger than what may be shared', () => {
+  it('are sent alone if they are too large to share a request', () => {
     const large = 'x'.repeat(200);
     const { sent } = grouped(
       ['a', large, 'b', 'c'].map((text) => [text, 5000] as const),
@@ -119,7 +119,7 @@ describe('operations that wait at the same moment', () => {
     expect(groupsOf(sent)).toEqual([['a'], [large], ['b', 'c']]);
   });
 
-  it('are given up one by one: those that are overdue settle, and the floor waits for the rest', () => {
+  it('time out individually: overdue operations settle, and the floor waits for the rest', () => {
     const { core, sent, outcomes } = grouped([
       ['a', 5000],
       ['b', 50],
@@ -144,7 +144,7 @@ describe('operations that wait at the same moment', () => {
     expect(core.busy).toBe(false);
   });
 
-  it('are given up together once all are overdue, and the floor passes them', () => {
+  it('time out together once all are overdue, and the floor passes them', () => {
     const { core, outcomes } = grouped([
       ['a', 50],
       ['b', 60],
@@ -165,26 +165,23 @@ describe('operations that wait at the same moment', () => {
     [refused(1, 'SEQNO_REUSED'), 'SeqnoReused', 'not executed'],
     [refused(1, 'REPLY_GONE'), 'ReplyGone', 'executed'],
     [ended(), 'SessionExpired', 'unknown'],
-  ] as const)(
-    'fail each where %j is the answer to their request, but for those that were given up',
-    (answer, tag, known) => {
-      const { core, outcomes } = grouped([
-        ['a', 5000],
-        ['b', 50],
-        ['c', 5000],
-      ]);
-      core.onTime(50);
-      core.onPacket(second, answer, 60);
-      expect(outcomes).toMatchObject([
-        [2, { error: { tag: 'Timeout' } }],
-        [1, { error: { tag, known } }],
-        [3, { error: { tag, known } }],
-      ]);
-      expect(core.busy).toBe(false);
-    },
-  );
+  ] as const)('each fail if their request gets the reply %j, unless they have timed out', (answer, tag, known) => {
+    const { core, outcomes } = grouped([
+      ['a', 5000],
+      ['b', 50],
+      ['c', 5000],
+    ]);
+    core.onTime(50);
+    core.onPacket(second, answer, 60);
+    expect(outcomes).toMatchObject([
+      [2, { error: { tag: 'Timeout' } }],
+      [1, { error: { tag, known } }],
+      [3, { error: { tag, known } }],
+    ]);
+    expect(core.busy).toBe(false);
+  });
 
-  it('are asked for in smaller requests where theirs is refused as REQUEST_TOO_LARGE, but for those that were given up', () => {
+  it('are retried in smaller requests after REQUEST_TOO_LARGE, unless they have timed out', () => {
     const { core, outcomes, sent } = grouped([
       ['a', 5000],
       ['b', 50],
@@ -223,7 +220,7 @@ describe('operations that wait at the same moment', () => {
     expect(core.busy).toBe(false);
   });
 
-  it('fail each, as unknown, when the client is closed', () => {
+  it('each fail with an unknown outcome when the client is closed', () => {
     const { core, outcomes } = grouped([
       ['a', 5000],
       ['b', 5000],
@@ -233,8 +230,8 @@ describe('operations that wait at the same moment', () => {
   });
 });
 
-describe('a client that may put off its sends', () => {
-  it('puts what is asked for in one turn into one request, and asks once for the flush', () => {
+describe('a client that may defer its sends', () => {
+  it('batches the operations of one turn into one request, and schedules one flush', () => {
     const defers = { count: 0 };
     const { core, sent, outcomes } = clientWith(shared, defers);
     core.request(0, value, 5000);
@@ -258,7 +255,7 @@ describe('a client that may put off its sends', () => {
     expect([defers.count, sent.length]).toEqual([2, 3]);
   });
 
-  it('gives up what is overdue before its flush as not executed', () => {
+  it('reports operations that time out before the flush as not executed', () => {
     const defers = { count: 0 };
     const { core, sent, outcomes } = clientWith(shared, defers);
     core.request(0, value, 50);
@@ -271,7 +268,7 @@ describe('a client that may put off its sends', () => {
     expect(requestsIn(sent).map((m) => m.value)).toEqual([alone]);
   });
 
-  it('puts what waits for a place in the window together when there is one', () => {
+  it('batches the operations that wait for the window once a slot is free', () => {
     const { core, sent } = clientWith({ ...shared, window: 1 });
     core.request(0, value, 5000);
     core.onPacket(second, opened(), 0);

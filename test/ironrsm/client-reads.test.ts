@@ -24,7 +24,7 @@ const allOf = ({ sent }: Client): string[] => sent.flatMap(({ messages }) => mes
 const outcome = (id: number, text: string) => [id, { tag: 'reply', value: bytes(text) }];
 
 describe('a client that reads', () => {
-  it('needs no session, and asks who answered first', () => {
+  it('needs no session, and then uses the replica that answered first', () => {
     const client = clientWith();
     client.core.request(0, reading('a'), 5000);
     expect(client.sent).toEqual([
@@ -37,7 +37,7 @@ describe('a client that reads', () => {
     expect(client.core.session).toBeUndefined();
   });
 
-  it('takes no answer of another reader, of a stranger, or a second time', () => {
+  it('ignores replies for another reader, replies from unknown senders, and duplicates', () => {
     const client = clientWith();
     client.core.request(0, reading('a'), 5000);
     client.core.onPacket(second, { ...answer(0, '1'), reader: 41 }, 1);
@@ -56,7 +56,7 @@ describe('a client that reads', () => {
     expect([client.sent.at(-1)?.targets, lastOf(client)]).toEqual([[third], ['read b']]);
   });
 
-  it('requests what is told to be no read, and what is not answered in time, of all replicas', () => {
+  it('sends a read through the log if the leader requires it, and to all replicas if it is not answered in time', () => {
     const client = clientWith();
     client.core.request(0, reading('a'), 5000);
     client.core.onPacket(second, notRead(0), 1);
@@ -71,7 +71,7 @@ describe('a client that reads', () => {
     expect(client.outcomes).toHaveLength(1);
   });
 
-  it('gives a read up at its time, and all of them where it is closed', () => {
+  it('abandons a read at its deadline, and all reads when it is closed', () => {
     const client = clientWith({ retryMs: 1000, retryMsMax: 1000 });
     client.core.request(0, reading('a'), 50);
     client.core.request(0, reading('b'), 5000);
@@ -82,7 +82,7 @@ describe('a client that reads', () => {
     expect(client.outcomes[1]).toMatchObject([2, { tag: 'failed', error: { tag: 'Closed' } }]);
   });
 
-  it('whose session is not ordered lets what reads and comes first overtake the log', () => {
+  it('lets reads at the head of the queue bypass the log in an unordered session', () => {
     const defers = { count: 0 };
     const client = clientWith(shared, defers);
     for (const asked of [reading('a'), reading('b'), bytes('c'), reading('d')]) client.core.request(0, asked, 5000);
@@ -96,7 +96,7 @@ describe('a client that reads', () => {
 describe('a client with an ordered session', () => {
   const ordered = () => clientWith({ ...shared, ordered: true }, { count: 0 });
 
-  it('asks one question at a time, and requests nothing meanwhile', () => {
+  it('sends one read at a time, and no request meanwhile', () => {
     const client = ordered();
     client.core.request(0, reading('a'), 5000);
     client.core.flush(0);
@@ -110,7 +110,7 @@ describe('a client with an ordered session', () => {
     expect(allOf(client)).toEqual(['read a', 'open', 'request b,c']);
   });
 
-  it('has what reads go through the log behind what is under way', () => {
+  it('sends reads through the log while requests are in flight', () => {
     const client = ordered();
     client.core.request(0, bytes('a'), 5000);
     client.core.flush(0);

@@ -34,7 +34,7 @@ const asking = (texts: readonly string[], options = {}) => {
 
 describe('a client whose session ended', () => {
   it.each([false, true])(
-    'asks again in the next one for what lies above its high, in order (ordered: %s)',
+    'retries requests above the highest executed seqno in the next session, in order (ordered: %s)',
     (ordered) => {
       const { core, sent, outcomes } = asking(['a', 'b', 'c', 'd', 'e', 'f'], { ordered });
       core.onPacket(second, reply(1), 1);
@@ -61,14 +61,14 @@ describe('a client whose session ended', () => {
     ['it executed all that is outstanding', 2, [1, 2]],
     ['it executed some of it', 1, [1]],
     ['it executed nothing', 0, []],
-  ])('gives up as unknown what may have been executed, and no more: %s', (_, high, lost) => {
+  ])('reports an unknown outcome only for requests that may have been executed: %s', (_, high, lost) => {
     const { core, outcomes } = asking(['a', 'b']);
     core.onPacket(first, ended(high), 5);
     expect(outcomes).toMatchObject(lost.map((id) => [id, { error: { tag: 'SessionExpired', known: 'unknown' } }]));
     expect(core.busy).toBe(lost.length < 2);
   });
 
-  it('asks again only for those operations of a request that were not given up, each until its own time', () => {
+  it('retries only the operations that have not timed out, each until its own deadline', () => {
     const { core, sent, outcomes } = clientWith({ requestBytesMax: 1000 });
     for (const [text, timeoutMs] of [
       ['a', 5000],
@@ -90,7 +90,7 @@ describe('a client whose session ended', () => {
     ]);
   });
 
-  it('has what it was asked for while it was idle executed, each once, and notices nothing', () => {
+  it('transparently has each request executed once if the session ended while it was idle', () => {
     const run = new ModelRun(3, { loss: 0.2, duplicates: 0.2, delayMsMax: 40 }, { ordered: true });
     const texts: string[] = [];
     for (let round = 0; round < 30; round++) {
@@ -107,8 +107,8 @@ describe('a client whose session ended', () => {
   });
 });
 
-describe('a client for whose session there is no room', () => {
-  it('asks again, under the same token, after a pause that grows, and goes on once there is', () => {
+describe('a client that finds the session table full', () => {
+  it('retries with the same token and backoff, and continues once there is capacity', () => {
     const { core, sent, outcomes } = clientWith({ retryMs: 100, retryMsMax: 400 });
     core.request(0, value, 60_000);
     let now = 0;
@@ -129,7 +129,7 @@ describe('a client for whose session there is no room', () => {
     expect(outcomes).toMatchObject([[1, { tag: 'reply' }]]);
   });
 
-  it('says so at the deadline of what waits, which is not executed', () => {
+  it('reports the full table at the deadline of queued requests, which are not executed', () => {
     const { core, sent, outcomes } = clientWith();
     core.request(0, value, 50);
     core.onPacket(second, noRoom(39), 5);
@@ -145,7 +145,7 @@ describe('a client for whose session there is no room', () => {
     expect(lastRequests(sent)).toEqual([[9, 1, 'value']]);
   });
 
-  it('does not blame the room for what another one is told, or where nobody answers', () => {
+  it('does not report a full table after a reply to another client, or after no reply', () => {
     const { core, outcomes } = clientWith();
     core.request(0, value, 50);
     core.onPacket(second, noRoom(39), 5);
@@ -158,7 +158,7 @@ describe('a client', () => {
   const closes = (sent: Sent): readonly Message<'close'>[] =>
     sent.flatMap(({ messages }) => messages.flatMap((m) => (m.tag === 'close' ? [m] : [])));
 
-  it('closes its session once when it is closed, with the token that proves whose it is', () => {
+  it('closes its session once when it is closed, with the token that proves ownership', () => {
     const { core, sent } = openClient(2);
     core.onPacket(second, reply(1), 1);
     expect(closes(sent)).toEqual([]);
@@ -168,7 +168,7 @@ describe('a client', () => {
     expect(closes(sent)).toEqual([{ tag: 'close', session: 9, token: 40 }]);
   });
 
-  it('asks all to close it where it knows no leader, and nobody where it has no session', () => {
+  it('sends the close to all replicas if it knows no leader, and to none if it has no session', () => {
     const open = openClient(1);
     open.core.onTime(100);
     open.core.close();
@@ -182,7 +182,7 @@ describe('a client', () => {
     expect([...closes(waiting.sent), ...closes(expired.sent)]).toEqual([]);
   });
 
-  it('is told of a request whose reply is gone that it was executed, and goes on', () => {
+  it('learns that a request whose reply was evicted was executed, and continues', () => {
     const { core, outcomes } = openClient(2);
     core.onPacket(second, refused(1, 'REPLY_GONE'), 1);
     core.onPacket(second, reply(2), 1);

@@ -55,7 +55,7 @@ const silentReplica = async (): Promise<EndPoint> => {
 };
 
 describe('a client on a socket', () => {
-  it('asks again, long before the deadline, where the first copy of what it sends is lost', async () => {
+  it('retries long before the deadline if its first packet is lost', async () => {
     const { socket } = await fakeReplica(
       (requests) =>
         requests.map(({ seqno, session, value: reply }) => ({ tag: 'reply', session, seqno, time: 0, value: reply })),
@@ -77,37 +77,34 @@ describe('a client on a socket', () => {
   it.each([
     [50, [50]],
     [130, [64, 64, 2]],
-  ])(
-    'puts %i operations that are asked for in one turn into requests of %j, and gives each its own reply',
-    async (count, groups) => {
-      const { socket, bundles } = await fakeReplica((requests) =>
-        requests.map(({ session, seqno, value: asked }) => ({ tag: 'reply', session, seqno, time: 0, value: asked })),
-      );
-      // What is asked again, since the machine was busy with something else, would be another bundle.
-      const patience = { retryMs: 20_000, retryMsMax: 20_000 };
-      const client = await RsmClient.open({
-        ...{ cluster: 'fake', replicas: [socket.me], datagramBytesMax: 8192, ...patience },
-      });
-      if (E.isLeft(client)) throw new Error(client.left);
-      const ask = async (i: number): Promise<void> => {
-        for (let n = 0; n < 3; n++) {
-          const asked = Buffer.from(`${i} ${n}`);
-          const answer = await client.right.request(asked, { timeoutMs: 50_000 });
-          expect(E.isRight(answer) && Buffer.from(answer.right).toString()).toBe(`${i} ${n}`);
-        }
-      };
-      const askAll = () => Promise.all(Array.from({ length: count }, (_, i) => ask(i)));
-      // Its pace begins with one request at a time.
-      await askAll();
-      bundles.length = 0;
-      await askAll();
-      await client.right.close();
-      await socket.close();
-      expect(bundles).toEqual([groups, groups, groups]);
-    },
-  );
+  ])('batches %i operations of one turn into requests of %j, and gives each its own reply', async (count, groups) => {
+    const { socket, bundles } = await fakeReplica((requests) =>
+      requests.map(({ session, seqno, value: asked }) => ({ tag: 'reply', session, seqno, time: 0, value: asked })),
+    );
+    // What is asked again, since the machine was busy with something else, would be another bundle.
+    const patience = { retryMs: 20_000, retryMsMax: 20_000 };
+    const client = await RsmClient.open({
+      ...{ cluster: 'fake', replicas: [socket.me], datagramBytesMax: 8192, ...patience },
+    });
+    if (E.isLeft(client)) throw new Error(client.left);
+    const ask = async (i: number): Promise<void> => {
+      for (let n = 0; n < 3; n++) {
+        const asked = Buffer.from(`${i} ${n}`);
+        const answer = await client.right.request(asked, { timeoutMs: 50_000 });
+        expect(E.isRight(answer) && Buffer.from(answer.right).toString()).toBe(`${i} ${n}`);
+      }
+    };
+    const askAll = () => Promise.all(Array.from({ length: count }, (_, i) => ask(i)));
+    // Its pace begins with one request at a time.
+    await askAll();
+    bundles.length = 0;
+    await askAll();
+    await client.right.close();
+    await socket.close();
+    expect(bundles).toEqual([groups, groups, groups]);
+  });
 
-  it('ends its requests as unknown when its session ended', async () => {
+  it('fails its requests with an unknown outcome when its session has ended', async () => {
     const { socket } = await fakeReplica((requests) =>
       requests.map(({ session }) => ({ tag: 'ended', session, time: 0, high: null })),
     );
@@ -132,7 +129,7 @@ describe('a client on a socket', () => {
     await socket.close();
   });
 
-  it('times out where nobody answers', async () => {
+  it('times out if no replica answers', async () => {
     const client = await open();
     const answers = await Promise.all([
       client.request(value, { timeoutMs: 60 }),
@@ -142,7 +139,7 @@ describe('a client on a socket', () => {
     await client.close();
   });
 
-  it('refuses what is above the limit of the cluster, and everything once it is closed', async () => {
+  it("refuses requests above the cluster's limit, and all requests once it is closed", async () => {
     const client = await open();
     expect(await client.request(new Uint8Array(101))).toMatchObject(E.left({ tag: 'TooLarge' }));
     const [first, second] = [client.request(value), client.request(value)];
@@ -155,7 +152,7 @@ describe('a client on a socket', () => {
 });
 
 describe('a client of a cluster with a bound on requests', () => {
-  it('fails an operation that does not fit with its length, without asking', async () => {
+  it('fails an operation locally if it does not fit with its length prefix', async () => {
     const client = await RsmClient.open({ cluster: 'none', replicas: [await silentReplica()], requestBytesMax: 100 });
     if (E.isLeft(client)) throw new Error(client.left);
     const fits = client.right.request(new Uint8Array(96), { timeoutMs: 20 });

@@ -22,7 +22,7 @@ import {
 } from './lone-client.js';
 
 describe('a client', () => {
-  it('opens a session with its first request, asks all replicas while it knows no leader, and then the one that answered', () => {
+  it('opens a session with its first request, broadcasts until a replica answers, and then uses that replica', () => {
     const { core, sent, outcomes } = clientWith();
     expect(core.session).toBeUndefined();
     expect(core.request(0, value, 5000)).toBe(1);
@@ -43,7 +43,7 @@ describe('a client', () => {
     expect(core.session).toEqual({ id: 9, floor: 2, next: 3 });
   });
 
-  it('asks for a session again under the same token, also for later requests, and takes it once', () => {
+  it('retries an open with the same token, even for later requests, and accepts the session once', () => {
     const { core, sent, outcomes } = clientWith();
     core.request(0, value, 300);
     core.onTime(100);
@@ -61,7 +61,7 @@ describe('a client', () => {
     expect(core.session?.id).toBe(9);
   });
 
-  it('takes a session for later that comes when nobody waits for it any more', () => {
+  it('keeps a session that arrives when no request waits for it any more', () => {
     const { core, sent } = clientWith();
     core.request(0, value, 300);
     core.onTime(300);
@@ -82,7 +82,7 @@ describe('a client', () => {
     ]);
   });
 
-  it('asks all replicas where the leader does not answer, in one bundle, with growing waits and the same seqnos', () => {
+  it('retries at all replicas if the leader does not answer, in one bundle, with backoff and the same seqnos', () => {
     const { core, sent } = openClient(3);
     const times: number[] = [];
     for (let i = 0; i < 6; i++) {
@@ -97,7 +97,7 @@ describe('a client', () => {
     expect(sent).toHaveLength(8);
   });
 
-  it('asks again only for what has waited long enough; in an ordered session for all of it, in order', () => {
+  it('retries only overdue requests, but all requests in order in an ordered session', () => {
     for (const ordered of [false, true]) {
       const { core, lastSeqnos } = openClient(2, { ordered });
       core.request(50, value, 5000);
@@ -107,7 +107,7 @@ describe('a client', () => {
     }
   });
 
-  it('waits longer before it asks again where answers take longer lately, and not so long any more afterwards', () => {
+  it('adapts its retry interval as latency rises and falls', () => {
     const { core, sent, lastSeqnos } = openClient(1, { retryMsMax: 1000 });
     let now = 0;
     core.onPacket(second, reply(1), now);
@@ -132,7 +132,7 @@ describe('a client', () => {
     expect(firstWait()).toBe(100);
   });
 
-  it('spreads its retries', () => {
+  it('adds jitter to its retries', () => {
     const wake = (random: number): number => {
       const { core } = clientWith({ random: () => random });
       core.request(0, value, 5000);
@@ -154,7 +154,7 @@ describe('a client', () => {
     expect(outcomes).toHaveLength(2);
   });
 
-  it('tells the replicas with its next try that it gave up an earlier request, so that an ordered session goes on', () => {
+  it('reports an abandoned request with its next retry, so that an ordered session continues', () => {
     const { core, sent, outcomes } = clientWith({ ordered: true });
     core.request(0, value, 50);
     core.request(0, value, 5000);
@@ -169,7 +169,7 @@ describe('a client', () => {
     expect(sent.at(-1)?.messages).toMatchObject([{ seqno: 2, floor: 2 }]);
   });
 
-  it('follows a redirect to a higher view once, and sends nothing again that went there already', () => {
+  it('follows a redirect to a higher view once, and resends nothing that the new leader was already sent', () => {
     const { core, sent, lastSeqnos } = openClient(2);
     core.onPacket(second, redirect(3, 2), 5);
     expect(sent.at(-1)?.targets).toEqual([third]);
@@ -192,14 +192,14 @@ describe('a client', () => {
     expect(lastSeqnos()).toEqual([3]);
   });
 
-  it('believes the leader that it knows while that one is not silent, whoever else answers', () => {
+  it('stays with a responsive leader, even if other replicas answer', () => {
     const { core, sent } = openClient(2);
     core.onPacket(third, reply(1), 1);
     core.request(2, value, 5000);
     expect(sent.at(-1)?.targets).toEqual([second]);
   });
 
-  it('goes where a replica sends it that it took for the leader', () => {
+  it('follows a redirect from its presumed leader', () => {
     const { core, sent } = openClient(0);
     core.request(0, value, 5000);
     core.onPacket(first, redirect(1, 1), 1);
@@ -213,7 +213,7 @@ describe('a client', () => {
     expect(sent.at(-1)).toMatchObject({ targets: [second], messages: [{ seqno: 2 }] });
   });
 
-  it('ignores what comes from strangers, of other sessions, for settled requests, and of other kinds', () => {
+  it('ignores unknown senders, other sessions, settled requests, and other message kinds', () => {
     const { core, sent, outcomes } = openClient(1);
     const stranger = endPoint('127.0.0.1:9');
     for (const message of [reply(1), refused(1, 'SEQNO_REUSED'), ended(), redirect(9, 0)])
@@ -229,7 +229,7 @@ describe('a client', () => {
     expect(outcomes).toHaveLength(1);
   });
 
-  it('names a request that is refused, and goes on', () => {
+  it('reports why a request was refused, and continues', () => {
     const { core, outcomes } = openClient(3);
     core.onPacket(second, refused(1, 'REQUEST_TOO_LARGE'), 1);
     core.onPacket(second, refused(2, 'SEQNO_REUSED'), 1);
@@ -245,7 +245,7 @@ describe('a client', () => {
     expect(core.session?.id).toBe(9);
   });
 
-  it('reports everything outstanding as unknown when its session ended and nobody knows with what, and has what waited executed in a new one', () => {
+  it('fails outstanding requests as unknown if its session ended at an unknown seqno, and sends queued ones in a new session', () => {
     const { core, sent, outcomes } = openClient(5);
     core.onPacket(first, ended(), 5);
     expect(outcomes).toMatchObject(
@@ -264,7 +264,7 @@ describe('a client', () => {
     expect(outcomes.at(-1)).toMatchObject([5, { tag: 'reply' }]);
   });
 
-  it('takes new requests from where it tells an outcome', () => {
+  it('accepts new requests from within its outcome callback', () => {
     const sent: RsmMessage[] = [];
     let left = 100;
     const core: ClientCore = new ClientCore(
@@ -286,7 +286,7 @@ describe('a client', () => {
     expect(sent.filter((m) => m.tag === 'request')).toHaveLength(53);
   });
 
-  it('fails what has no outcome when it is closed, and says what is known', () => {
+  it('fails pending requests when it is closed, and reports whether they may have executed', () => {
     const { core, outcomes } = openClient(5);
     core.close();
     core.close();
@@ -311,7 +311,7 @@ const localService = (): Requester => {
 };
 
 describe('the key-value client', () => {
-  it('speaks every operation', async () => {
+  it('supports every operation', async () => {
     const client = new KvClient(localService());
     const key = Buffer.from('k');
     expect(await client.get(key)).toEqual(E.right(null));
@@ -345,7 +345,7 @@ describe('the key-value client', () => {
     expect(await client.all(reads)).toMatchObject(E.left({ error: 'REPLY_TOO_LARGE' }));
   });
 
-  it('refuses several commands without asking where one of them is above its bound', async () => {
+  it('refuses a transaction locally if one command exceeds its limit', async () => {
     const client = new KvClient({ request: () => Promise.reject(new Error('was asked')) });
     const key = new Uint8Array(1);
     const long = { tag: 'set', key, value: new Uint8Array(valueBytesMax + 1), when: 'always' } as const;
@@ -354,7 +354,7 @@ describe('the key-value client', () => {
     expect(await client.all(many)).toMatchObject(E.left({ tag: 'TooLarge' }));
   });
 
-  it('refuses a key or a value above its bound without asking, by name', async () => {
+  it('refuses an oversized key or value locally, with a specific error', async () => {
     const client = new KvClient({ request: () => Promise.reject(new Error('was asked')) });
     const [key, large] = [new Uint8Array(1), new Uint8Array(5_000_000)];
     const tooLong = E.left({ tag: 'KeyTooLong', message: expect.stringMatching(/^KEY_TOO_LONG: the key has 5000000/) });
@@ -376,7 +376,7 @@ describe('the key-value client', () => {
     expect(await client.keys('é')).toEqual(E.right([new TextEncoder().encode('é')]));
   });
 
-  it('refuses what is no command without asking, by name', async () => {
+  it('refuses an invalid command locally, with a specific error', async () => {
     const client = new KvClient({ request: () => Promise.reject(new Error('was asked')) });
     const key = new Uint8Array(1);
     const wrong = [
@@ -395,7 +395,7 @@ describe('the key-value client', () => {
     expect(await new KvClient(localService()).add(key, -0)).toEqual(E.right(0));
   });
 
-  it('names a reply that is none of its application', async () => {
+  it('reports a reply that does not belong to its application', async () => {
     // The counter's reply.
     const client = new KvClient({ request: async () => E.right(new Uint8Array(8)) });
     expect(await client.get(new Uint8Array(1))).toMatchObject(E.left({ error: 'UNREADABLE_REPLY' }));

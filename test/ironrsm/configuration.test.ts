@@ -19,7 +19,7 @@ const mistakes = (...args: Parameters<typeof described>): readonly string[] => {
 };
 
 describe('a configuration', () => {
-  it('has defaults that agree, and takes what it is given', () => {
+  it('has consistent defaults, and accepts overrides', () => {
     expect(described({ pipelineMax: 3 })).toMatchObject({ right: { parameters: { pipelineMax: 3 } } });
     expect(mistakes({})).toEqual([]);
   });
@@ -41,7 +41,7 @@ describe('a configuration', () => {
     expect(mistakes({ logLengthMax: 100, catchUpOpsMax: 100, pipelineMax: 99 })).toEqual([]);
   });
 
-  it('names the applications and the parameters that there are', () => {
+  it('lists the available applications and parameters', () => {
     expect(mistakes({}, 'kw')[0]).toContain('application must be one of');
     for (const application of ['toString', '__proto__']) expect(mistakes({}, application)).toHaveLength(1);
     for (const parameter of ['logLength', 'toString'])
@@ -59,7 +59,7 @@ describe('a configuration', () => {
     ]);
   });
 
-  it('has replicas, each with an address of its own, by which the others know it', () => {
+  it('needs replicas, each with a unique address that the others can use', () => {
     const of = (...addresses: readonly string[]): readonly string[] => {
       const replicas = addresses.map((address, i) => ({ id: `r${i}`, address: endPoint(address) }));
       const made = ironrsmConstants({ application: 'kv', nodes: replicas, parameters: {} });

@@ -8,7 +8,7 @@ import { ironrsmSimulation } from '../../systems/ironrsm/checks/simulation/simul
 test.each([
   ['forget', []],
   ['loss', ['forgetful replica let in again']],
-] as const)('with the fault %s alone, the goals that are not owed are %j', async (fault, spared) => {
+] as const)('with only the fault %s, the goals that are not required are %j', async (fault, spared) => {
   const { reached } = await simulate(ironrsmSimulation, { seed: 1, steps: 10, faults: [fault], nodes: 3 });
   expect(ironrsmGoals.filter((goal) => !(goal in reached))).toEqual(spared);
 });

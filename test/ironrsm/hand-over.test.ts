@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { ballot, LoneReplica, messagesOf, open } from './lone-replica.js';
 import { TestCluster } from './test-cluster.js';
 
-describe('a leader that is told to hand over', () => {
-  test('tells the others the next view, and who waits, at once, and only once', () => {
+describe('a leader that is asked to transfer leadership', () => {
+  test('announces the next view to its peers and waiting clients, immediately and only once', () => {
     const lone = new LoneReplica();
     lone.lead();
     const { client, token, ordered, opener } = open();
@@ -19,7 +19,7 @@ describe('a leader that is told to hand over', () => {
     expect(messagesOf('redirect', lone.at(lone.nowMs + 1).sent)).toEqual([]);
   });
 
-  test('does nothing where another one leads', () => {
+  test('does nothing if another replica leads', () => {
     const lone = new LoneReplica();
     expect(lone.host.handOver()).toBe(false);
   });

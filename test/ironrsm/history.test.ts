@@ -31,7 +31,7 @@ describe('the history', () => {
     expect(specOf(history)).toMatchObject({ app: 1, nextSession: 1, replyBytes: 12 });
   });
 
-  it('folds the operations of a request in their order, and the bytes that are no list of any as none', () => {
+  it("folds a request's operations in order, and treats a malformed list as empty", () => {
     const folded = (asked: Uint8Array) => {
       const batch = batchOf(5, { ...execute, value: asked });
       const history = new RsmHistory(configuration);
@@ -67,14 +67,14 @@ describe('the history', () => {
   ];
   const change = batchOf(1, { tag: 'replace', configuration: 1, member: 2, life: 7 });
 
-  it('leaves out what a configuration chose after it had ended', () => {
+  it('omits values that a configuration chose after it had ended', () => {
     const history = new RsmHistory(configuration);
     history.remember([...votedBy(1, 1, empty), ...votedBy(0, 1, change), ...votedBy(1, 2 ** 32 + 1, opening)]);
     expect([history.chosenConflict, history.folds.length, history.chosen.get(1)]).toEqual([undefined, 3, opening]);
     expect(history.folds[2]?.membership).toEqual(membershipOf([0, 0, 7], 2, 1));
   });
 
-  it('reports what a configuration chose where it had not begun', () => {
+  it('reports a value that a configuration chose before its first position', () => {
     for (const packets of [
       votedBy(0, 2 ** 32 + 1, opening),
       [...votedBy(0, 1, change), ...votedBy(0, 2 ** 32, empty)],

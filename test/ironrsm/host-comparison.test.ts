@@ -37,15 +37,15 @@ const firstToStop = (cluster: TestCluster): { readonly index: number; readonly e
   return undefined;
 };
 
-describe('replicas that compare themselves', () => {
-  test('go on where their states are alike, and did compare them', () => {
+describe('replicas that compare their states', () => {
+  test('continue if their states are equal, after really comparing them', () => {
     const cluster = new TestCluster(3);
     cluster.openSessions(1);
     expect(firstToStop(cluster)).toBe(undefined);
     expect(cluster.taken.has('tellDigest')).toBe(true);
   });
 
-  test.each([true, false])('find the one that differs from the others (in its replies: %s)', (shows) => {
+  test.each([true, false])('find the replica that differs from the others (in its replies: %s)', (shows) => {
     const cluster = new TestCluster(3, {}, (i) => (i === 1 ? drawing(7, shows) : drawing(1, shows)));
     cluster.openSessions(1);
     const stopped = firstToStop(cluster);
@@ -76,13 +76,13 @@ describe('replicas that compare themselves', () => {
     expect(cluster.taken.has('tellDigest')).toBe(true);
   });
 
-  test('stop where no majority is alike', () => {
+  test('stop if no majority agrees', () => {
     const cluster = new TestCluster(2, {}, (i) => drawing(i, false));
     cluster.openSessions(1);
     expect(firstToStop(cluster)?.error).toBeInstanceOf(StateDiffers);
   });
 
-  test('leave out who took over a state since the last comparison', () => {
+  test('skip a replica that received a state transfer since the last comparison', () => {
     const cluster = new TestCluster(3, { logLengthMax: 8, retainOpsMax: 2, batchRequestsMax: 1 });
     cluster.openSessions(1);
     for (let seqno = 1; seqno <= 30; seqno++) {

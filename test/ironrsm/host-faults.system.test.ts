@@ -39,7 +39,7 @@ describe('a cluster with faults', () => {
     expect(cluster.host(0).proposer.phase).toBe('phase2');
   });
 
-  test.each(['1b', '2a', '2b'] as const)('gets over the loss of each first %s without a view change', (tag) => {
+  test.each(['1b', '2a', '2b'] as const)('recovers from the loss of each first %s without a view change', (tag) => {
     const cluster = new TestCluster(3);
     if (tag !== '1b') {
       cluster.settle();
@@ -64,7 +64,7 @@ describe('a cluster with faults', () => {
     expect(cluster.host(0).election.view).toEqual(firstView);
   });
 
-  test('moves to the next view when its leader is silent, and answers what was asked', () => {
+  test('moves to the next view if its leader is unresponsive, and answers the pending requests', () => {
     const cluster = ready();
     cluster.request(0, 1, 'before');
     cluster.advance(100);
@@ -85,7 +85,7 @@ describe('a cluster with faults', () => {
     expect(cluster.host(1).election.epochLengthMs).toBe(8 * defaultParameters.viewTimeoutMs);
   });
 
-  test('keeps in a new view what an old leader got a quorum to vote for', () => {
+  test('preserves in a new view a value that a quorum voted for under the old leader', () => {
     const cluster = ready();
     // The old leader dies after its 2a; its followers vote, and nobody hears of it.
     cluster.network = (packet) => (packet.message.tag === '2b' ? [] : [packet]);
@@ -98,7 +98,7 @@ describe('a cluster with faults', () => {
     expect(cluster.executed(2)).toEqual(['chosen', 'later']);
   });
 
-  test('brings up a replica that missed what was truncated, with the replies, from the log of another', () => {
+  test("catches up a replica that missed truncated operations, including the replies, from a peer's log", () => {
     const cluster = ready(3, { logLengthMax: 8, catchUpOpsMax: 8, batchRequestsMax: 1 });
     const kinds = new Set<string>();
     cluster.network = (packet) => {
@@ -121,7 +121,7 @@ describe('a cluster with faults', () => {
     expect(cluster.replies(0, 20)).toEqual(['20', '20']);
   });
 
-  test('brings up a replica by pieces of a state, then by the log, while it serves clients and loses packets', () => {
+  test('catches up a replica by state transfer and then by the log, while it serves clients and loses packets', () => {
     const parameters = { logLengthMax: 8, batchRequestsMax: 1, retainOpsMax: 4, pieceBytesMax: 64 };
     const cluster = ready(3, parameters);
     for (let seqno = 1; seqno <= 100; seqno++) {
@@ -151,7 +151,7 @@ describe('a cluster with faults', () => {
     expect([transfer.inbound, transfer.outbound.size, transfer.supplied.size]).toEqual([undefined, 0, 0]);
   });
 
-  test('lets a replica that lags lead, after it caught up', () => {
+  test('lets a lagging replica lead after it has caught up', () => {
     const cluster = ready(3, { logLengthMax: 8, batchRequestsMax: 1 });
     for (let seqno = 1; seqno <= 20; seqno++) {
       cluster.request(0, seqno, `r${seqno}`, [0]);

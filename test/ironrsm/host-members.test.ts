@@ -31,14 +31,14 @@ const prepare = (seqno: number, proposer = 0): RsmMessage => ({
 /** The second configuration's first view. */
 const next = ballotSpan + 1;
 
-describe('a replica that came back without its memory', () => {
+describe('a replica that restarted without its state', () => {
   const returned = (): LoneReplica => {
     const lone = new LoneReplica({ heartbeatPeriodMs: 50 });
     lone.host.members.life = 7;
     return lone;
   };
 
-  test('asks to be let in, and neither promises, votes nor proposes before', () => {
+  test('asks to rejoin, and does not promise, vote or propose until then', () => {
     const lone = returned();
     expect(lone.at(50).sent).toEqual(
       [0, 2].map((i) => ({ source: replicaAt(1), target: replicaAt(i), message: join(7) })),
@@ -48,7 +48,7 @@ describe('a replica that came back without its memory', () => {
     expect(messagesOf('1a', lone.take(0, heartbeat(ballot(9, 1))).sent)).toEqual([]);
   });
 
-  test('acts once it has executed the change that lets it in', () => {
+  test('participates once it has executed the change that readmits it', () => {
     const lone = returned();
     lone.take(0, supply(0, [batchOf(open()), batchOf(replace(1, 7))], 2));
     expect(lone.host.members.current).toEqual(membershipOf([0, 7, 0], 2, 2));
@@ -58,8 +58,8 @@ describe('a replica that came back without its memory', () => {
   });
 });
 
-describe('a replica that is asked to let another in', () => {
-  test('proposes it where it leads, and holds it where another does, so that it comes to suspect that one', () => {
+describe('a replica that receives a rejoin request', () => {
+  test('proposes it as leader, and holds it as follower, so that it eventually suspects the leader', () => {
     const leader = new LoneReplica();
     leader.lead();
     leader.take(2, join(7));
@@ -71,20 +71,20 @@ describe('a replica that is asked to let another in', () => {
     expect(follower.host.election.suspectors).toEqual([1]);
   });
 
-  test('ignores who asks in an earlier configuration, or is in', () => {
+  test('ignores a sender in an earlier configuration, or a current voting member', () => {
     const lone = new LoneReplica();
     expect([lone.ignores(2, join(7, 0)), lone.ignores(2, join(0))]).toEqual([true, true]);
   });
 
-  test('asks one that is in a later configuration what was decided: it may have been removed, and alone know of it', () => {
+  test('catches up from a sender in a later configuration, which may be a removed replica that alone knows of it', () => {
     const lone = new LoneReplica();
     expect(lone.take(2, join(0, 2)).sent).toMatchObject([{ message: { tag: 'catchUpRequest', opn: 0 } }]);
     expect(lone.host.election.fresh.size).toBe(0);
   });
 });
 
-describe('a change of lives', () => {
-  test('begins votes, promises and views anew, and leaves what was voted for after it void', () => {
+describe('a change of incarnation IDs', () => {
+  test('resets votes, promises and views, and voids the votes for later operations', () => {
     const lone = new LoneReplica();
     lone.take(0, heartbeat(ballot(9, 2), { opsComplete: 0 }));
     lone.take(0, accept(9, 1));
@@ -97,13 +97,13 @@ describe('a change of lives', () => {
     expect(lone.ignores(0, { tag: '2b', ballot: ballot(9, 0), opn: 1, digest: digestOf(batchOf()) })).toBe(true);
   });
 
-  test('counts in the configuration alone in which it was asked for, once', () => {
+  test('applies once, and only in the configuration in which it was requested', () => {
     const lone = new LoneReplica();
     lone.decide(0, replace(2, 7), replace(0, 8), replace(2, 9, 3));
     expect(lone.host.members.current).toEqual(membershipOf([0, 0, 7], 2, 1));
   });
 
-  test('is not foreseen: votes of a later configuration, and its views, are ignored; only how far it came is noted', () => {
+  test("is not anticipated: a later configuration's votes and views are ignored, and only its progress is noted", () => {
     const lone = new LoneReplica();
     expect(lone.ignores(0, prepare(next))).toBe(true);
     expect(lone.ignores(0, { tag: '2b', ballot: ballot(next, 0), opn: 0, digest: digestOf(batchOf()) })).toBe(true);
@@ -111,14 +111,14 @@ describe('a change of lives', () => {
     expect([lone.host.election.view, lone.host.acceptor.checkpoints]).toEqual([ballot(1, 0), [4, 0, 0]]);
   });
 
-  test('leaves nothing of heartbeats from before it', () => {
+  test('makes replicas ignore heartbeats of the earlier configuration', () => {
     const lone = new LoneReplica();
     lone.decide(0, replace(2, 7));
     expect(lone.ignores(2, heartbeat(ballot(9, 2), { opsComplete: 1 }))).toBe(true);
   });
 });
 
-describe('other members', () => {
+describe('the members of a new configuration', () => {
   const administrator = clientAt(7);
   const comer = clientAt(8);
   const awaited = { address: comer, key: '' };
@@ -129,7 +129,7 @@ describe('other members', () => {
   const membersOf = ({ host }: LoneReplica): readonly EndPoint[] =>
     host.members.current.members.map(({ address }) => address);
 
-  test('are proposed where an administrator orders it, and the order can be followed', () => {
+  test('are proposed if an administrator requests a valid change', () => {
     const leader = administered();
     leader.lead();
     for (const [source, message] of [
@@ -147,7 +147,7 @@ describe('other members', () => {
     expect(batch).toMatchObject({ right: { requests: [change(awaited, null)] } });
   });
 
-  test('follow the log before they count, and count once the log says so', () => {
+  test('follow the log before they vote, and vote once the log admits them', () => {
     const lone = new LoneReplica({ retainOpsMax: 9 });
     expect(lone.ignores(comer, { tag: 'catchUpRequest', opn: 0 })).toBe(true);
     lone.learn(change(awaited, null));
@@ -165,7 +165,7 @@ describe('other members', () => {
     expect(membersOf(lone)).toEqual([0, 1, 2].map(replicaAt).concat(comer));
   });
 
-  test('find the batches that all members have executed still there, which are dropped otherwise', () => {
+  test('can still fetch the batches that all members have executed, which are otherwise dropped', () => {
     const keptAfter = (positions: readonly number[], first: readonly Request[], joined: readonly EndPoint[] = []) => {
       const lone = new LoneReplica({ catchUpOpsMax: 2 }, anyRecorder, [0, 1, 2], { joined });
       lone.learn(...first);
@@ -183,7 +183,7 @@ describe('other members', () => {
     expect(keptAfter([6, 6, 6], [addition, change(null, comer, 2)], [comer])).toEqual([5, 6]);
   });
 
-  test('are one more at a time', () => {
+  test('are added one at a time', () => {
     const lone = new LoneReplica();
     lone.learn(change(awaited, null), change({ address: clientAt(9), key: '' }, null, 2));
     expect(lone.host.members.current).toMatchObject({ configuration: 2, awaited });
@@ -191,7 +191,7 @@ describe('other members', () => {
     expect(lone.host.members.current.awaited?.address).toBe(clientAt(9));
   });
 
-  test('go on without who was removed, who is told and supplied until a majority has what it has', () => {
+  test('continue without a removed replica, which still gets heartbeats and catch-up supplies', () => {
     const lone = new LoneReplica({ retainOpsMax: 9 });
     lone.learn(change(null, replicaAt(0)));
     expect(membersOf(lone)).toEqual([replicaAt(1), replicaAt(2)]);
@@ -202,7 +202,7 @@ describe('other members', () => {
     expect(messagesOf('catchUpSupply', lone.take(0, { tag: 'catchUpRequest', opn: 0 }).sent)).toHaveLength(1);
   });
 
-  test('let a replica go that was removed, once a majority of them has the change', () => {
+  test('release a removed replica once a majority of them has the change', () => {
     const lone = new LoneReplica();
     lone.learn(change(null, lone.me));
     expect([lone.host.members.includeMe, lone.host.hasLeft]).toEqual([false, false]);
@@ -213,13 +213,13 @@ describe('other members', () => {
     expect(lone.host.hasLeft).toBe(true);
   });
 
-  test('are never none', () => {
+  test('cannot all be removed', () => {
     const lone = new LoneReplica();
     lone.learn(change(null, replicaAt(0)), change(null, replicaAt(2), 2), change(null, lone.me, 3));
     expect(membersOf(lone)).toEqual([lone.me]);
   });
 
-  test('tell a replica that knows none of them any more, if its file names them', () => {
+  test('inform a replica that no longer knows any of them, if its configuration file lists them', () => {
     const lone = new LoneReplica({}, undefined, undefined, { joined: [comer] });
     const news = heartbeat(ballot(next, 0), { opsComplete: 4 });
     expect(lone.ignores(clientAt(9), news)).toBe(true);

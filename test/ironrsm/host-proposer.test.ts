@@ -32,7 +32,7 @@ const proposed = (io: RecordingIo): (readonly [number, readonly unknown[]])[] =>
 const openMessage = (token: number) => ({ tag: 'open', token, ordered: false, opener: '' }) as const;
 
 describe('a request that arrives', () => {
-  test('is held, queued and proposed by the leader, which redirects nobody', () => {
+  test('is held, queued and proposed by the leader, without a redirect', () => {
     const lone = leadingWithSessions();
     const io = lone.take(clientAt(0), request(1));
     expect(proposed(io)).toEqual([[1, [execute(1)]]]);
@@ -41,7 +41,7 @@ describe('a request that arrives', () => {
     expect(lone.host.election.fresh.size).toBe(1);
   });
 
-  test('is held by a replica that does not lead, which says who may', () => {
+  test('is held by a follower, which redirects to the presumed leader', () => {
     const lone = new LoneReplica();
     const io = lone.take(clientAt(0), openMessage(5));
     expect(io.sent).toEqual([
@@ -60,7 +60,7 @@ describe('a request that arrives', () => {
     expect(lone.host.proposer.queue.at(0)).toEqual(open(5));
   });
 
-  test('is queued once while it is held, and again when its time has come round', () => {
+  test("is queued only once while it is held, even across an epoch's end", () => {
     const lone = leadingWithSessions({ pipelineMax: 0, viewTimeoutMs: 10 });
     expect(lone.ignores(clientAt(0), request(1))).toBe(false);
     expect(lone.ignores(clientAt(0), request(1))).toBe(true);
@@ -71,7 +71,7 @@ describe('a request that arrives', () => {
     expect(lone.host.proposer.queue.next).toBe(3);
   });
 
-  test('takes the place of one that stood a window earlier, and does not give it back', () => {
+  test('replaces the request one window earlier, which cannot replace it in turn', () => {
     const lone = leadingWithSessions({ pipelineMax: 0, sessionWindow: 4 });
     lone.take(clientAt(0), request(1));
     lone.take(clientAt(0), request(5, { floor: 2 }));
@@ -79,7 +79,7 @@ describe('a request that arrives', () => {
     expect(lone.ignores(clientAt(0), request(1))).toBe(true);
   });
 
-  test('is not taken where too many are held', () => {
+  test('is dropped if too many requests are held', () => {
     const lone = leadingWithSessions({ pipelineMax: 0, requestsHeldMax: 2, viewTimeoutMs: 10 });
     lone.take(clientAt(0), request(1));
     lone.at(lone.host.election.epochEndMs);
@@ -91,7 +91,7 @@ describe('a request that arrives', () => {
     expect(lone.host.election.fresh.size + lone.host.election.waiting.size).toBe(2);
   });
 
-  test('is not taken where it is long and too many bytes are held; a short one is', () => {
+  test('is dropped if too many bytes are held, unless it is short', () => {
     const lone = leadingWithSessions({ pipelineMax: 0, requestsHeldMax: 10, heldBytesMax: 100, viewTimeoutMs: 10 });
     const of = (session: number, bytes: number) => request(1, { session, value: new Uint8Array(bytes) });
     lone.take(clientAt(0), of(0, 99));
@@ -103,7 +103,7 @@ describe('a request that arrives', () => {
 });
 
 describe('the proposer', () => {
-  test('asks for promises when the view becomes its own, and queues what is held: by session and seqno, then the others by key', () => {
+  test('starts phase 1 when it leads the view, and queues held requests by session and seqno, then the rest by key', () => {
     const lone = new LoneReplica({ viewTimeoutMs: 10 });
     lone.decide(0, open(0), open(1));
     lone.step([clientAt(9), openMessage(8)], [clientAt(1), request(2, { session: 1 })]);
@@ -120,7 +120,7 @@ describe('the proposer', () => {
     expect(queue).toEqual([execute(9), execute(10), execute(1, { session: 1 }), execute(2, { session: 1 }), ...opens]);
   });
 
-  test('queues a close among those who open: by the text of its session', () => {
+  test('sorts a close among the opens, by the text of its session', () => {
     const lone = leadingWithSessions({ pipelineMax: 0 });
     lone.decide(0, ...Array.from({ length: 8 }, (_, i) => open(3 + i, 3 + i)));
     for (const session of [9, 10]) lone.take(clientAt(session), { tag: 'close', session, token: session });
@@ -146,7 +146,7 @@ describe('the proposer', () => {
     expect(lone.host.proposer.phase).toBe('phase2');
   });
 
-  test('proposes again the vote of the highest ballot, fills a gap with nothing, and only then takes from the queue', () => {
+  test('re-proposes the highest-ballot vote, fills a gap with a no-op, and only then takes from the queue', () => {
     const lone = new LoneReplica();
     lone.take(0, { tag: '2a', ballot: ballot(1, 0), opn: 0, batch: batchOf(open(1)) });
     lone.take(0, { tag: '2a', ballot: ballot(1, 0), opn: 2, batch: batchOf(open(3)) });
@@ -164,7 +164,7 @@ describe('the proposer', () => {
     expect(after.actions).toContainEqual({ action: 'nominate', witness: 1 });
   });
 
-  test('proposes again bytes that are no batch as they are', () => {
+  test('re-proposes a malformed batch unchanged', () => {
     const lone = new LoneReplica();
     const io = lone.lead({ votes: [{ opn: 0, ballot: ballot(1, 0), batch: Buffer.from('?') }] });
     expect(messagesOf('2a', io.sent)[0]?.batch).toEqual(Buffer.from('?'));
@@ -196,7 +196,7 @@ describe('the proposer', () => {
     expect(proposed(lone.take(clientAt(1), request(1, { session: 1 })))).toEqual([]);
   });
 
-  test('queues what is held, and that alone, anew in each ballot of its own', () => {
+  test('rebuilds its queue from exactly the held requests in each of its ballots', () => {
     const lone = leadingWithSessions({ batchRequestsMax: 1 });
     lone.step([clientAt(0), request(1)], [clientAt(1), request(1, { session: 1 })]);
     votedFor(lone, 1);
@@ -206,7 +206,7 @@ describe('the proposer', () => {
     expect(queue.at(2)).toEqual(execute(1, { session: 1 }));
   });
 
-  test('puts as many requests into a batch as fit by number and bytes, and one at least', () => {
+  test('fills a batch up to the count and byte limits, with at least one request', () => {
     const bytes = (lone: LoneReplica) => [...lone.host.acceptor.votes.values()].map((v) => v.batch.length);
     const counts = (lone: LoneReplica, lengths: readonly number[]): unknown => {
       const io = lone.step(...lengths.map((n, i) => [clientAt(0), request(i + 1, { text: 'x'.repeat(n) })] as const));
@@ -234,7 +234,7 @@ describe('the proposer', () => {
     expect(io.actions.flatMap((a) => (a.action === 'nominate' ? [a.witness] : []))[0]).toBe(5);
   });
 
-  test('proposes no requests beyond the bytes of votes that replicas may hold', () => {
+  test('proposes no requests beyond the byte limit for votes', () => {
     const lone = leadingWithSessions({ voteBytesMax: 2000, batchRequestsMax: 1, pipelineMax: 100 });
     const text = 'x'.repeat(900);
     const io = lone.step(...[1, 2, 3, 4, 5].map((n) => [clientAt(0), request(n, { text })] as const));
@@ -248,7 +248,7 @@ describe('the proposer', () => {
     expect(proposed(after).map(([opn]) => opn)).toEqual([4, 5]);
   });
 
-  test('fills a gap though the votes have all the bytes that they may', () => {
+  test('fills a gap even if the votes have reached their byte limit', () => {
     const large = batchOf(execute(1, { text: 'x'.repeat(3000) }));
     const lone = new LoneReplica({ voteBytesMax: 2000 });
     // Its own vote for operation 1 fills the room; nobody reports one for operation 0, below it.
@@ -260,7 +260,7 @@ describe('the proposer', () => {
     ]);
   });
 
-  test('lets a small batch fill behind many requests, until it has about as many or they are executed', () => {
+  test('delays a small batch after a large batch, until it is about as large or the large batch is executed', () => {
     const lone = leadingWithSessions({ pipelineMax: 4, sessionWindow: 64, batchRequestsMax: 64 });
     let seqno = 0;
     const sizes = (io: Parameters<typeof proposed>[0]) => proposed(io).map(([, requests]) => requests.length);
@@ -281,7 +281,7 @@ describe('the proposer', () => {
 });
 
 describe('a progress check', () => {
-  test('sends nothing again while operations are executed', () => {
+  test('retransmits nothing while operations are being executed', () => {
     const lone = leadingWithSessions({ retransmitPeriodMs: 50, batchRequestsMax: 1 });
     lone.step([clientAt(0), request(1)], [clientAt(1), request(1, { session: 1 })]);
     votedFor(lone, 1);
@@ -290,14 +290,14 @@ describe('a progress check', () => {
     expect(messagesOf('2a', lone.at(100_050).sent).map((m) => m.opn)).toEqual([2, 2]);
   });
 
-  test('sends the 1a again to those who did not promise', () => {
+  test('retransmits the 1a to the acceptors that did not promise', () => {
     const lone = new LoneReplica({ retransmitPeriodMs: 50 });
     lone.take(0, heartbeat(ballot(1, 1)));
     const io = lone.at(100_000);
     expect(io.sent.filter((p) => p.message.tag === '1a').map((p) => p.target)).toEqual([replicaAt(0), replicaAt(2)]);
   });
 
-  test('sends the 2a’s of unexecuted operations again to all others, a bounded number of them', () => {
+  test('retransmits a bounded number of 2a messages for unexecuted operations to all peers', () => {
     const lone = leadingWithSessions({ retransmitPeriodMs: 50, resendOpsMax: 2, batchRequestsMax: 1 });
     lone.at(100_000);
     lone.step(...[1, 2, 3].map((n) => [clientAt(0), request(n)] as const));
@@ -306,7 +306,7 @@ describe('a progress check', () => {
     expect(messagesOf('2a', io.sent).map((m) => m.opn)).toEqual([1, 1, 2, 2]);
   });
 
-  test('sends nothing again of a ballot that is over', () => {
+  test('retransmits nothing for a superseded ballot', () => {
     const lone = leadingWithSessions({ retransmitPeriodMs: 50 });
     lone.at(100_000);
     lone.take(clientAt(0), request(1));
@@ -319,7 +319,7 @@ describe('a progress check', () => {
     expect(messagesOf('2a', outvoted.at(100_050).sent)).toEqual([]);
   });
 
-  test('waits longer each time that it sends, up to a bound, and forgets that once nothing is left to send', () => {
+  test('backs off with each retransmission up to a limit, and resets once nothing is left to send', () => {
     const lone = leadingWithSessions({ retransmitPeriodMs: 50, retransmitPeriodMsMax: 150 });
     lone.at(100_000);
     lone.take(clientAt(0), request(1));
@@ -335,7 +335,7 @@ describe('a progress check', () => {
 });
 
 describe('a digest', () => {
-  test('is 16 bytes, and of the bytes alone', () => {
+  test('is 16 bytes long, and depends only on the input bytes', () => {
     expect(digestOf(batchOf(open(1)))).toHaveLength(16);
     expect(digestOf(batchOf(open(1)))).toEqual(digestOf(new Uint8Array(batchOf(open(1)))));
     expect(digestOf(batchOf(open(1)))).not.toEqual(digestOf(batchOf(open(2))));

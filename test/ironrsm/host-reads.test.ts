@@ -53,12 +53,12 @@ const leading = (promised: Partial<Message<'1b'>> = {}, parameters = {}): LoneRe
 const askedIn = (io: RecordingIo) =>
   io.sent.filter(({ message }) => message.tag === 'confirm').map(({ target }) => target);
 
-describe('a leader to which reads keep coming', () => {
+describe('a leader under a steady read load', () => {
   test.each([
     [[0], 0],
     [[2], 2],
     [[2, 0], 0],
-  ])('of %j, who have just confirmed, asks only %i', (quick, asked) => {
+  ])('after confirmations from %j, asks only %i', (quick, asked) => {
     const lone = leading();
     lone.take(clientAt(0), read(1, 'count'));
     const io = lone.step(...quick.map((one) => [one, confirmed(1)] as const), [clientAt(1), read(2, 'count')]);
@@ -67,7 +67,7 @@ describe('a leader to which reads keep coming', () => {
     expect(answersIn(lone.take(asked, confirmed(2)))).toEqual([[2, ['0']]]);
   });
 
-  test('asks all again once that one is silent, and goes on with another', () => {
+  test('asks all again once that replica is unresponsive, and continues with another', () => {
     const lone = leading();
     lone.take(clientAt(0), read(1, 'count'));
     lone.step([0, confirmed(1)], [clientAt(1), read(2, 'count')]);
@@ -77,7 +77,7 @@ describe('a leader to which reads keep coming', () => {
     expect(askedIn(io)).toEqual([replicaAt(2)]);
   });
 
-  test('asks all after a pause, in which anybody may have failed', () => {
+  test('asks all after a pause, in which any replica may have failed', () => {
     const lone = leading();
     lone.take(clientAt(0), read(1, 'count'));
     lone.take(0, confirmed(1));
@@ -97,7 +97,7 @@ describe('a leader to which reads keep coming', () => {
 });
 
 describe('a leader', () => {
-  test('answers what was asked since the last round once another replica has confirmed the next', () => {
+  test('answers the reads since the last round once another replica has confirmed the next', () => {
     const lone = leading();
     const io = lone.step([clientAt(0), read(1, 'count')], [clientAt(1), read(1, 'count', 'count')]);
     expect(messagesOf('confirm', io.sent)).toEqual(
@@ -112,7 +112,7 @@ describe('a leader', () => {
     expect(lone.ignores(0, confirmed(1))).toBe(true);
   });
 
-  test('takes no confirmation for a read that came in after its round began', () => {
+  test('does not use a confirmation for a read that arrived after its round began', () => {
     const lone = leading();
     lone.take(clientAt(0), read(1, 'count'));
     expect(messagesOf('confirm', lone.take(clientAt(0), read(2, 'count')).sent)[0]?.round).toBe(2);
@@ -120,14 +120,14 @@ describe('a leader', () => {
     expect(answersIn(lone.take(0, confirmed(2)))).toEqual([[2, ['0']]]);
   });
 
-  test('takes a later round for an earlier one that got lost', () => {
+  test('accepts a later round in place of a lost earlier round', () => {
     const lone = leading();
     lone.take(clientAt(0), read(1, 'count'));
     lone.take(clientAt(0), read(2, 'count'));
     expect(answersIn(lone.take(2, confirmed(2))).map(([number]) => number)).toEqual([1, 2]);
   });
 
-  test('takes no confirmation of another ballot, nor of a round that it never began, nor two of one replica', () => {
+  test('ignores confirmations of another ballot or an unstarted round, and duplicates from one replica', () => {
     const lone = new LoneReplica({}, countable, [0, 1, 2, 3, 4]);
     lone.lead();
     const noVotes = { sentMs: 0, time: 0, truncationPoint: 0, votes: [] };
@@ -139,7 +139,7 @@ describe('a leader', () => {
     expect(answersIn(lone.take(3, confirmed(1)))).toEqual([[1, ['0']]]);
   });
 
-  test('executes first what it had proposed when the read came in', () => {
+  test('first executes the operations that it had proposed when the read arrived', () => {
     const lone = leading();
     lone.take(clientAt(0), { tag: 'open', token: 0, ordered: false, opener: '' });
     votedFor(lone, 0);
@@ -149,7 +149,7 @@ describe('a leader', () => {
     expect(answersIn(votedFor(lone, 1))).toEqual([[1, ['1']]]);
   });
 
-  test('executes first what its promises report, though it could not propose it yet', () => {
+  test('first executes the operations that its promises report, even if it could not propose them yet', () => {
     const votes = [open(), execute(1), execute(2)].map((one, opn) => ({
       ...{ opn, ballot: ballot(1, 0), batch: batchOf(one) },
     }));
@@ -161,7 +161,7 @@ describe('a leader', () => {
     expect(answersIn(votedFor(lone, 2))).toEqual([[1, ['2']]]);
   });
 
-  test('has what changes something, or takes the time, asked as a request, and changes nothing', () => {
+  test('refers a write or a time-dependent read to the log, and changes nothing', () => {
     const lone = leading();
     lone.take(clientAt(0), read(1, 'count', 'write'));
     expect(answersIn(lone.take(2, confirmed(1)))).toEqual([[1, null]]);
@@ -179,7 +179,7 @@ describe('a leader', () => {
     expect(lone.ignores(clientAt(0), read(2, 'count'))).toBe(true);
   });
 
-  test('ignores long reads where too many bytes wait, and no short ones', () => {
+  test('ignores long reads, but not short reads, if too many bytes are queued', () => {
     const lone = leading({}, { requestsHeldMax: 10, heldBytesMax: 100 });
     const long = Array.from({ length: 6 }, () => 'count');
     lone.step([clientAt(0), read(1, ...long)], [clientAt(0), read(2, ...long)]);
@@ -197,7 +197,7 @@ describe('a leader', () => {
     expect(io.actions.filter(({ action }) => action === 'answerReads')).toHaveLength(3);
   });
 
-  test('sends those that wait to the next one, and takes no confirmation of its old ballot afterwards', () => {
+  test('redirects waiting reads to the next leader, and then ignores confirmations of its old ballot', () => {
     const lone = leading();
     lone.take(clientAt(0), read(1, 'count'));
     const io = lone.take(2, heartbeat(ballot(1, 2)));
@@ -207,7 +207,7 @@ describe('a leader', () => {
     expect(lone.ignores(2, confirmed(1))).toBe(true);
   });
 
-  test('stops where the application throws, and says on what', () => {
+  test('stops if the application throws, and names the read', () => {
     const failing = { ...countable, name: 'failing', apply: () => expect.unreachable() };
     const lone = new LoneReplica({}, failing);
     lone.lead();
@@ -217,7 +217,7 @@ describe('a leader', () => {
 });
 
 describe('another replica', () => {
-  test('says who leads, and keeps nothing', () => {
+  test('redirects to the leader, and stores nothing', () => {
     const lone = new LoneReplica({}, countable);
     expect(lone.take(clientAt(0), read(1, 'count')).sent).toEqual([
       { source: replicaAt(1), target: clientAt(0), message: { tag: 'redirect', view: ballot(1, 0) } },
@@ -239,7 +239,7 @@ describe('another replica', () => {
     expect(lone.ignores(0, ask(0, 1))).toBe(true);
   });
 
-  test('that alone is the cluster confirms its own round', () => {
+  test('confirms its own round in a single-node cluster', () => {
     const lone = new LoneReplica({}, countable, [1]);
     lone.take(1, heartbeat(ballot(1, 0)));
     expect(answersIn(lone.take(clientAt(0), read(1, 'count')))).toEqual([[1, ['0']]]);

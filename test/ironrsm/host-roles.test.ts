@@ -79,19 +79,19 @@ describe('the acceptor', () => {
     expect(lone.host.acceptor.voteBytes).toBe(batch.length);
   });
 
-  test('tells its vote to all where a quorum needs more than the proposer and itself', () => {
+  test('broadcasts its vote if a quorum needs more than the proposer and itself', () => {
     const lone = new LoneReplica({}, undefined, [0, 1, 2, 3, 4]);
     const io = lone.take(0, accept(1, 0, 0, batchOf(open())));
     expect(io.sent.map((p) => p.target)).toEqual([0, 2, 3, 4].map(replicaAt));
   });
 
-  test('votes for bytes that are no batch as for any others', () => {
+  test('votes for a malformed batch like any other', () => {
     const lone = new LoneReplica();
     const io = lone.take(0, accept(1, 0, 0, Buffer.from('?')));
     expect(messagesOf('2b', io.sent)[0]?.digest).toEqual(digestOf(Buffer.from('?')));
   });
 
-  test('supplies the batch of its vote of a ballot, and of no other', () => {
+  test('supplies the batch that it voted for in the requested ballot, and no other', () => {
     const lone = new LoneReplica();
     lone.take(0, accept(2, 0, 3, batchOf(open())));
     const io = lone.take(2, { tag: 'batchRequest', ballot: ballot(2, 0), opn: 3 });
@@ -103,7 +103,7 @@ describe('the acceptor', () => {
     expect(lone.ignores(2, { tag: 'batchRequest', ballot: ballot(2, 0), opn: 4 })).toBe(true);
   });
 
-  test('truncates to what a quorum and itself executed, and not back when a late heartbeat comes', () => {
+  test('truncates to the point that it and a quorum have executed, and a late heartbeat does not undo that', () => {
     const lone = new LoneReplica();
     const report = (from: number, opsComplete: number) => lone.take(from, heartbeat(ballot(1, 0), { opsComplete }));
     for (let opn = 0; opn < 6; opn++) lone.decide(0);
@@ -154,7 +154,7 @@ describe('the learner', () => {
     expect(lone.ignores(2, vote(1, 0, 0, b))).toBe(true);
   });
 
-  test('takes votes for operations to come, within the length of a log, and executes in order', () => {
+  test('accepts votes for future operations within the log length, and executes in order', () => {
     const lone = new LoneReplica({ logLengthMax: 4 });
     expect(lone.ignores(0, vote(1, 0, 4, a))).toBe(true);
     lone.step([0, accept(1, 0, 1, b)], [0, vote(1, 0, 1, b)]);
@@ -171,7 +171,7 @@ describe('the learner', () => {
     expect(lone.host.learner.slots.get(1)?.senders).toEqual([0, 1, 2]);
   });
 
-  test('decides only what it has the batch of: its own vote’s, of the ballot and the digest that were chosen', () => {
+  test('decides only if it has the batch, from its own vote with the chosen ballot and digest', () => {
     const lone = new LoneReplica();
     lone.step([0, accept(1, 0, 0, a)], [0, vote(2, 0, 0, a)], [2, vote(2, 0, 0, a)]);
     expect(lone.host.executor.opsComplete).toBe(0);
@@ -181,7 +181,7 @@ describe('the learner', () => {
     expect(lone.host.executor.log.get(0)).toEqual(a);
   });
 
-  test('takes a supplied batch only for a slot of its ballot that lacks one, and with its digest', () => {
+  test('accepts a supplied batch only for an empty slot of its ballot, and only with the right digest', () => {
     const lone = new LoneReplica();
     const supply = { tag: 'batchSupply', ballot: ballot(2, 0), opn: 1, batch: a } as const;
     expect(lone.ignores(0, supply)).toBe(true);
@@ -220,7 +220,7 @@ describe('the election', () => {
     return lone;
   };
 
-  test('suspects the view when what an epoch left is still owed at the end of the next', () => {
+  test('suspects the view if a request from one epoch is still pending at the end of the next', () => {
     const lone = owing();
     lone.at(100);
     expect(lone.host.election.suspectors).toEqual([]);
@@ -229,7 +229,7 @@ describe('the election', () => {
     expect(messagesOf('heartbeat', io.sent)[0]?.suspicious).toBe(true);
   });
 
-  test('takes its suspicion back at the end of an epoch in which nothing waited any more', () => {
+  test('withdraws its suspicion at the end of an epoch without pending requests', () => {
     const lone = owing();
     lone.at(100);
     lone.at(200);
@@ -239,7 +239,7 @@ describe('the election', () => {
     expect(lone.host.election.suspectors).toEqual([]);
   });
 
-  test('does not suspect a view for a request that is not owed: its session ended, or its client moved on', () => {
+  test('does not suspect a view for a request whose session ended or whose client moved on', () => {
     const lone = new LoneReplica({ viewTimeoutMs: 100, sessionsMax: 2, sessionIdleMs: 0 });
     lone.decide(0, open(0), open(1));
     lone.step([clientAt(0), request(1)], [clientAt(1), request(1, { session: 1 })]);
@@ -253,7 +253,7 @@ describe('the election', () => {
     expect(lone.host.election.suspectors).toEqual([]);
   });
 
-  test('forgets a suspicion of another replica when it is taken back', () => {
+  test("drops another replica's suspicion when it is withdrawn", () => {
     const lone = new LoneReplica();
     lone.take(0, heartbeat(ballot(1, 0), { suspicious: true }));
     lone.take(0, heartbeat(ballot(1, 0)));
@@ -293,7 +293,7 @@ describe('the election', () => {
     expect(lone.host.election.view).toEqual(ballot(1, 0));
   });
 
-  test('follows a heartbeat of a higher view, suspicion included, tells of it, and ignores suspicions of a lower one', () => {
+  test("adopts and announces a heartbeat's higher view with its suspicion, and ignores suspicions of a lower view", () => {
     const lone = new LoneReplica({ viewTimeoutMs: 100 });
     const io = lone.take(2, heartbeat(ballot(3, 0), { suspicious: true }));
     expect(lone.host.election.view).toEqual(ballot(3, 0));
@@ -359,11 +359,11 @@ describe('a replica', () => {
     return lone;
   };
 
-  test.each(messages)('ignores a $tag of a stranger', (message) => {
+  test.each(messages)('ignores a $tag from an unauthorized sender', (message) => {
     expect(busy().ignores(stranger, message)).toBe(true);
   });
 
-  test.each(messages.slice(0, 7))('ignores a $tag of another replica: it is no client', (message) => {
+  test.each(messages.slice(0, 7))('ignores a $tag from another replica, which is not a client', (message) => {
     expect(busy().ignores(0, message)).toBe(true);
   });
 });

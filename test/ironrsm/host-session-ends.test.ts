@@ -42,7 +42,7 @@ const changedBy = (lone: LoneReplica, act: () => unknown): string[] => {
 };
 
 describe('an open', () => {
-  test('that is repeated is answered with its session, and is no use of it, though the table is full', () => {
+  test('that is retried gets its session even if the table is full, and does not count as a use', () => {
     const lone = withSessions(3, three);
     const changed = changedBy(lone, () => {
       expect(answers(lone.decideAt(10 * idleMs, open(1, 1), open(1, 5)))).toEqual(['1 opened 1', '1 opened 1']);
@@ -50,7 +50,7 @@ describe('an open', () => {
     expect(changed).toEqual([]);
   });
 
-  test('finds no room in a full table while the least recently used session was used lately, and changes nothing', () => {
+  test('is refused by a full table while the least recently used session is still active, and changes nothing', () => {
     const lone = withSessions(3, three);
     lone.decideAt(50, execute(1));
     const changed = changedBy(lone, () => {
@@ -62,7 +62,7 @@ describe('an open', () => {
     expect(answers(lone.decideAt(idleMs + 1, open(7, 7)))).toEqual(['7 opened 3']);
   });
 
-  test('takes the room of the session that was idle longest, with its replies, and remembers how far it was', () => {
+  test('evicts the longest-idle session with its replies, and remembers its highest seqno', () => {
     const lone = withSessions(3, three);
     lone.decideAt(0, execute(2, { session: 1 }), execute(1), execute(1, { session: 1 }));
     expect(answers(lone.decideAt(idleMs + 1, open(3, 3), open(4, 4)))).toEqual(['3 opened 3', '4 opened 4']);
@@ -81,7 +81,7 @@ describe('an open', () => {
     expect(answers(lone.decideAt(idleMs + 1, open(6, 6)))).toEqual(['6 noRoom']);
   });
 
-  test('is answered, and ends a session, where another replica leads: the log alone decides', () => {
+  test('evicts a session even if another replica leads, because only the log decides', () => {
     const lone = withSessions(3, { ...three, sessionIdleMs: 0 });
     expect(answers(lone.decide(2, execute(1)))).toEqual([]);
     lone.decideAt(1);
@@ -89,14 +89,14 @@ describe('an open', () => {
     expect(liveOf(lone)).toEqual([3, 4, 5]);
   });
 
-  test('counts a retry that is answered from what is kept as no use of its session', () => {
+  test('does not count a retry answered from the reply cache as a use of its session', () => {
     const lone = withSessions(3, three);
     lone.decideAt(0, execute(1), execute(1, { session: 1 }), execute(1, { session: 2 }));
     expect(answers(lone.decideAt(idleMs + 1, execute(1), open(3, 3)))).toEqual(['0/1 = 1', '3 opened 3']);
     expect(liveOf(lone)).toEqual([1, 2, 3]);
   });
 
-  test('without end, by a stranger, ends none that is in use', () => {
+  test('repeated endlessly by an unauthorized sender evicts no active session', () => {
     const lone = withSessions(2, three);
     let opened = 0;
     for (let turn = 1; turn <= 40; turn++) {
@@ -109,7 +109,7 @@ describe('an open', () => {
     expect(opened).toBe(10);
   });
 
-  test('ends none that was used within the last opens, though the log’s time jumps ahead', () => {
+  test("evicts no session that was used within the last opens, even if the log's time jumps ahead", () => {
     const lone = withSessions(3, three);
     let ms = 0;
     for (let turn = 1; turn <= 5; turn++) {
@@ -125,7 +125,7 @@ describe('an open', () => {
     expect(liveOf(lone)).not.toContain(0);
   });
 
-  test('changes nothing once the ids are used up, and ends nobody', () => {
+  test('changes and evicts nothing once the IDs are exhausted', () => {
     const lone = new LoneReplica({ ...three, sessionsMax: 1 });
     const last: SessionsRecord = {
       ...{ time: 0, uses: 0, nextSession: sessionIdsMax - 1 },
@@ -144,7 +144,7 @@ describe('an open', () => {
 describe('a close', () => {
   const message = (session: number, token = session) => ({ tag: 'close', session, token }) as const;
 
-  test('of a client goes through the log, and drops the session with its replies; nobody is told', () => {
+  test('goes through the log, drops the session with its replies, and gets no reply', () => {
     const lone = leadingWithSessions();
     lone.take(clientAt(1), request(1, { session: 1 }));
     votedFor(lone, 1);
@@ -164,7 +164,7 @@ describe('a close', () => {
     expect(endedOf(lone)).toEqual([]);
   });
 
-  test('is ignored where its token is another than the session’s, or the session is not live', () => {
+  test('is ignored if its token is wrong or the session is not live', () => {
     const lone = leadingWithSessions({ pipelineMax: 0 });
     for (const one of [message(1, 2), message(3), message(natMax, 1)]) {
       expect(lone.ignores(clientAt(1), one)).toBe(true);
@@ -190,7 +190,7 @@ describe('a close', () => {
     expect(lone.host.proposer.queue.next).toBe(2);
   });
 
-  test('is owed by nobody: no view is suspected for it', () => {
+  test('never causes a view to be suspected', () => {
     const lone = leadingWithSessions({ pipelineMax: 0, viewTimeoutMs: 10 });
     lone.take(clientAt(1), message(1));
     lone.at(lone.host.election.epochEndMs);
@@ -199,7 +199,7 @@ describe('a close', () => {
     expect([lone.host.election.waiting.size, lone.host.election.suspectors]).toEqual([0, []]);
   });
 
-  test('that is repeated in the log, or of a session that never was, changes nothing more', () => {
+  test('changes nothing if it is duplicated in the log, or its session never existed', () => {
     const lone = withSessions(3);
     lone.decide(1, close(1), close(1));
     expect(liveOf(lone)).toEqual([0, 2]);
@@ -208,14 +208,14 @@ describe('a close', () => {
     ).toEqual([]);
   });
 
-  test('gives room at once, and leaves the token to a new session', () => {
+  test('frees its slot at once, and its token for a new session', () => {
     const lone = withSessions(3, three);
     const io = lone.decide(1, open(7), close(1), open(1, 1), open(8));
     expect(answers(io)).toEqual(['7 noRoom', '1 opened 3', '8 noRoom']);
     expect([liveOf(lone), lone.host.executor.sessions.tokens.get(1)]).toEqual([[0, 2, 3], 3]);
   });
 
-  test('has what the session still owed forgotten', () => {
+  test("discards the session's pending requests", () => {
     const lone = withSessions(2, { viewTimeoutMs: 10 });
     lone.take(clientAt(1), request(1, { session: 1 }));
     lone.at(10);
@@ -226,7 +226,7 @@ describe('a close', () => {
 });
 
 describe('a request of a session that ended', () => {
-  test('is answered with the highest seqno that the session executed, from the log as on arrival', () => {
+  test("is answered with the session's highest executed seqno, both from the log and on arrival", () => {
     const lone = withSessions(3, three);
     lone.decide(1, execute(2), execute(1));
     lone.decideAt(idleMs + 1, open(3), open(4), open(5));
@@ -240,7 +240,7 @@ describe('a request of a session that ended', () => {
     expect(lone.executed).toEqual(['r2', 'r1']);
   });
 
-  test('is answered without it once as many others gave room as there may be sessions', () => {
+  test('is answered without that seqno once a full table of other sessions has been evicted', () => {
     const lone = withSessions(3, three);
     lone.decide(1, execute(1), execute(1, { session: 1 }), execute(1, { session: 2 }));
     for (let turn = 1; turn <= 2; turn++) lone.decideAt(turn * 1000, open(10 * turn), open(10 * turn + 1));
@@ -253,13 +253,13 @@ describe('a request of a session that ended', () => {
     expect(answers(lone.take(clientAt(0), request(2)))).toEqual(['0 ended null']);
   });
 
-  test('is answered without it where its client closed the session', () => {
+  test('is answered without that seqno if its client closed the session', () => {
     const lone = withSessions(1);
     expect(answers(lone.decide(1, execute(1), close(), execute(2)))).toEqual(['0/1 = 1', '0 ended null']);
     expect(answers(lone.take(clientAt(0), request(2)))).toEqual(['0 ended null']);
   });
 
-  test('is answered by nobody where there was no such session yet, nor by who does not lead', () => {
+  test('gets no reply if the session does not exist yet, or from a follower', () => {
     const lone = withSessions(2);
     lone.decide(1, close());
     expect(answers(lone.decide(1, execute(1, { session: 2 }), execute(1, { session: natMax, client: 0 })))).toEqual([]);
@@ -269,7 +269,7 @@ describe('a request of a session that ended', () => {
   });
 });
 
-describe('the replies that are kept', () => {
+describe('cached replies', () => {
   const one = valueWith('1').length;
 
   /** The requests whose replies are gone. */
@@ -278,7 +278,7 @@ describe('the replies that are kept', () => {
       d.reply === null ? [`${d.session}/${d.seqno}`] : [],
     );
 
-  test('go where they take too many bytes, first those of the session that was idle longest, all at once', () => {
+  test('are evicted above the byte limit, a whole session at a time, longest idle first', () => {
     const lone = withSessions(3, { replyBytesMax: 4 * one });
     lone.decide(1, execute(1, { session: 2 }), execute(1), execute(2), execute(2, { session: 2 }));
     expect(goneOf(lone)).toEqual([]);
@@ -292,7 +292,7 @@ describe('the replies that are kept', () => {
     expect(liveOf(lone)).toEqual([0, 1, 2]);
   });
 
-  test('go without the one that was just given, however long it is, and that goes with the next', () => {
+  test('always include the latest reply, however long, until the next reply evicts it', () => {
     const lone = withSessions(2, { replyBytesMax: one });
     for (let seqno = 1; seqno <= 3; seqno++) lone.decide(1, execute(seqno));
     expect(goneOf(lone)).toEqual(['0/1', '0/2']);
@@ -304,7 +304,7 @@ describe('the replies that are kept', () => {
     expect(goneOf(lone)).toEqual(['0/1', '0/2', '0/3', '0/4']);
   });
 
-  test('leave known what was executed: a retry is told that its reply is gone, and another value that it is another', () => {
+  test('leave a record after eviction: a retry learns that its reply is gone, and a reused seqno is detected', () => {
     const lone = withSessions(2, { replyBytesMax: one });
     lone.decide(1, execute(1), execute(1, { session: 1 }));
     expect(answers(lone.decide(1, execute(1), execute(1, { text: 'other' })))).toEqual([

@@ -135,7 +135,7 @@ const anyAsked: fc.Arbitrary<Asked> = fc.oneof(
 );
 
 describe('the sessions of a replica', () => {
-  test('are what a plain reading of the rules gives, whatever is executed, and nothing is executed twice', () => {
+  test('match a naive model of the rules for any execution, and execute nothing twice', () => {
     const batches = fc.array(fc.tuple(fc.nat(3), fc.array(anyAsked, { minLength: 1, maxLength: 8 })), {
       minLength: 10,
       maxLength: 25,
@@ -167,7 +167,7 @@ describe('the sessions of a replica', () => {
   });
 });
 
-describe('the order of use', () => {
+describe('the LRU order', () => {
   /** Sessions that count how often all of them are looked at. */
   class Counted extends Map<number, { use: number }> {
     walks = 0;
@@ -177,7 +177,7 @@ describe('the order of use', () => {
     }
   }
 
-  test('looks at all sessions once in as many ends or uses, not at each', () => {
+  test('scans all N sessions once per N evictions or uses, not on each', () => {
     const live = new Counted();
     let uses = 0;
     for (let id = 0; id < 1000; id++) live.set(id, { use: ++uses });
@@ -195,7 +195,7 @@ describe('the order of use', () => {
     expect(live.walks).toBe(before + 1);
   });
 
-  test('leaves out who was passed, until it is used again', () => {
+  test('omits a skipped session until it is used again', () => {
     const live = new Map([1, 2, 3].map((id) => [id, { use: id }]));
     const order = new UseOrder(live);
     for (const id of [1, 2, 3]) {

@@ -27,7 +27,7 @@ const ordered = (lone: LoneReplica): LoneReplica => {
 };
 
 describe('a batch that is executed', () => {
-  test('opens sessions with ids that ascend, one for each token, and answers each who asked', () => {
+  test('opens one session per token with ascending IDs, and replies to each sender', () => {
     const lone = new LoneReplica();
     const io = lone.decide(1, open(7, 3), open(8, 4, true), open(7, 5));
     expect(answers(io)).toEqual(['7 opened 0', '8 opened 1', '7 opened 0']);
@@ -40,7 +40,7 @@ describe('a batch that is executed', () => {
     expect([lone.host.executor.sessions.nextId, lone.host.executor.sessions.uses]).toEqual([2, 2]);
   });
 
-  test('ends the least recently used session of a key that has its share, whoever else was idle for longer', () => {
+  test('evicts the least recently used session of a key at its quota, even if others were idle longer', () => {
     const lone = new LoneReplica({ sessionShare: 2, sessionsMax: 4 });
     lone.decide(1, open(0), open(1, 1, false, 'k'), open(2, 1, false, 'k'), open(3, 1, false, 'other'));
     lone.decide(1, execute(1, { session: 1 }));
@@ -53,7 +53,7 @@ describe('a batch that is executed', () => {
     expect(answers(lone.decide(1, open(5, 2)))).toEqual(['5 noRoom']);
   });
 
-  test('applies a request once, though it stands twice in a batch or in two', () => {
+  test('applies a request once, even if it appears twice in one batch or in two', () => {
     const lone = withSessions(1);
     expect(answers(lone.decide(1, execute(1), execute(1)))).toEqual(['0/1 = 1', '0/1 = 1']);
     expect(answers(lone.decide(1, execute(1)))).toEqual(['0/1 = 1']);
@@ -78,7 +78,7 @@ describe('a batch that is executed', () => {
     expect(lone.host.executor.sessions.live.get(0)).toMatchObject({ floor: 2, high: 5 });
   });
 
-  test('drops below a floor what the client has the outcome of', () => {
+  test('drops the replies below a floor, whose outcomes the client has', () => {
     const lone = withSessions(2);
     lone.decide(1, execute(1), execute(2), execute(3), execute(1, { session: 1 }));
     const before = lone.host.executor.sessions.replyBytes;
@@ -93,7 +93,7 @@ describe('a batch that is executed', () => {
     expect(lone.executed).toHaveLength(5);
   });
 
-  test('takes the floor of a request that is not executed, and not that of one below its own floor', () => {
+  test('adopts the floor of an unexecuted request, unless the request is below its own floor', () => {
     const lone = withSessions(1);
     lone.decide(1, execute(1), execute(1, { floor: 1 }), execute(2), execute(2, { floor: 2, text: 'other' }));
     expect(lone.host.executor.sessions.live.get(0)?.floor).toBe(2);
@@ -108,13 +108,13 @@ describe('a batch that is executed', () => {
     expect(lone.host.executor.sessions.done.size).toBe(1);
   });
 
-  test('executes the requests of an ordered session in the order of their seqnos alone', () => {
+  test('executes the requests of an ordered session only in seqno order', () => {
     const lone = ordered(new LoneReplica());
     expect(answers(lone.decide(1, execute(2), execute(1), execute(3), execute(2)))).toEqual(['0/1 = 1', '0/2 = 2']);
     expect(lone.executed).toEqual(['r1', 'r2']);
   });
 
-  test('goes on in an ordered session at the floor, past what its client gave up', () => {
+  test('continues an ordered session at the floor, skipping abandoned requests', () => {
     const lone = ordered(new LoneReplica());
     lone.decide(1, execute(1), execute(4, { floor: 3 }), execute(3, { floor: 3 }), execute(4, { floor: 3 }));
     expect(lone.executed).toEqual(['r1', 'r3', 'r4']);
@@ -122,20 +122,20 @@ describe('a batch that is executed', () => {
     expect(lone.executed).toEqual(['r1', 'r3', 'r4', 'r5']);
   });
 
-  test('is answered by the proposer of the decided ballot alone, and where it was learned by nobody', () => {
+  test('is answered only by the proposer of the decided ballot, and not at all if it came by catch-up', () => {
     expect(answers(new LoneReplica().decide(2, open()))).toEqual([]);
     const lone = new LoneReplica();
     expect(answers(lone.take(0, { tag: 'catchUpSupply', opn: 0, batches: [], opsComplete: 0 }))).toEqual([]);
   });
 
-  test('is executed as an empty one where its bytes are no batch', () => {
+  test('is executed as an empty batch if it is malformed', () => {
     const lone = withSessions(1);
     lone.decideBytes(1, bytesOf('?'));
     expect(lone.host.executor.opsComplete).toBe(2);
     expect(lone.executed).toEqual([]);
   });
 
-  test('settles what is held under its keys, whatever became of it, but nothing later', () => {
+  test('releases the requests held under its keys, whatever their outcome, but no later requests', () => {
     const lone = ordered(new LoneReplica({ viewTimeoutMs: 10, sessionWindow: 4 }));
     lone.step(
       [clientAt(0), request(1)],
@@ -151,7 +151,7 @@ describe('a batch that is executed', () => {
     expect([...lone.host.election.fresh.values()]).toEqual([execute(6, { floor: 3 })]);
   });
 
-  test('is kept for those who lag, up to a number of operations and of bytes', () => {
+  test('is retained for lagging replicas, up to count and byte limits', () => {
     const few = withSessions(1, { retainOpsMax: 2 });
     for (let seqno = 1; seqno <= 3; seqno++) few.decide(1, execute(seqno));
     expect([...few.host.executor.log.keys()]).toEqual([2, 3]);
@@ -174,7 +174,7 @@ describe('a request of several operations', () => {
     expect(lone.host.executor.sessions.replyBytes).toBe(valueWith('1', '2', '3').length + valueWith('4').length);
   });
 
-  test('has none of them applied again, and is answered with all that is kept', () => {
+  test('has none of them applied again, and is answered with all cached replies', () => {
     const lone = withSessions(1);
     const value = valueWith('a', 'b');
     lone.decide(1, execute(1, { value }));
@@ -186,7 +186,7 @@ describe('a request of several operations', () => {
     expect(lone.executed).toEqual(['a', 'b']);
   });
 
-  test('counts as one, for the window, for its order in a session, and where it is too large', () => {
+  test('counts as one request for the window, the session order and the size limit', () => {
     const lone = ordered(new LoneReplica({ sessionWindow: 2, requestBytesMax: valueWith('a', 'b').length }));
     const value = valueWith('a', 'b');
     expect(answers(lone.take(clientAt(0), request(1, { value: valueWith('a', 'b', '') })))).toEqual([
@@ -202,7 +202,7 @@ describe('a request of several operations', () => {
     ['a list that is cut off', valueWith('a', 'b').subarray(0, 9)],
     ['a list with more behind it', Uint8Array.of(...valueWith('a'), 0)],
     ['an empty list', valueWith()],
-  ])('executes nothing where its value is %s, and is answered with no replies, once and for all', (_, value) => {
+  ])('executes nothing if its value is %s, and always gets an empty reply', (_, value) => {
     const lone = withSessions(1);
     const io = lone.decide(1, execute(1, { value }));
     const reply: RsmMessage = { tag: 'reply', session: 0, seqno: 1, time: 0, value: new Uint8Array() };
@@ -218,7 +218,7 @@ describe('a request of several operations', () => {
 describe('a request that arrives', () => {
   const kept = (lone: LoneReplica): number => lone.host.election.fresh.size;
 
-  test('is refused by name where it is too large, whoever leads, and not held', () => {
+  test('is refused with a specific error if it is too large, by any replica, and is not held', () => {
     const lone = withSessions(1, { requestBytesMax: valueWith('six').length });
     const io = lone.take(clientAt(5), request(9, { text: 'four' }));
     expect(io.sent).toEqual([
@@ -232,7 +232,7 @@ describe('a request that arrives', () => {
     expect(kept(lone)).toBe(1);
   });
 
-  test('is answered from what was executed, by any replica, or refused where the value differs', () => {
+  test('is answered from the reply cache by any replica, or refused if the value differs', () => {
     const lone = withSessions(1);
     lone.decide(0, execute(1));
     expect(answers(lone.take(clientAt(5), request(1)))).toEqual(['0/1 = 1']);
@@ -240,7 +240,7 @@ describe('a request that arrives', () => {
     expect(kept(lone)).toBe(0);
   });
 
-  test('is ignored where it does not name the token of its session, whatever it says', () => {
+  test("is ignored if it lacks its session's token, whatever it contains", () => {
     const lone = withSessions(1, { requestBytesMax: valueWith('six').length });
     lone.decide(0, execute(1));
     const { token } = lone.host.executor.sessions.live.get(0) as { token: number };
@@ -252,7 +252,7 @@ describe('a request that arrives', () => {
     expect(lone.ignores(clientAt(0), request(2))).toBe(false);
   });
 
-  test('for a session is answered at once by who has executed one with its token', () => {
+  test('to open a session is answered at once by a replica that has executed an open with its token', () => {
     const lone = withSessions(2);
     const io = lone.take(clientAt(9), { tag: 'open', token: 1, ordered: false, opener: '' });
     expect(answers(io)).toEqual(['1 opened 1']);
@@ -279,7 +279,7 @@ describe('a request that arrives', () => {
 });
 
 describe('a status', () => {
-  test('goes to whoever asks, with the number of live sessions', () => {
+  test('is sent to any requester, with the number of live sessions', () => {
     const lone = withSessions(2, { sessionsMax: 1 });
     lone.take(0, heartbeat(ballot(3, 2)));
     const status: RsmMessage = {

@@ -41,7 +41,7 @@ const piece = (opn: number, at: Cursor, bytes: Uint8Array, next: Cursor | null):
 
 const requestedOpns = (io: RecordingIo): number[] => messagesOf('catchUpRequest', io.sent).map((m) => m.opn);
 
-describe('a state in pieces', () => {
+describe('a transferred state', () => {
   const record: SessionsRecord = {
     time: 70,
     uses: 30,
@@ -81,7 +81,7 @@ describe('a state in pieces', () => {
     return lone;
   };
 
-  test('is asked for piece by piece, of whom the first one came from', () => {
+  test('is requested piece by piece from the sender of the first piece', () => {
     const lone = receiving(0);
     for (const { next, ...one } of pieces.slice(0, 3)) {
       const io = lone.take(2, { ...one, next });
@@ -103,7 +103,7 @@ describe('a state in pieces', () => {
     expect(lone.host.executor.opsComplete).toBe(2);
   });
 
-  test('is installed when it is complete, in place of all that was, and the catching up goes on from there', () => {
+  test('replaces the whole local state once it is complete, and catch-up continues from there', () => {
     const lone = receiving(3, { viewTimeoutMs: 1_000_000 });
     lone.take(0, { tag: '2b', ballot: ballot(9, 0), opn: 39, digest: digestOf(batchOf()) });
     lone.take(0, { tag: '2b', ballot: ballot(9, 0), opn: 41, digest: digestOf(batchOf()) });
@@ -143,7 +143,7 @@ describe('a state in pieces', () => {
     expect(requestedOpns(io)).toEqual([42]);
   });
 
-  test('answers as who had it did: of what was executed, and of sessions that ended', () => {
+  test('gives the same replies as at its sender, for executed requests and ended sessions', () => {
     const lone = receiving(0);
     const digest = requestDigest(valueWith('r2'));
     const done = record.done.map((one) => ({ ...one, digest }));
@@ -155,7 +155,7 @@ describe('a state in pieces', () => {
     expect(lone.host.executor.sessions.done.get(3 * 1024 + 3)?.reply?.buffer.byteLength).toBeLessThan(20_000);
   });
 
-  test('is gone on with as by who sent it: the same sessions give room, and the same replies go', () => {
+  test('evicts the same sessions and replies as at its sender', () => {
     const few = { sessionsMax: 3, sessionIdleMs: 10, replyBytesMax: 1024, retainOpsMax: 0 };
     const sender = having(1, few);
     const receiver = having(2, few);
@@ -191,7 +191,7 @@ describe('a state in pieces', () => {
     });
   });
 
-  test('leaves nothing of the order in which this replica’s own sessions were used', () => {
+  test("replaces the LRU order of the replica's own sessions", () => {
     const lone = receiving(0, { sessionsMax: 2, sessionIdleMs: 0 });
     for (let seqno = 2; seqno < 35; seqno++) lone.decide(0, execute(seqno));
     expect(answers(lone.decideAt(1, open(1), open(2), open(3)))).toEqual(['1 opened 1', '2 opened 2', '3 noRoom']);
@@ -204,7 +204,7 @@ describe('a state in pieces', () => {
     expect([...lone.host.executor.sessions.live.keys()]).toEqual([0, 9]);
   });
 
-  test('takes only the piece that comes next, from its supplier, and each once', () => {
+  test('accepts only the next piece, from its supplier, and only once', () => {
     const lone = receiving(1);
     expect(lone.ignores(0, pieces[1])).toBe(true);
     expect(lone.ignores(2, pieces[0])).toBe(true);
@@ -217,13 +217,13 @@ describe('a state in pieces', () => {
     expect(lone.ignores(2, pieces[2])).toBe(true);
   });
 
-  test('is ignored where it begins in the middle, or is no further than this replica', () => {
+  test('is ignored if it starts in the middle, or is not ahead of this replica', () => {
     const lone = receiving(0);
     expect(lone.ignores(2, pieces[2])).toBe(true);
     expect(lone.ignores(2, piece(2, firstCursor, sessions, app))).toBe(true);
   });
 
-  test('is given up where a piece does not match its digest, does not join, or the sessions cannot be read', () => {
+  test('is abandoned if a piece fails its digest or does not fit, or if the sessions cannot be read', () => {
     for (const [count, bad] of [
       [0, { ...pieces[0], digest: digestOf(bytesOf('other')) }],
       [2, { ...pieces[2], digest: digestOf(bytesOf('other')) }],
@@ -240,7 +240,7 @@ describe('a state in pieces', () => {
     }
   });
 
-  test('is given up where the next piece cannot be the next one, so that a transfer ends whatever its supplier says', () => {
+  test('is abandoned if the next piece is impossible, so that a transfer ends whatever its supplier sends', () => {
     for (const [count, bad] of [
       [0, piece(40, firstCursor, sessions.subarray(0, 10), firstCursor)],
       [0, piece(40, firstCursor, sessions.subarray(0, 10), { tag: 'sessions', offset: 11 })],
@@ -256,7 +256,7 @@ describe('a state in pieces', () => {
     }
   });
 
-  test('is refused where its sessions contradict themselves', () => {
+  test('is refused if its sessions are inconsistent', () => {
     const [one, other] = record.sessions;
     const [, reply] = record.done;
     const [gone] = record.ended;
@@ -296,7 +296,7 @@ describe('a state in pieces', () => {
     }
   });
 
-  test('is given up once this replica has executed as much', () => {
+  test('is abandoned once this replica has executed as much', () => {
     const lone = receiving(0);
     lone.take(2, piece(4, firstCursor, sessions, app));
     lone.decide(0, execute(2));
@@ -305,7 +305,7 @@ describe('a state in pieces', () => {
     expect(lone.host.transfer.inbound).toBe(undefined);
   });
 
-  test('is asked for again a few times where nothing comes, then given up, and another replica asked', () => {
+  test('is requested again a few times if nothing arrives, and then from another replica', () => {
     const lone = receiving(2, { transferTriesMax: 2 });
     lone.step([2, heartbeat(ballot(1, 0), { opsComplete: 40 })], [0, heartbeat(ballot(1, 0), { opsComplete: 40 })]);
     const asked: unknown[] = [];
@@ -324,7 +324,7 @@ describe('a state in pieces', () => {
     expect(lone.host.transfer.inbound).toBe(undefined);
   });
 
-  test('starts its tries again with each piece', () => {
+  test('resets its retry count with each piece', () => {
     const lone = receiving(2);
     for (let i = 0; i < 4; i++) lone.at(lone.host.timers.nextProgressCheckMs);
     expect(lone.host.transfer.inbound?.tries).toBeGreaterThan(0);
@@ -332,7 +332,7 @@ describe('a state in pieces', () => {
     expect(lone.host.transfer.inbound).toMatchObject({ tries: 0, fresh: true });
   });
 
-  test('keeps a replica awake, that receives it as one that sends it', () => {
+  test('keeps both the receiver and the sender awake', () => {
     for (const message of [pieces[0], { tag: 'catchUpRequest', opn: 0 } as const]) {
       const lone = having(2, {
         retainOpsMax: 0,

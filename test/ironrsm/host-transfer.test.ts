@@ -21,15 +21,15 @@ import type { RecordingIo } from './recording-io.js';
 
 const requestedOpns = (io: RecordingIo): number[] => messagesOf('catchUpRequest', io.sent).map((m) => m.opn);
 
-describe('a replica that is asked for what was decided', () => {
-  test('supplies its log from there, to a bound of operations', () => {
+describe('a replica that receives a catch-up request', () => {
+  test('supplies its log from that position, up to a limit of operations', () => {
     const lone = having(5, { catchUpOpsMax: 2 });
     const io = lone.take(2, { tag: 'catchUpRequest', opn: 1 });
     expect(io.sent.map((p) => p.target)).toEqual([replicaAt(2)]);
     expect(messagesOf('catchUpSupply', io.sent)).toEqual([supply(1, [batchOf(execute(1)), batchOf(execute(2))], 5)]);
   });
 
-  test('supplies a bound of bytes, and one batch at least', () => {
+  test('supplies batches up to a byte limit, and at least one', () => {
     const bytes = batchOf(execute(1)).length;
     for (const [catchUpBytesMax, count] of [
       [2 * bytes, 2],
@@ -41,12 +41,12 @@ describe('a replica that is asked for what was decided', () => {
     }
   });
 
-  test('says nothing to one that has as much', () => {
+  test('does not reply to a replica that is up to date', () => {
     expect(having(3).ignores(2, { tag: 'catchUpRequest', opn: 3 })).toBe(true);
     expect(having(3).ignores(2, { tag: 'catchUpRequest', opn: natMax })).toBe(true);
   });
 
-  test('begins to send its state where its log no longer holds the operation', () => {
+  test('begins to send its state if its log no longer holds the operation', () => {
     const lone = having(5, { retainOpsMax: 2, pieceBytesMax: 20 });
     expect(messagesOf('catchUpSupply', lone.take(2, { tag: 'catchUpRequest', opn: 3 }).sent)).toHaveLength(1);
     const io = lone.take(2, { tag: 'catchUpRequest', opn: 2 });
@@ -57,7 +57,7 @@ describe('a replica that is asked for what was decided', () => {
     expect(lone.host.transfer.outbound.get(replicaAt(2))).toMatchObject({ opn: 5, fresh: true });
   });
 
-  test('goes on with the state that it is sending, though it executed more since, until that one does not lead further', () => {
+  test('keeps sending the same state while it executes more, until that state no longer helps', () => {
     const lone = having(5, { retainOpsMax: 0 });
     lone.take(2, { tag: 'catchUpRequest', opn: 2 });
     lone.decide(0, execute(5));
@@ -100,7 +100,7 @@ describe('a replica that is asked for what was decided', () => {
     });
   });
 
-  test('lists live sessions and replies in their order, and those that gave room in that of their ends', () => {
+  test('lists live sessions and replies in order, and evicted sessions in eviction order', () => {
     const lone = new LoneReplica({ retainOpsMax: 0, sessionsMax: 3, sessionWindow: 4, sessionIdleMs: 5 });
     lone.decide(0, open(0), open(1), open(2));
     lone.decide(0, execute(3), ...[2, 1, 4].map((seqno) => execute(seqno, { session: 1 })));
@@ -126,7 +126,7 @@ describe('a replica that is asked for what was decided', () => {
     ]);
   });
 
-  test('ignores who asks for a piece of a state that it does not send, or one that is not there', () => {
+  test('ignores a request for a piece of another state, or for a nonexistent piece', () => {
     const lone = having(3, { retainOpsMax: 0 });
     expect(lone.ignores(2, { tag: 'stateRequest', opn: 3, at: firstCursor })).toBe(true);
     lone.take(2, { tag: 'catchUpRequest', opn: 0 });
@@ -136,7 +136,7 @@ describe('a replica that is asked for what was decided', () => {
     expect(lone.ignores(2, { tag: 'stateRequest', opn: 3, at: { tag: 'app', after: bytesOf('99') } })).toBe(true);
   });
 
-  test('drops a state that nobody asks for through an epoch, or whose receiver has caught up', () => {
+  test('drops a state that is not requested for an epoch, or whose receiver has caught up', () => {
     const lone = having(3, { retainOpsMax: 0, viewTimeoutMs: 10 });
     lone.take(2, { tag: 'catchUpRequest', opn: 0 });
     lone.take(0, { tag: 'catchUpRequest', opn: 0 });
@@ -155,7 +155,7 @@ describe('a replica that is asked for what was decided', () => {
 describe('a replica that lags', () => {
   const behind = (parameters = {}): LoneReplica => having(1, { retransmitPeriodMs: 50, ...parameters });
 
-  test('asks those who are ahead in turn, and later each time', () => {
+  test('asks the replicas that are ahead in turn, with backoff', () => {
     const lone = behind({ retransmitPeriodMsMax: 150 });
     lone.at(100_000);
     lone.step([0, heartbeat(ballot(1, 0), { opsComplete: 9 })], [2, heartbeat(ballot(1, 0), { opsComplete: 5 })]);
@@ -175,7 +175,7 @@ describe('a replica that lags', () => {
     expect(lone.host.transfer.askedOpn).toBe(1);
   });
 
-  test('asks only who is ahead, and nobody where nobody is', () => {
+  test('asks only replicas that are ahead, if there are any', () => {
     const lone = behind();
     lone.at(100_000);
     lone.step([0, heartbeat(ballot(1, 0), { opsComplete: 1 })]);
@@ -187,7 +187,7 @@ describe('a replica that lags', () => {
     }
   });
 
-  test('executes what it is supplied, answers nobody, and goes on asking while there is more', () => {
+  test('executes supplied batches without replying, and keeps asking while there are more', () => {
     const lone = behind();
     const io = lone.take(
       2,
@@ -209,7 +209,7 @@ describe('a replica that lags', () => {
     expect(lone.host.transfer.source).toBe(null);
   });
 
-  test('takes supplies that overlap or come in any order, within the length of a log', () => {
+  test('accepts overlapping and reordered supplies, within the log length', () => {
     const lone = behind({ logLengthMax: 3 });
     lone.take(
       2,
@@ -227,14 +227,14 @@ describe('a replica that lags', () => {
     expect(lone.ignores(0, supply(natMax, [batchOf()], natMax))).toBe(true);
   });
 
-  test('asks for nothing that a supply brought, nor twice for the same', () => {
+  test('requests no batch that was supplied, and none twice', () => {
     const lone = behind();
     const io = lone.take(2, supply(3, [batchOf(execute(3))], 9));
     expect(requestedOpns(io)).toEqual([1]);
     expect(requestedOpns(lone.take(0, supply(3, [batchOf(execute(3))], 9)))).toEqual([]);
   });
 
-  test('prefers what a quorum voted for, and answers it, to the same by a supply', () => {
+  test('prefers a batch decided by votes to the same batch from a supply, and replies to it', () => {
     const lone = behind();
     const batch = batchOf(execute(1));
     const io = lone.step(

@@ -36,20 +36,20 @@ describe('a follower', () => {
     expect(cluster.host(1).wakeAtMs()).toBeGreaterThan(cluster.nowMs);
   });
 
-  test('executes a short one in the step of its vote', () => {
+  test('executes a short batch in the step of its vote', () => {
     const cluster = busy();
     expect(propose(cluster, 0, 'a')).toContain('2b');
     expect(cluster.executed(1)).toEqual(['a']);
   });
 
-  test('puts nothing off when a heartbeat is due', () => {
+  test('defers nothing when a heartbeat is due', () => {
     const cluster = busy();
     cluster.nowMs = cluster.host(1).timers.nextHeartbeatMs;
     expect(propose(cluster, 0, long)).toEqual(expect.arrayContaining(['2b', 'heartbeat']));
     expect(cluster.executed(1)).toEqual([long]);
   });
 
-  test('lags by no more than the pipeline holds, where every step brings a proposal and nothing else', () => {
+  test('lags by no more than the pipeline holds, if every step brings a proposal and nothing else', () => {
     const cluster = busy();
     cluster.network = (packet) => (packet.message.tag === 'stateDigest' ? [] : [packet]);
     const executed = [0, 1, 2, 3, 4, 5].map((client) => {
@@ -59,7 +59,7 @@ describe('a follower', () => {
     expect([defaultParameters.pipelineMax, executed]).toEqual([4, [0, 0, 0, 0, 5, 5]]);
   });
 
-  test('executes a change of members that it put off before it hears their leader call for promises', () => {
+  test("executes a deferred membership change before it handles the new leader's 1a", () => {
     const cluster = busy();
     const add = { address: replicaAt(3), key: '' };
     const message = { tag: 'change', configuration: 1, add, remove: null, limits: null } as const;
@@ -69,14 +69,14 @@ describe('a follower', () => {
     expect(sent.slice(1)).toEqual([['2b'], expect.arrayContaining(['1a']), expect.arrayContaining(['1b'])]);
   });
 
-  test('takes no step more where its vote does not decide the batch', () => {
+  test('takes no extra step if its vote does not decide the batch', () => {
     const cluster = busy(5);
     expect(propose(cluster, 0, long)).toContain('2b');
     expect(cluster.host(1).wakeAtMs()).toBeGreaterThan(cluster.nowMs);
   });
 });
 
-test('a leader puts nothing off, whatever another replica proposes', () => {
+test('a leader defers nothing, whatever another replica proposes', () => {
   const cluster = busy();
   cluster.request(0, 1, long, [0]);
   const [proposal] = messagesOf('2a', cluster.step(0).sent);

@@ -22,7 +22,7 @@ describe('a cluster without faults', () => {
     for (const h of cluster.hosts) expect([h.election.fresh.size, h.election.waiting.size]).toEqual([0, 0]);
   });
 
-  test('executes the operations of a request next to each other, in one order on every replica', () => {
+  test("executes a request's operations consecutively, in the same order on every replica", () => {
     const cluster = ready();
     cluster.request(0, 1, ['a', 'b']);
     cluster.request(1, 1, ['c', 'd', 'e']);
@@ -32,14 +32,14 @@ describe('a cluster without faults', () => {
     for (const i of [0, 1, 2]) expect(cluster.executed(i)).toEqual(['a', 'b', 'c', 'd', 'e']);
   });
 
-  test('works as a cluster of one', () => {
+  test('works as a single-node cluster', () => {
     const cluster = ready(1);
     cluster.request(0, 1, 'a');
     cluster.settle();
     expect(cluster.replies(0, 1)).toEqual(['1']);
   });
 
-  test('answers a repeated request, asked of any replica, with the reply that it keeps', () => {
+  test('answers a retry at any replica from the reply cache', () => {
     const cluster = ready();
     for (const seqno of [1, 2]) {
       cluster.request(0, seqno, `r${seqno}`);
@@ -83,7 +83,7 @@ describe('a cluster without faults', () => {
     expect(cluster.host(1).acceptor.truncationPoint).toBeGreaterThan(30);
   });
 
-  test('stops proposing where the log is full, and goes on when it is truncated', () => {
+  test('stops proposing if the log is full, and continues when it is truncated', () => {
     const cluster = ready(3, { logLengthMax: 4, batchRequestsMax: 1, pipelineMax: 100 }, 10);
     // All of them hear that the sessions' operations were executed by all.
     cluster.advance(600);
@@ -97,7 +97,7 @@ describe('a cluster without faults', () => {
     expect(cluster.executed(0)).toHaveLength(10);
   });
 
-  test('rests while there is nothing to do', () => {
+  test('is idle while there is nothing to do', () => {
     const cluster = ready();
     cluster.advance(1000);
     const before = cluster.steps;
@@ -105,7 +105,7 @@ describe('a cluster without faults', () => {
     expect((cluster.steps - before) / 3).toBeLessThan(100);
   });
 
-  test('tells anyone how it is', () => {
+  test('reports its status to any sender', () => {
     const cluster = ready();
     cluster.request(0, 1, 'a');
     cluster.advance(100);
@@ -180,7 +180,7 @@ describe('a host', () => {
     }
   });
 
-  test('does not start where one replica is named twice, or with a window that its keys cannot hold', () => {
+  test('does not start if one replica is named twice, or with a window that its keys cannot hold', () => {
     const configuration = {
       replicas: [replicaAt(0)],
       app: anyRecorder,
@@ -192,7 +192,7 @@ describe('a host', () => {
     expect(() => new ReplicaHost(wide, replicaAt(0))).toThrow('window');
   });
 
-  test('cannot write into its membership, at which the judge looks when it is replaced', () => {
+  test('cannot mutate its membership, which the judge compares only when it is replaced', () => {
     const configuration = { replicas: [replicaAt(0)], app: anyRecorder, parameters: defaultParameters };
     const { members } = new ReplicaHost(configuration, replicaAt(0));
     const write = () => Object.assign(members.current.members[0] as object, { life: 1 });
@@ -201,7 +201,7 @@ describe('a host', () => {
     expect(write).toThrow(TypeError);
   });
 
-  test('ends a step that would go on for ever, and asks to be called again at once', () => {
+  test('ends a step that would run forever, and asks to be called again at once', () => {
     const cluster = ready(1, { batchRequestsMax: 1, receiveMax: 500 }, 200);
     for (let c = 0; c < 200; c++) cluster.request(c, 1, `c${c}`);
     cluster.step(0);
@@ -212,7 +212,7 @@ describe('a host', () => {
     expect(cluster.host(0).wakeAtMs()).toBeGreaterThan(cluster.nowMs);
   });
 
-  test('has nobody to send anything again to where it is alone', () => {
+  test('retransmits nothing in a single-node cluster', () => {
     const cluster = ready(1);
     cluster.advance(1000);
     cluster.nowMs += defaultParameters.retransmitPeriodMs;
@@ -225,14 +225,14 @@ describe('a host', () => {
     expect(cluster.host(0).timers.retransmitMs).toBe(defaultParameters.retransmitPeriodMs);
   });
 
-  test('takes no more packets in a step than it may', () => {
+  test('respects the limit of packets per step', () => {
     const cluster = ready(1, { receiveMax: 3 }, 5);
     for (let c = 0; c < 5; c++) cluster.request(c, 1, `c${c}`);
     expect(cluster.step(0).received).toHaveLength(3);
     expect(cluster.step(0).received).toHaveLength(2);
   });
 
-  test('takes a request although heartbeats of all others came, where it takes one packet a step', () => {
+  test('receives a request despite heartbeats from all peers, with a limit of one packet per step', () => {
     const cluster = ready(5, { receiveMax: 1 });
     const view = { seqno: 1, proposer: 0 };
     for (let i = 1; i < 5; i++) {
@@ -243,7 +243,7 @@ describe('a host', () => {
     expect(cluster.step(0).received.map(({ message }) => message.tag)).toContain('request');
   });
 
-  test('wakes for the earliest of its timers while a request is owed', () => {
+  test('wakes for its earliest timer while a request is pending', () => {
     const cluster = ready();
     cluster.network = (packet) => (packet.message.tag === 'request' ? [packet] : []);
     cluster.request(0, 1, 'owed', [0]);
@@ -255,7 +255,7 @@ describe('a host', () => {
     expect(timers.nextHeartbeatMs).toBe(cluster.nowMs + defaultParameters.heartbeatPeriodMs);
   });
 
-  test('wakes for its seldom heartbeat alone while nothing is outstanding', () => {
+  test('wakes only for its infrequent heartbeat while nothing is outstanding', () => {
     const cluster = ready();
     const { timers } = cluster.host(0);
     const { heartbeatPeriodMs, quietHeartbeatPeriodMs } = defaultParameters;

@@ -510,7 +510,7 @@ const invariantNamed = (name: string) => {
 };
 
 describe('the invariants of IronRSM', () => {
-  it('hold of an honest cluster', () => {
+  it('hold for a correct cluster', () => {
     const { cluster, change } = clusterWith({ packets: [piece({})] });
     for (const invariant of ironrsmInvariants) {
       expect([invariant.name, invariant.check(cluster)]).toEqual([invariant.name, E.right(undefined)]);
@@ -525,7 +525,7 @@ describe('the invariants of IronRSM', () => {
     expect(invariant.checkChange(cluster, change)).toMatchObject({ left: { code: 'INVARIANT', rule: name } });
   });
 
-  it.each(wrongSteps)('%s: false of a step back', (name, state) => {
+  it.each(wrongSteps)('%s: false for a step backward', (name, state) => {
     const { cluster, change } = clusterWith({ state });
     expect(invariantNamed(name).checkChange(cluster, change)).toMatchObject({ left: { rule: name } });
   });
@@ -544,7 +544,7 @@ describe('the invariants of IronRSM', () => {
   it.each([
     ['in another life than that of its place', ballot, (s: Replica) => ({ ...s, life: 7 })],
     ['in a configuration that has not begun', { seqno: 2 ** 32 + 1, proposer: 0 }, (s: Replica) => s],
-  ])('who acts belongs to its configuration: false of a replica that proposes %s', (_, of, state) => {
+  ])('an active replica belongs to its configuration: false for a replica that proposes %s', (_, of, state) => {
     const { cluster, change } = clusterWith({ packets: [from(0, { tag: '1a', ballot: of, sentMs: 1 })], state });
     expect(invariantNamed(whoActs).checkChange(cluster, change)).toMatchObject({ left: { rule: whoActs } });
   });
@@ -560,7 +560,7 @@ describe('the invariants of IronRSM', () => {
     expect(having(later)).toMatchObject({ left: { code: 'INVARIANT', rule: confirmsNoLower } });
   });
 
-  it('are each shown false here, but for one about numbers alone', () => {
+  it('are each falsified here, except for a purely arithmetic invariant', () => {
     const shown = new Set([
       whoActs,
       confirmsNoLower,

@@ -64,12 +64,12 @@ const outcomes = (...lengths: readonly number[]): readonly (readonly [app: unkno
 const all = (app: number, replyBytes: number) => Array.from({ length: 4 }, () => [app, replyBytes]);
 
 describe('a request', () => {
-  it('is executed where a message just has room for the replies to its operations', () => {
+  it('is executed if the replies to its operations just fit in a message', () => {
     expect(outcomes(room)).toEqual(all(1, wireMax.valueBytes));
     expect(outcomes(1000, room - 1000 - partHeaderBytes)).toEqual(all(2, wireMax.valueBytes));
   });
 
-  it('changes nothing, and has an empty reply, where the replies are one byte longer', () => {
+  it('changes nothing, and has an empty reply, if the replies are one byte longer', () => {
     expect(outcomes(room + 1)).toEqual(all(0, 0));
     expect(outcomes(1000, room - 999 - partHeaderBytes, 5)).toEqual(all(0, 0));
   });

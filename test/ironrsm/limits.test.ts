@@ -30,21 +30,21 @@ const order = (limits: Limits | null, of = 1) =>
   ({ tag: 'change', configuration: of, add: null, remove: null, limits }) as const;
 const open = (token: number): Request => ({ tag: 'open', client: clientAt(0), token, ordered: false, opener: '' });
 
-describe('an order of other limits', () => {
+describe('a command that changes the limits', () => {
   const { membership } = initMachine(configuration);
 
-  it('begins another configuration with the same members', () => {
+  it('starts a new configuration with the same members', () => {
     const after = changed(membership, order(more), 4);
     expect(after).toEqual({ ...membership, configuration: 2, since: 5, limits: more });
   });
 
-  it('changes nothing where they are so already, or in another configuration', () => {
+  it('changes nothing if the limits are the same, or in another configuration', () => {
     expect(changed(membership, order(first), 4)).toBe(membership);
     expect(changed(membership, order(null), 4)).toBe(membership);
     expect(changed(membership, order(more, 2), 4)).toBe(membership);
   });
 
-  it('is heard from an administrator alone', () => {
+  it('is accepted only from an administrator', () => {
     const lone = new LoneReplica({}, undefined, undefined, { administrators: [administrator] });
     const { current } = lone.host.members;
     const wanted: Message<'change'> = order({ ...current.limits, sessionsMax: 7 });
@@ -53,7 +53,7 @@ describe('an order of other limits', () => {
     expect(lone.host.members.orderOf(administrator, order(current.limits))).toBeUndefined();
   });
 
-  it('reaches who takes over a state with that state', () => {
+  it('reaches other replicas through state transfer', () => {
     const lone = new LoneReplica({});
     const { executor, members } = lone.host;
     const { sessions: live } = executor;
@@ -63,24 +63,24 @@ describe('an order of other limits', () => {
     expect([live.limits, live.live.size]).toEqual([more, 0]);
   });
 
-  it('does not travel where no cluster could work with them', () => {
+  it('cannot be sent with unusable limits', () => {
     expect(E.isRight(rsmCodec.decode(rsmCodec.encode(order(first))))).toBe(true);
     expect(() => rsmCodec.encode(order({ ...first, sessionsMax: 0 }))).toThrow(/whole number from 1/);
   });
 });
 
-describe('a batch with such an order', () => {
+describe('a batch that changes the limits', () => {
   const requests: readonly Request[] = [order(more), open(1), open(3)];
   const batch = { stamp: 5, requests };
 
-  it('is executed with the limits of before, and the next one with the new ones', () => {
+  it('is executed with the old limits, and the next batch with the new limits', () => {
     const { machine, answers } = ran(configuration, initMachine(configuration), 0, batch);
     expect(answers.map(({ message }) => message.tag)).toEqual(['opened', 'noRoom']);
     const next = ran(configuration, machine, 1, { stamp: 6, requests: [open(3)] });
     expect(next.answers.map(({ message }) => message.tag)).toEqual(['opened']);
   });
 
-  it('is a step of the service that only an administrator can bring about', () => {
+  it('is a spec step that only an administrator can cause', () => {
     const { fold, taken } = folded(configuration, foldOfNothing(configuration), 0, batchCodec.encode(batch));
     expect(fold.membership.limits).toEqual(more);
     expect(taken.map(({ step }) => step.tag)).toEqual(['advance', 'open', 'limit']);

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { LogTime } from '../../src/replication/client/log-time.js';
 
-it.each([0, 5000, 1_000_000])('is that of the log where the clock of the client reads %i', (clockMs) => {
+it.each([0, 5000, 1_000_000])("is in log time when the client's clock reads %i", (clockMs) => {
   const log = new LogTime();
   log.hear(2500, clockMs);
   expect(log.at(clockMs)).toBe(2500);
@@ -14,7 +14,7 @@ it.each([0, 5000, 1_000_000])('is that of the log where the clock of the client 
   expect(log.at(clockMs + 1000)).toBe(3600);
 });
 
-it('is none for who never heard of one, and the last of all for who never gives up', () => {
+it("is zero for a client that has not learned the log's time, and the maximum without a timeout", () => {
   const log = new LogTime();
   expect(log.at(5000)).toBe(0);
   expect(log.at(Infinity)).toBe(Number.MAX_SAFE_INTEGER);

@@ -22,26 +22,26 @@ const alone = having({ configuration: 3, members: [{ address: a, key: '', life: 
 const spared = (losses: MemberLosses, stateOf: Parameters<MemberLosses['canSpare']>[1] = () => first) =>
   [a, b, c, d].filter((host) => !losses.isLost(host) && losses.canSpare(host, stateOf));
 
-test('a minority may be lost, and whoever is no member', () => {
+test('a minority and any non-member may be lost', () => {
   const losses = new MemberLosses([a, b, c, d]);
   expect(spared(losses)).toEqual([a, b, c, d]);
   losses.lose(a);
   expect(spared(losses)).toEqual([d]);
 });
 
-test('nobody is lost whom an order needs that may still be executed', () => {
+test('no replica is lost while a pending membership change needs it', () => {
   const losses = new MemberLosses([a, b, c, d]);
   losses.ordered(told, { add: null, remove: c });
   expect(spared(losses)).toEqual([c, d]);
   expect(spared(losses, () => having({ configuration: 2 }))).toEqual([a, b, c, d]);
 });
 
-test('who is awaited counts as if it were let in', () => {
+test('a joining replica counts as a voting member', () => {
   const awaiting = having({ ...alone.executor.machine.membership, awaited: { address: d, key: '' } });
   expect(spared(new MemberLosses([a, b, c, d]), () => awaiting)).toEqual([b, c]);
 });
 
-test('a configuration counts until somebody who survives knows of a later one', () => {
+test('a configuration counts until a surviving replica knows a later configuration', () => {
   const losses = new MemberLosses([a, b, c, d]);
   losses.lose(b);
   expect(spared(losses, (host) => (host === a ? alone : first))).toEqual([c, d]);

@@ -4,7 +4,7 @@ import { explore } from '../../src/checks/explorer/index.js';
 import { membersModel } from '../../systems/ironrsm/checks/models/members.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
 
-it('each operation comes to one value over a change, in every state of one ballot and two operations', async () => {
+it('each operation gets one value across a reconfiguration, in every state with one ballot and two operations', async () => {
   const result = await explore(membersModel(1, 2));
   expectGood(result);
   expect(result.distinct).toBeGreaterThan(1000);

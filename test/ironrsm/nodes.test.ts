@@ -82,7 +82,7 @@ describe('a replica without host code', () => {
     expect(host.state.proposer.queue.next - host.state.proposer.queue.first).toBe(0);
   });
 
-  it('proposes at once what fits into a batch, by number and by bytes, and one request at least', () => {
+  it('proposes a batch at once, up to the count and byte limits, with at least one request', () => {
     const { host, stepAt } = replicaOf(1, { batchRequestsMax: 8, batchBytesMax: 1024 });
     stepAt(0, { tag: 'open', token: natMax, ordered: false, opener: '' });
     const lengths = [...Array(20).fill(1), 2000, 500, 500, 1];
@@ -96,7 +96,7 @@ describe('a replica without host code', () => {
     expect(host.state.proposer.queue.next - host.state.proposer.queue.first).toBe(0);
   });
 
-  it('turns to the replicas in turn for what it lacks, though the checks are far apart', () => {
+  it('asks the replicas in turn for missing batches, even if the checks are far apart', () => {
     const first = ironrsmProtocol.init(configurationOf(4), me);
     const { retransmitPeriodMsMax: retransmitMs } = defaultParameters;
     const behind: Replica = {
@@ -153,7 +153,7 @@ describe.each([
     return { runner, step, executed: () => runner.state.executor.opsComplete };
   };
 
-  it('votes for a long batch, gives way, and executes it in the next step', () => {
+  it('votes for a long batch, yields, and executes it in the next step', () => {
     const { runner, step, executed } = follower();
     expect(step(proposal(0, 1024)).sent.map(({ message }) => message.tag)).toContain('2b');
     expect([executed(), runner.wakeAtMs()]).toEqual([0, afterOthers]);
@@ -171,13 +171,13 @@ describe.each([
     expect(executed()).toBe(1);
   });
 
-  it('puts nothing off when it is far behind, of which the next step could not do all', () => {
+  it('defers nothing when it is too far behind to finish in the next step', () => {
     const { step, executed } = follower();
     step(Array.from({ length: putOffMax }, (_, opn) => proposal(opn, 1024)).flat());
     expect(executed()).toBe(putOffMax);
   });
 
-  it('executes what it put off before it takes a packet of another kind', () => {
+  it('executes deferred batches before it handles a packet of another kind', () => {
     const { step } = follower();
     step(proposal(0, 1024));
     const { sent } = step([{ tag: 'statusRequest', nonce: 1 }]);
@@ -186,7 +186,7 @@ describe.each([
     );
   });
 
-  it('puts off only a few steps in a row, where every step brings a proposal', () => {
+  it('defers for only a few steps in a row if every step brings a proposal', () => {
     const { step, executed } = follower();
     const counts = [0, 1, 2, 3, 4, 5].map((opn) => {
       step(proposal(opn, 1024));

@@ -27,7 +27,7 @@ const letIn = (was: Membership): Membership =>
   changed(was, { tag: 'replace', configuration: was.configuration, member: was.members.length, life: 1 }, 9);
 const misreported = { left: { code: 'ORDER_MISREPORTED' } };
 
-describe('an order', () => {
+describe('an admin command', () => {
   const told = toldOf(first);
 
   it.each([
@@ -39,7 +39,7 @@ describe('an order', () => {
     ['no change', told, { ...change(null, null), parameters: first.limits }],
     [undefined, { ...told, awaited: [d], answered: [a, b] }, change(null, d)],
     [undefined, { ...told, answered: [a, b] }, change(d, c)],
-  ])('meets the objection %s', (why, now, wanted) => expect(objectionTo(now, wanted)).toBe(why));
+  ])('is refused with %s', (why, now, wanted) => expect(objectionTo(now, wanted)).toBe(why));
 
   it('is open, awaited and done in turn, or lost, or overtaken', () => {
     const added = made(first, change(d, null));
@@ -50,7 +50,7 @@ describe('an order', () => {
   });
 });
 
-describe('the book of orders', () => {
+describe('the log of admin commands', () => {
   /** The removal of c is ordered; the log comes to `log`, and the operator hears of `heard`. */
   const bookOf = (log: Membership, heard: Membership): OrderBook => {
     const book = new OrderBook();
@@ -62,23 +62,23 @@ describe('the book of orders', () => {
   };
   const [right, other] = [made(first, change(null, c)), made(first, change(null, b))];
 
-  it('counts ends that are true', () => {
+  it('counts correctly reported outcomes', () => {
     expect([bookOf(right, right).check(), bookOf(other, other).check()]).toEqual([holds, holds]);
     expect(bookOf(right, right).counts).toEqual({ 'run with an operator': 1, 'order done': 1 });
     expect(bookOf(first, first).underWay).toHaveLength(1);
   });
 
-  it('finds an order that is called done and is not, or lost and was executed', () => {
+  it('finds a command that is wrongly reported as done, or as lost', () => {
     expect([bookOf(other, right).check(), bookOf(right, other).check()]).toMatchObject([misreported, misreported]);
   });
 
-  it('finds an objection to an order that replicas would follow', () => {
+  it('finds the refusal of a command that replicas would accept', () => {
     const book = bookOf(first, first);
     book.sent(change(d, null), orderFor(toldOf(first), change(d, null)), 'known');
     expect(book.check()).toMatchObject(misreported);
   });
 
-  it('counts each replacement under a partition, and each way from one size to another, once', () => {
+  it('counts each replacement under a partition, and each change of size, once', () => {
     const book = new OrderBook();
     const replaced = made(first, change(d, c));
     const two = made(letIn(replaced), change(null, a));

@@ -44,12 +44,12 @@ const answerOf = (app: AnyApplication) => {
 
 const judge = batchService(configurationWith(answering(() => 1)));
 
-describe('the spec, asked by a node, allows an answer', () => {
+describe("a node's spec check allows a reply", () => {
   it('that its own application gives', () => {
     expect(judge(answerOf(answering(() => 1)))).toEqual(E.right(undefined));
   });
 
-  it('to nobody else, and no other', () => {
+  it('only with that value', () => {
     const right = answerOf(answering(() => 1));
     const value = joined([Uint8Array.of(2)]);
     const message: RsmMessage = { tag: 'answer', reader: 1, number: 1, value };
@@ -58,7 +58,7 @@ describe('the spec, asked by a node, allows an answer', () => {
     });
   });
 
-  it('of an application that depends on its arguments alone', () => {
+  it('only from a pure application', () => {
     let drawn = 1;
     expect(judge(answerOf(answering(() => ++drawn)))).toMatchObject({ left: { code: 'APPLICATION_DIFFERS' } });
   });

@@ -13,7 +13,7 @@ const anyBytes = fc.tuple(lists, fc.nat(400), fc.nat(255), fc.nat(400)).map(([li
 });
 
 describe('operations in a value', () => {
-  it('come back as they were, in their order', () => {
+  it('round-trip in order', () => {
     fc.assert(
       fc.property(lists, (list) => {
         const bytes = joined(list);
@@ -23,7 +23,7 @@ describe('operations in a value', () => {
     );
   });
 
-  it('are each its length in four bytes, big-endian, and its bytes', () => {
+  it('are each encoded as a four-byte big-endian length, followed by the bytes', () => {
     expect([...joined([Uint8Array.of(7, 8), new Uint8Array(), Uint8Array.of(9)])]).toEqual([
       ...[0, 0, 0, 2, 7, 8],
       ...[0, 0, 0, 0],
@@ -39,7 +39,7 @@ describe('operations in a value', () => {
     }
   });
 
-  it('are none where the bytes are no list', () => {
+  it('are empty if the bytes are not a list', () => {
     for (const bytes of [
       [1],
       [0, 0, 0],
@@ -56,7 +56,7 @@ describe('operations in a value', () => {
       expect(parted(Uint8Array.from(bytes))).toEqual([]);
   });
 
-  it('have one form: bytes that hold some are those that they are joined to', () => {
+  it('have a canonical encoding', () => {
     const seen = { lists: 0, others: 0 };
     fc.assert(
       fc.property(anyBytes, (bytes) => {

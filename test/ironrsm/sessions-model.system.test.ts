@@ -27,36 +27,36 @@ describe('sessions', () => {
     },
   );
 
-  it('execute twice where nobody looks at what is done', async () => {
+  it('execute twice without the check for executed seqnos', async () => {
     expect(await found((s, r, w) => (exactlyOnce(s, r, w) === 'answerAgain' ? 'execute' : exactlyOnce(s, r, w)))).toBe(
       twice,
     );
   });
 
-  it('execute twice where a reused seqno is executed', async () => {
+  it('execute twice if a reused seqno is executed', async () => {
     expect(await found((s, r, w) => (exactlyOnce(s, r, w) === 'refuseReused' ? 'execute' : exactlyOnce(s, r, w)))).toBe(
       twice,
     );
   });
 
-  it('execute twice where nobody looks at the floor', async () => {
+  it('execute twice without the floor check', async () => {
     expect(
       await found((s, r, w) => (s === undefined ? 'tellEnded' : exactlyOnce({ ...s, floor: 1 }, r, w + s.floor))),
     ).toBe(twice);
   });
 
-  it('hold more than their window where nobody looks at it', async () => {
+  it('exceed their window without the window check', async () => {
     const rule: Rule = (s, r) => exactlyOnce(s, r, Infinity);
     expect(await found(rule, 1, 3)).toBe('session state is bounded by the window and the session limit');
   });
 
-  it('execute after their end where nobody looks whether they live', async () => {
+  it('execute after their end without the check for a live session', async () => {
     expect(await found((s, r, w) => exactlyOnce(s ?? { id: r.session, floor: 1, high: 0, done: [] }, r, w))).toBe(
       'a session that ended executes nothing',
     );
   });
 
-  it('answer wrongly where a reused seqno gets the reply of the other value', async () => {
+  it('answer wrongly if a reused seqno gets the reply of the other value', async () => {
     expect(
       await found((s, r, w) => (exactlyOnce(s, r, w) === 'refuseReused' ? 'answerAgain' : exactlyOnce(s, r, w))),
     ).toMatch(/^a request is answered with the result of its one execution/);
@@ -65,7 +65,7 @@ describe('sessions', () => {
   it.each([
     ['one too low', (high: number) => high - 1],
     ['0 whatever was executed', () => 0],
-  ])('execute an operation again, in the next session, where the high of an ended one is %s', async (_, told) => {
+  ])("re-execute an operation in the next session if an ended session's highest seqno is %s", async (_, told) => {
     expect(await found(exactlyOnce, 2, 2, told)).toBe('no operation is executed twice, even across sessions');
   });
 });

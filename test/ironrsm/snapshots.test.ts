@@ -63,7 +63,7 @@ const restored = (...then: readonly NodeThen<Replica>[]): Replica => {
 const countIn = (...then: readonly NodeThen<Replica>[]): unknown => restored(...then).executor.machine.app;
 
 describe('a replica of a new cluster', () => {
-  it("begins with the application's state, the log's time, and nothing else of the old cluster", () => {
+  it('starts with only the application state and the log time of the old cluster', () => {
     const made = restored(replicaThat(1, { executed: 5, truncated: 2, votes: [[1, batchAt(5)]] }));
     const { executor, acceptor } = initial;
     expect(made).toEqual({
@@ -91,11 +91,11 @@ describe('a replica of a new cluster', () => {
     expect(restored({ index: 0, state }).executor.machine.time).toBe(then.time);
   });
 
-  it('begins from the replica that had executed most', () => {
+  it('starts from the replica that had executed the most', () => {
     expect(countIn(replicaThat(0, { executed: 3 }), replicaThat(2, { executed: 6 }))).toBe(5);
   });
 
-  it('may lack something only where a minority was saved, and says so', () => {
+  it('may lack writes only if a minority was saved, and reports that', () => {
     const lacksWith = (...then: readonly NodeThen<Replica>[]) => {
       const made = ironrsmSnapshots.restored(initial, then, was, []);
       return E.isRight(made) ? made.right.lacks : made.left;
@@ -107,7 +107,7 @@ describe('a replica of a new cluster', () => {
 });
 
 describe('snapshots of a majority', () => {
-  it('hold what a leader told its clients, though no other replica had executed it', () => {
+  it('contain the writes that a leader acknowledged, even if no other replica had executed them', () => {
     const behind = replicaThat(0, { executed: 3 });
     const voted = replicaThat(2, {
       executed: 3,
@@ -120,12 +120,12 @@ describe('snapshots of a majority', () => {
     expect(countIn(voted)).toBe(2);
   });
 
-  it('hold of two votes the one in the higher ballot', () => {
+  it('use the higher-ballot vote of two', () => {
     const old = replicaThat(0, { executed: 3, votes: [[1, batchAt(3, 5)]] });
     expect(countIn(old, replicaThat(1, { executed: 3, votes: [[2, batchAt(3)]] }))).toBe(3);
   });
 
-  it('are refused where what one forgot may be missing in the others', () => {
+  it('are refused if operations that one replica truncated may be missing from the others', () => {
     const early = replicaThat(0, { executed: 3 });
     const late = replicaThat(1, { executed: 2, truncated: 8 });
     expect(ironrsmSnapshots.restored(initial, [early, late], was, [])).toEqual(
@@ -133,7 +133,7 @@ describe('snapshots of a majority', () => {
     );
   });
 
-  it('are refused where a new leader proposed behind an operation of which its own batch is not known', () => {
+  it('are refused if a new leader proposed past an operation for which its own batch is unknown', () => {
     const between = replicaThat(0, {
       executed: 3,
       votes: [

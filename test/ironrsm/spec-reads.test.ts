@@ -49,11 +49,11 @@ const judged = (state: RsmSpec, value: Uint8Array | null, question = get, number
 const refused = (why: string) => ({ left: { code: 'REPLY_UNJUSTIFIED', evidence: { why } } });
 
 describe('a read', () => {
-  it('is answered by the state when it was asked, or a later one', () => {
+  it('is answered from the state at its invocation, or a later state', () => {
     for (const held of ['b', 'c']) expect(judged(asked, told(held))).toEqual(E.right(undefined));
   });
 
-  it('is not answered by an earlier state, nor by one that never was', () => {
+  it('is not answered from an earlier state, or a state that never existed', () => {
     for (const held of [undefined, 'a', 'd'])
       expect(judged(asked, told(held))).toMatchObject(refused('no moment since the question has this answer'));
   });
@@ -65,13 +65,13 @@ describe('a read', () => {
     );
   });
 
-  it('may be said to need the log, to who asked it', () => {
+  it('may be referred to the log, in a reply to its sender', () => {
     expect(judged(asked, null)).toEqual(E.right(undefined));
     for (const value of [null, told('c')])
       expect(judged(asked, value, get, 2)).toMatchObject(refused('the client did not ask this'));
   });
 
-  it('is asked first once, by a client', () => {
+  it('is invoked only once, and by a client', () => {
     expect(service.next(asked, ask)).toEqual(O.none);
     expect(service.asked(ask, new SentPackets<RsmMessage>((m) => rsmCodec.encode(m)))).toMatchObject({
       left: { code: 'EXECUTED_UNASKED' },

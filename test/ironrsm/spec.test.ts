@@ -74,7 +74,7 @@ describe('the service', () => {
     expect(reach(state, advance(6)).time).toBe(6);
   });
 
-  it('gives sessions ids that never recur, each to the open that asked', () => {
+  it('gives each open a session ID that never recurs', () => {
     const state = reach(one, open(1, true), close(0), open(2), advance(11), openInstead(3, 1));
     expect([...state.sessions.keys()].sort()).toEqual([2, 3]);
     expect(state.nextSession).toBe(4);
@@ -86,13 +86,13 @@ describe('the service', () => {
     expect(refuses(reach(last, open(4), close(0)), open(5))).toBe(true);
   });
 
-  it('opens nothing under the token of a live session, and a new session under that of one that ended', () => {
+  it("opens nothing for a live session's token, and a new session for an ended session's token", () => {
     expect(refuses(one, open(0))).toBe(true);
     expect(reach(one, close(0), open(0)).tokens.get(0)).toBe(1);
     expect(reach(one, open(1), advance(11), openInstead(2, 0), close(1), open(0)).tokens.get(0)).toBe(3);
   });
 
-  it('executes, forgets and closes nothing for who does not name the token', () => {
+  it("executes, forgets and closes nothing without the session's token", () => {
     const state = reach(one, execute(0, 1));
     for (const step of [execute(0, 2), raise(0, 2), close(0)]) {
       expect(refuses(state, { ...step, token: 1 } as RsmStep)).toBe(true);
@@ -100,7 +100,7 @@ describe('the service', () => {
     }
   });
 
-  it('executes a seqno of a session once, by what it holds and by what it remembers', () => {
+  it('executes each seqno of a session once, according to both its state and its history', () => {
     const state = reach(one, execute(0, 1));
     expect(refuses(state, execute(0, 1))).toBe(true);
     expect(refuses(state, execute(0, 1, 9))).toBe(true);
@@ -123,12 +123,12 @@ describe('the service', () => {
     expect(reach(state, execute(0, 6)).replyBytes).toBe(24);
   });
 
-  it('executes nothing below a floor, not even what it no longer remembers', () => {
+  it('executes nothing below a floor, even requests that it no longer remembers', () => {
     const state = { ...reach(one, execute(0, 1), raise(0, 2)), executed: service.init.executed };
     expect(refuses(state, execute(0, 1))).toBe(true);
   });
 
-  it('executes an ordered session in order, but for what its client gave up', () => {
+  it('executes an ordered session in order, except for abandoned requests', () => {
     const state = reach(service.init, open(0, true));
     expect(refuses(state, execute(0, 2))).toBe(true);
     expect(refuses(reach(state, execute(0, 1)), execute(0, 3))).toBe(true);
@@ -143,7 +143,7 @@ describe('the service', () => {
     expect(refuses(one, execute(0, 1, 1, 2, 3))).toBe(false);
   });
 
-  it('executes the operations of a request in their order, each once, and nothing of a value that is no list', () => {
+  it("executes a request's operations once each and in order, and nothing of a malformed list", () => {
     const roomy = rsmService({ replicas, app: counter, parameters: { ...parameters, requestBytesMax: 12 } });
     const next = (state: RsmSpec, step: RsmStep): RsmSpec => {
       const successor = roomy.next(state, step);
@@ -167,12 +167,12 @@ describe('the service', () => {
     }
   });
 
-  it('executes nothing from the time on that its request names', () => {
+  it("executes nothing at or after the request's deadline", () => {
     expect(refuses(reach(one, advance(100)), execute(0, 1))).toBe(true);
     expect(refuses(reach(one, advance(99)), execute(0, 1))).toBe(false);
   });
 
-  it('opens a session instead of another of the same key where that has its share, and of no other', () => {
+  it('evicts only a session of the same key if that key is at its quota', () => {
     const state = reach(one, open(1, false, null, 'k'));
     for (const step of [
       open(2, false, null, 'k'),
@@ -184,7 +184,7 @@ describe('the service', () => {
     expect([...reach(state, open(2, false, 1, 'k')).sessions.keys()].sort()).toEqual([0, 2]);
   });
 
-  it('opens a session instead of another only where there is no room, and that one was not used for long', () => {
+  it('evicts a session only if the table is full and the session has long been idle', () => {
     const crowded = reach(one, open(1), advance(4), execute(0, 1));
     expect(refuses(crowded, open(2))).toBe(true);
     expect(refuses(reach(crowded, advance(10)), openInstead(2, 1))).toBe(true);
@@ -204,7 +204,7 @@ describe('the service', () => {
     expect(state.highs.size).toBe(0);
   });
 
-  it('forgets replies only where they are too long, each once, and never that something was executed', () => {
+  it('evicts replies only above the size limit, each once, and never forgets an execution', () => {
     const full = reach(one, open(1), ...[1, 2, 3, 4].map((n) => execute(0, n)));
     expect(full.replyBytes).toBe(48);
     expect(refuses(full, forget(0, 1))).toBe(true);
@@ -262,7 +262,7 @@ describe('the service answers', () => {
     return E.isLeft(check) ? check.left.evidence.why : undefined;
   };
 
-  it('with the reply of the one execution, again and again, also after its session ended', () => {
+  it('every retry with the reply of the single execution, even after its session ended', () => {
     expect(why(reply(1, 1))).toBeUndefined();
     expect(why(reply(2, 2))).toBeUndefined();
     expect(why(reply(2, 2), reach(state, close(0)))).toBeUndefined();
@@ -289,7 +289,7 @@ describe('the service answers', () => {
       expect(why(wrong, done.value, set)).toBe('the request was answered otherwise');
   });
 
-  it('with no other reply, to nobody else, and not before the execution', () => {
+  it('with no other reply, to no other client, and not before the execution', () => {
     expect(why(reply(1, 1), one)).toBe('the request was not executed');
     expect(why(reply(1, 2))).toBe('the request was answered otherwise');
     expect(why(reply(3, 2))).toBe('the request was not executed');
@@ -297,7 +297,7 @@ describe('the service answers', () => {
     expect(why(reply(1, 1), state, sentOf([client, request(0, 1, 4)]))).toBe('the client did not ask this');
   });
 
-  it('an open with its session, to whom it belongs', () => {
+  it("an open with its session, to the session's owner", () => {
     const opened = (session: number, token: number): RsmMessage => ({ tag: 'opened', session, token, time: 0 });
     const asked = sentOf([client, { tag: 'open', token: 0, ordered: false, opener: '' }]);
     expect(why(opened(0, 0), state, asked)).toBeUndefined();
@@ -307,7 +307,7 @@ describe('the service answers', () => {
     expect(why(opened(0, 0), state, sent)).toBe('the client did not open this session');
   });
 
-  it('that there is no room to who asked for a session', () => {
+  it('that the session table is full, to a client that sent an open', () => {
     const none: RsmMessage = { tag: 'noRoom', token: 7, time: 0 };
     const asked = sentOf([client, { tag: 'open', token: 7, ordered: false, opener: '' }]);
     expect(why(none, state, asked)).toBeUndefined();
@@ -318,7 +318,7 @@ describe('the service answers', () => {
       expect(why(message, state, asked, to)).toBe('the client did not ask for a session');
   });
 
-  it('nothing to who does not name the token of the session, unless it has ended', () => {
+  it("nothing without the session's token, unless the session has ended", () => {
     const stolen = sentOf([client, { ...request(0, 1, 5), token: 1 }], [client, { ...request(0, 1, 6), token: 1 }]);
     expect(why(reply(1, 1), state, stolen)).toBe('the client did not ask this');
     expect(why(refused(1, 'SEQNO_REUSED'), state, stolen)).toBe('the client used the seqno for one value');
@@ -329,7 +329,7 @@ describe('the service answers', () => {
     expect(why(ended(null), reach(state, close(0)), stolen)).toBeUndefined();
   });
 
-  it('that a request is too large where it is', () => {
+  it('that a request is too large, only if it is', () => {
     const large = sentOf([client, request(0, 1, 1, 2, 3, 4)]);
     expect(why(refused(1, 'REQUEST_TOO_LARGE'), state, large)).toBeUndefined();
     for (const [seqno, set] of [
@@ -339,14 +339,14 @@ describe('the service answers', () => {
       expect(why(refused(seqno, 'REQUEST_TOO_LARGE'), state, set)).toBe('the client sent no request that is too large');
   });
 
-  it('that a seqno was used twice where it was', () => {
+  it('that a seqno was reused, only if it was', () => {
     const reused = sentOf([client, request(0, 1, 5)], [client, request(0, 1, 6)], [client, request(0, 3, 6)]);
     expect(why(refused(1, 'SEQNO_REUSED'), state, reused)).toBeUndefined();
     expect(why(refused(1, 'SEQNO_REUSED'))).toBe('the client used the seqno for one value');
     expect(why(refused(3, 'SEQNO_REUSED'), state, reused)).toBe('nothing was executed under this seqno');
   });
 
-  it('that the reply is gone where it is', () => {
+  it('that the reply is gone, only if it is', () => {
     const gone = 'the reply is kept, or there was none';
     expect(why(refused(1, 'REPLY_GONE'), late)).toBeUndefined();
     expect(why(refused(2, 'REPLY_GONE'), late)).toBe(gone);
@@ -355,7 +355,7 @@ describe('the service answers', () => {
     expect(why(refused(1, 'REPLY_GONE'), late, sentOf([client, request(0, 1, 4)]))).toBe('the client did not ask this');
   });
 
-  it('that it is too late where it is, for every copy of the request that was executed', () => {
+  it("that a request is too late, only if a copy's deadline passed without its execution", () => {
     const never = 'the request was executed, or may be';
     const over = reach(state, advance(100));
     expect(why(refused(3, 'TOO_LATE'), over)).toBeUndefined();
@@ -367,7 +367,7 @@ describe('the service answers', () => {
     expect(why(refused(1, 'TOO_LATE'), over, copies)).toBeUndefined();
   });
 
-  it('that a session has ended where it has, and with what, if it gave room', () => {
+  it('that a session has ended, only if it has, and with its highest seqno if it was evicted', () => {
     const closed = reach(state, close(0));
     expect(why(ended(null), closed)).toBeUndefined();
     expect(why(ended(2), closed)).toBe('another request was its last');
@@ -381,20 +381,20 @@ describe('the service answers', () => {
     expect(why(ended(null), gaveRoom, sent, other)).toBe('the client did not ask this');
   });
 
-  it('a redirect at any time, and does not answer for what no replica sent', () => {
+  it('with a redirect at any time, and does not constrain packets that no replica sent', () => {
     expect(why({ tag: 'redirect', view: { seqno: 9, proposer: 1 } })).toBeUndefined();
     const forged = { source: client, target: client, message: reply(9, 9) };
     expect(E.isRight(service.justifies(state, forged, sent))).toBe(true);
   });
 });
 
-describe('the service takes', () => {
+describe('the service accepts', () => {
   const code = (step: RsmStep, sent: SentPackets<RsmMessage>): string | undefined => {
     const check = service.asked(step, sent);
     return E.isLeft(check) ? check.left.code : undefined;
   };
 
-  it('only what its client sent', () => {
+  it('only requests that their client sent', () => {
     const sent = sentOf(
       [client, { tag: 'open', token: 7, ordered: false, opener: '' }],
       [client, { ...request(0, 3, 5), floor: 2 }],

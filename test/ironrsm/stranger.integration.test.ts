@@ -25,7 +25,7 @@ const forged = (session: number): readonly RsmMessage[] => {
   ];
 };
 
-it('changes nothing for other clients, whatever it says of their sessions', async () => {
+it('does not affect other clients, whatever it claims about their sessions', async () => {
   const replicas = await LoopbackReplicas.start(3, { requestBytesMax });
   const options = { cluster: clusterName, replicas: replicas.configuration.replicas };
   const client = await RsmClient.open(options);
