@@ -42,7 +42,7 @@ const to = (target: EndPoint, sends: readonly Sent[]): readonly BirthMessage[] =
   sends.filter((sent) => sent.target === target).map(({ message }) => message);
 
 describe('members without state', () => {
-  test('meet, and all take part in one birth, in which each has its life', () => {
+  test("bootstrap one cluster that lists each member's incarnation ID", () => {
     const nodes = three();
     expect(nodes.map(({ host }) => host.missing)).toEqual([
       [1, 2],
@@ -59,7 +59,7 @@ describe('members without state', () => {
     }
   });
 
-  test('wait for the last of them, and ask it again each period', () => {
+  test('wait for the last member, and query it again each period', () => {
     const [first, second] = three();
     run([first, second]);
     expect(first.host).toMatchObject({ birth: null, missing: [2] });
@@ -74,7 +74,7 @@ describe('members without state', () => {
     ]);
   });
 
-  test('are refused where a birth has another life in their place, the founder like any other', () => {
+  test('are refused if the cluster lists another incarnation of them, including the founder', () => {
     for (const index of [0, 1, 2]) {
       const { nodes, draw, birth } = born();
       nodes[index] = new TestMember(members[index] as EndPoint, draw);
@@ -86,13 +86,13 @@ describe('members without state', () => {
     }
   });
 
-  test('are refused by a birth that has no place for them', () => {
+  test('are refused by a cluster that does not list them', () => {
     const [, , last] = three();
     last.take(a, answer(last.host.question, { birth: { id: 5, lives: [1, 2], wire: 1 } }));
     expect(last.host.refused).toEqual({ reason: 'FORGOTTEN', by: 0 });
   });
 
-  test('that are alone go through both rounds in their first step', () => {
+  test('complete both rounds in their first step in a single-node cluster', () => {
     const draw = newDraw();
     const alone = new TestMember(a, draw, {}, [a]);
     expect(alone.host.wakeAtMs()).toBe(0);
@@ -103,7 +103,7 @@ describe('members without state', () => {
     expect(alone.host.wakeAtMs()).toBe(never);
   });
 
-  test('must be named in their cluster, once', () => {
+  test('must appear exactly once in the member list', () => {
     expect(() => new TestMember(stranger, newDraw())).toThrow('127.0.0.1:9000 is not a member of this cluster');
     expect(() => new TestMember(a, newDraw(), {}, [a, b, b])).toThrow('127.0.0.1:7002 appears twice');
   });
@@ -120,7 +120,7 @@ describe('the founder', () => {
     return { founder, first, begun: founder.step(1) };
   };
 
-  test('asks anew in the step in which it has heard all', () => {
+  test('starts the next round in the step that receives the last answer', () => {
     const { founder, begun } = inSecondRound();
     const drawn = founder.host.question;
     expect(begun.actions).toEqual([
@@ -133,7 +133,7 @@ describe('the founder', () => {
     expect(founder.host).toMatchObject({ birth: null, found: [founder.host.life, 100, 200], missing: [1, 2] });
   });
 
-  test('begins another round where it hears another life in the second', () => {
+  test('starts another round if the second reports a different incarnation ID', () => {
     const { founder } = inSecondRound();
     for (const round of [2, 3]) {
       expect(founder.host.birth, `round ${round}`).toBeNull();
@@ -153,7 +153,7 @@ describe('the founder', () => {
     expect(founder.host).toMatchObject({ birth: null, question, found, missing: [2] });
   });
 
-  test('tells the birth to who asked, under the last question of each', () => {
+  test('sends the cluster ID to each member that asked, in reply to its latest question', () => {
     const { founder } = inSecondRound();
     founder.take(c, ask(77));
     founder.take(c, ask(78));
@@ -167,7 +167,7 @@ describe('the founder', () => {
     expect(to(b, sends)).toMatchObject([question]);
   });
 
-  test('begins once a quorum takes part in its birth, and in no other', () => {
+  test('starts once a quorum has joined its cluster ID, and counts no other ID', () => {
     const { founder } = inSecondRound();
     founder.deliver(b, answer(founder.host.question, { life: 100 }));
     founder.deliver(c, answer(founder.host.question, { life: 200 }));
@@ -182,8 +182,8 @@ describe('the founder', () => {
   });
 });
 
-describe('who says "nothing" to the founder', () => {
-  test('asks anew once for each question of the founder, and for nobody else', () => {
+describe('a member that reports no cluster ID to the founder', () => {
+  test('starts one new round for each question from the founder, and for no other sender', () => {
     const [, , last] = three();
     last.step(0);
     const first = last.host.question;
@@ -203,7 +203,7 @@ describe('who says "nothing" to the founder', () => {
     expect(last.host).toMatchObject({ answered: 60, asked: [60, 50, 0] });
   });
 
-  test('does not take up an older birth from a late answer', () => {
+  test('does not adopt an older cluster ID from a late answer', () => {
     const [, , last] = three();
     last.step(0);
     const old = { id: 5, lives: [1, 2, last.host.life], wire: 1 };
@@ -216,8 +216,8 @@ describe('who says "nothing" to the founder', () => {
   });
 });
 
-describe('who cannot take part', () => {
-  test('is not counted by a founder that starts anew, so that the next birth waits for its next life', () => {
+describe('a refused member', () => {
+  test('is not counted by a restarted founder, so the next bootstrap waits for its next incarnation', () => {
     const { nodes, draw } = born();
     const again = [new TestMember(b, draw), new TestMember(c, draw)] as const;
     run([nodes[0], ...again]);
@@ -232,8 +232,8 @@ describe('who cannot take part', () => {
   });
 });
 
-describe('who is not the founder', () => {
-  test('waits for a birth, even where it heard all others', () => {
+describe('a member other than the founder', () => {
+  test('waits for a cluster ID even after all others have answered', () => {
     const [, second, last] = three();
     run([second, last]);
     second.take(a, answer(second.host.question));
@@ -241,7 +241,7 @@ describe('who is not the founder', () => {
     expect(second.host.wakeAtMs()).toBe(askPeriodMs);
   });
 
-  test('tells the founder of the birth in which it takes part, and asks nothing more', () => {
+  test('reports the cluster ID that it joined to the founder, and stops asking', () => {
     const { nodes, birth } = born();
     const { question, life, answered } = nodes[1].host;
     nodes[1].deliver(a, ask(60));
@@ -252,11 +252,11 @@ describe('who is not the founder', () => {
   });
 });
 
-describe('members whose terms differ', () => {
+describe('members whose cluster-wide settings differ', () => {
   const other = { terms: [{ name: 'application', value: 'bank' }, ...[{ name: 'batchMax', value: '8' }]] };
   const names = ['application', 'batchMax'];
 
-  test('from most cannot take part, and all know in what', () => {
+  test('are refused if they differ from the majority, and all members learn the difference', () => {
     const nodes = three([{}, {}, other]);
     run(nodes);
     expect(nodes[2].host).toMatchObject({ refused: { reason: 'DIFFERENT_TERMS' }, birth: null });
@@ -264,14 +264,14 @@ describe('members whose terms differ', () => {
     expect(nodes[0].host).toMatchObject({ refused: null, missing: [2], different: [[], [], names] });
   });
 
-  test('from the founder alone wait, for it may have forgotten a birth to which they belong', () => {
+  test('wait if only the founder differs, because it may have lost the state of their cluster', () => {
     const [first, second] = three([other]);
     run([first, second]);
     expect(first.host).toMatchObject({ refused: null, different: [[], names, []] });
     expect(second.host).toMatchObject({ refused: null, different: [names, [], []] });
   });
 
-  test('are alike again once one of them is started with other terms', () => {
+  test('agree again once one restarts with other settings', () => {
     const [first, second] = three();
     second.take(a, { tag: 'differ', terms: other.terms, binding: false, returned: true });
     expect(second.host.different[0]).toEqual(names);
@@ -279,14 +279,14 @@ describe('members whose terms differ', () => {
     expect(second.host.different[0]).toEqual([]);
   });
 
-  test('from each other only, know it and wait', () => {
+  test('detect it and wait if they differ only from each other', () => {
     const [, second, last] = three([{}, {}, other]);
     run([second, last]);
     expect(second.host).toMatchObject({ refused: null, different: [[], [], names], missing: [0, 2] });
     expect(last.host).toMatchObject({ refused: null, different: [[], names, []], missing: [0, 1] });
   });
 
-  test('from who takes part cannot take part either, be it the founder', () => {
+  test('are refused if they differ from an active member, including the founder', () => {
     const { nodes, draw, birth } = born();
     const founder = new TestMember(a, draw, other);
     run([founder, nodes[1]]);
@@ -294,13 +294,13 @@ describe('members whose terms differ', () => {
     expect(nodes[1].host).toMatchObject({ birth, refused: null, different: [names, [], []] });
   });
 
-  test('are refused only for terms in which they still differ', () => {
+  test('are refused only for the settings that still differ', () => {
     const [, second] = three();
     second.take(a, { tag: 'differ', terms: sameTerms, binding: true, returned: true });
     expect(second.host).toMatchObject({ refused: null, different: [[], [], []] });
   });
 
-  test('tell each other once', () => {
+  test('notify each other once', () => {
     const [first] = three();
     const differ = { tag: 'differ', terms: other.terms, binding: false } as const;
     expect(to(c, first.take(c, { ...differ, returned: false }))).toMatchObject([
@@ -312,26 +312,26 @@ describe('members whose terms differ', () => {
 });
 
 describe('members of several versions', () => {
-  test('speak the greatest that all of them can', () => {
+  test('use the highest version that all support', () => {
     const nodes = three([{ newest: 4 }, { newest: 3 }, { oldest: 2, newest: 9 }]);
     run(nodes);
     expect(nodes.map(({ host }) => host.birth?.wire)).toEqual([3, 3, 3]);
   });
 
-  test('do not count who speaks none of theirs', () => {
+  test('do not count a member with no version in common', () => {
     const nodes = three([{ newest: 2 }, { newest: 2 }, { oldest: 3, newest: 4 }]);
     run(nodes);
     expect(nodes.map(({ host }) => host.missing)).toEqual([[2], [2], [0, 1]]);
   });
 
-  test('are not born where two of them have none in common', () => {
+  test('do not bootstrap if two of them have no version in common', () => {
     const nodes = three([{ newest: 4 }, { newest: 2 }, { oldest: 3, newest: 4 }]);
     run(nodes);
     expect(nodes[0].host).toMatchObject({ birth: null, refused: null, missing: [] });
     expect(nodes[0].host.wakeAtMs()).toBe(askPeriodMs);
   });
 
-  test('cannot take part in a birth whose version they do not speak', () => {
+  test('cannot join a cluster whose version they do not support', () => {
     for (const wire of [1, 4]) {
       const [, , last] = three([{}, {}, { oldest: 2, newest: 3 }]);
       last.take(b, answer(last.host.question, { birth: { id: 5, lives: [1, 2, last.host.life], wire } }));
@@ -340,8 +340,8 @@ describe('members of several versions', () => {
   });
 });
 
-describe('anybody', () => {
-  test('is told how a member is, and nothing else', () => {
+describe('a sender outside the cluster', () => {
+  test("can query a member's status, and nothing else", () => {
     const { nodes, birth } = born();
     const [first] = three();
     first.step(0);
@@ -363,7 +363,7 @@ describe('anybody', () => {
     expect(first.host).toMatchObject({ ...three()[0].host, nextAskMs: askPeriodMs });
   });
 
-  test('is told which node runs without its host code, since when and why', () => {
+  test('can query which node runs without its host code, since when and why', () => {
     const [first] = three();
     first.step(0);
     const understudy = { code: 'STATE_MISMATCH', rule: 'a rule', sinceMs: 5 };
@@ -371,7 +371,7 @@ describe('anybody', () => {
     expect(first.take(stranger, { tag: 'inquire', question: 8 })).toMatchObject([{ message: { understudy } }]);
   });
 
-  test('fills no more than 64 places of a step', () => {
+  test('gets at most 64 packets into a step', () => {
     const [first] = three();
     for (let i = 0; i < 65; i++) first.deliver(endPoint('127.0.0.1:9001'), { tag: 'inquire', question: i });
     expect([first.step(0), first.step(0)].map(({ actions }) => actions.length)).toEqual([65, 1]);

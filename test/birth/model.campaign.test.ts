@@ -21,7 +21,7 @@ const reachedIn = async <S extends Compared, A extends ActionValue>(
 };
 
 describe('a cluster whose packets arrive one by one', () => {
-  test('comes to be just what the joined steps lead to, with two members and a lost memory', async () => {
+  test('reaches exactly the states of the merged steps, with two members and one state loss', async () => {
     // Without who ever took part: a second birth after a first needs more numbers than can be explored.
     const present = (s: Compared): string => projection({ ...s, acted: [] });
     const joined = await reachedIn(birthModel(2, 1), present);
@@ -30,7 +30,7 @@ describe('a cluster whose packets arrive one by one', () => {
     expect(single.size).toBeGreaterThan(15);
   });
 
-  test('comes to be nothing else, with three members and two lost memories, on random ways (seed 1)', async () => {
+  test('reaches no other state in random walks, with three members and two state losses (seed 1)', async () => {
     const joined = await reachedIn(birthModel(3, 2), projection);
     const model = fineGrained(3, 2, Number.POSITIVE_INFINITY);
     const random = new Random(1);

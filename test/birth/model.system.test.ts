@@ -4,7 +4,7 @@ import { birthModel } from '../../src/birth/checks/model.js';
 import { explore } from '../../src/checks/explorer/index.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
 
-test('a cluster of three is born once, and again only when nobody remembers, whoever loses its memory', async () => {
+test('a cluster of three bootstraps once, and again only if no member retains its state', async () => {
   const result = await explore(birthModel(3, 2));
   expectGood(result);
   expect(result).toMatchObject({ distinct: 2_094, generated: 16_974, cut: 2_475 });

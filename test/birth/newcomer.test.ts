@@ -41,7 +41,7 @@ const takesPartIn = (id: number): BirthMessage => ({
   ...{ tag: 'condition', question, birth: id, terms: digestOfTerms([]), missing: [], understudy: null },
 });
 
-test('it goes on at once where it is alone, and else when another is of its birth', () => {
+test('a node continues at once if it is alone, and otherwise when a peer has its cluster ID', () => {
   expect(started([me]).run()).toEqual([0]);
   const { hears, run } = started([me, other]);
   hears(20, takesPartIn(birth + 1));
@@ -49,7 +49,7 @@ test('it goes on at once where it is alone, and else when another is of its birt
   expect(run()).toEqual([30]);
 });
 
-test('it goes on after a second where nobody is, and tells its birth meanwhile to others that wait', () => {
+test('a node continues after a second if no peer has its cluster ID, and meanwhile sends it to waiting peers', () => {
   const { hears, run, sent } = started([me, other]);
   hears(10, { tag: 'inquire', question: 9 });
   expect(run()).toEqual([1000]);

@@ -29,7 +29,7 @@ const watched = () => {
   return { watch, sent, passed, apart, answer, hear };
 };
 
-test('a member is there once it answers, lost after four questions without an answer, and back by the next', () => {
+test('a member is up once it answers, lost after four unanswered probes, and up again at the next answer', () => {
   const { watch, sent, answer } = watched();
   watch.ask([b, c]);
   expect(sent.map(({ target }) => target)).toEqual([b, c]);
@@ -46,7 +46,7 @@ test('a member is there once it answers, lost after four questions without an an
   expect(watch.peers.map(({ address }) => address)).toEqual([c]);
 });
 
-test('who is of another birth does not count as there, and a majority of such is told of, once', () => {
+test('a peer with another cluster ID does not count as up, and a majority of such peers is reported once', () => {
   const { watch, answer, apart } = watched();
   watch.ask([b, c]);
   answer(b, 101, false, 2);
@@ -57,7 +57,7 @@ test('who is of another birth does not count as there, and a majority of such is
   expect(apart).toEqual([[b, c]]);
 });
 
-test('members of two other births, or of one at different times, are no majority', () => {
+test('members of two other clusters, or of one cluster at different times, are not a majority', () => {
   const { watch, answer, apart } = watched();
   watch.ask([b, c]);
   answer(b, 101, false, 2);
@@ -67,7 +67,7 @@ test('members of two other births, or of one at different times, are no majority
   expect(apart).toEqual([]);
 });
 
-test('what is no answer to it goes on to who finds out who takes part', () => {
+test('messages that answer no probe are passed on to the bootstrap host', () => {
   const { watch, passed, answer, hear } = watched();
   watch.ask([b]);
   answer(b, 101);

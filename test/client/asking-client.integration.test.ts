@@ -53,13 +53,13 @@ const openClient = async (target: EndPoint) => {
   return client.right;
 };
 
-describe('a program that asks a system without sessions', () => {
+describe('a client program of a system without sessions', () => {
   it('gets each answer, though messages are lost', async () => {
     const client = await openClient(await openServer());
     expect(await Promise.all([7, 8, 9].map((n) => client.ask(n)))).toEqual([7, 8, 9].map(E.right));
   });
 
-  it('is told in time that there is none, and what is wrong with what it asks', async () => {
+  it('gets a timely error for a missing reply, and an explanation for an invalid request', async () => {
     const client = await openClient(endPoint('127.0.0.1:9'));
     expect(await client.ask(1, 20)).toMatchObject(E.left({ tag: 'Timeout', known: 'unknown' }));
     expect(await client.ask(1, Number.NaN)).toMatchObject(E.left({ tag: 'BadArgument' }));

@@ -38,7 +38,7 @@ const known = (outcome: AskingOutcome<string> | undefined) =>
   outcome !== undefined && E.isLeft(outcome) ? [outcome.left.tag, outcome.left.known] : outcome;
 
 describe('a client without a session', () => {
-  it('has one request outstanding, and asks the next once that is answered', () => {
+  it('has one request outstanding, and sends the next after the reply', () => {
     const { core, sent, ended, tell } = clientOf();
     expect([core.request(0, 'x', 1000), core.request(0, 'y', 1000)]).toEqual([7, 8]);
     expect(sent).toEqual([[a, 7]]);
@@ -54,7 +54,7 @@ describe('a client without a session', () => {
     expect([core.busy, core.wakeAtMs, core.nextId]).toEqual([false, Infinity, 9]);
   });
 
-  it('takes no answer to another request, nor one from somebody it does not ask', () => {
+  it('ignores replies to other requests, and replies from unknown senders', () => {
     const { core, ended, tell } = clientOf([a]);
     core.request(0, 'x', 1000);
     tell(a, 6, 1);
@@ -65,7 +65,7 @@ describe('a client without a session', () => {
     expect(ended).toHaveLength(1);
   });
 
-  it('asks the next target under the same seqno where one is silent, and stays with who answered', () => {
+  it('retries at the next target with the same seqno, and stays with the target that replied', () => {
     const { core, sent, tell } = clientOf();
     core.request(0, 'x', 10_000);
     core.onTime(core.wakeAtMs - 1);
@@ -89,7 +89,7 @@ describe('a client without a session', () => {
     expect(sent.at(-1)).toEqual([a, 8]);
   });
 
-  it('gives up in time, says what is known, and leaves who was silent', () => {
+  it('times out, reports the known outcome, and switches away from the unresponsive target', () => {
     const { core, sent, ended } = clientOf();
     core.request(0, 'x', 50);
     core.request(0, 'y', 50);
@@ -109,7 +109,7 @@ describe('a client without a session', () => {
     ]);
   });
 
-  it('may be asked again from where it tells an outcome', () => {
+  it('accepts a new request from within its outcome callback', () => {
     const { core, sent, onSettled, tell } = clientOf();
     onSettled.push(() => core.request(5, 'y', 1000));
     core.request(0, 'x', 1000);
@@ -117,7 +117,7 @@ describe('a client without a session', () => {
     expect([sent.at(-1), core.busy]).toEqual([[a, 8], true]);
   });
 
-  it('settles what is unanswered where it is closed', () => {
+  it('settles unanswered requests when it is closed', () => {
     const { core, ended } = clientOf();
     core.request(0, 'x', 1000);
     core.request(0, 'y', 1000);
@@ -129,7 +129,7 @@ describe('a client without a session', () => {
     expect(core.busy).toBe(false);
   });
 
-  it('needs somebody to ask', () => {
+  it('needs at least one target', () => {
     expect(() => clientOf([])).toThrow('at least one target');
   });
 });

@@ -8,7 +8,7 @@ import { TimedClient, type TimedPort } from '../../src/client/timed-client.js';
 import { WaitingQueue } from '../../src/client/waiting-queue.js';
 
 describe('the token of a session', () => {
-  it('has 53 bits, each of which is drawn', () => {
+  it('has 53 random bits', () => {
     const drawn = Array.from({ length: 200 }, drawToken);
     expect(drawn.every((token) => Number.isSafeInteger(token) && token >= 0)).toBe(true);
     // Each bit is 0 in all of them, or 1, once in 2^199 runs.
@@ -19,7 +19,7 @@ describe('the token of a session', () => {
 });
 
 describe('the window of a session', () => {
-  it('gives each seqno once, keeps to its size, and has as its floor the lowest that is not settled', () => {
+  it('issues each seqno once, respects its size, and has the lowest unsettled seqno as its floor', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 6 }),
@@ -50,15 +50,15 @@ describe('the window of a session', () => {
     );
   });
 
-  it('refuses what it has no place for', () => {
+  it('refuses a request when it is full', () => {
     const window = new SessionWindow<string, { seqno: number }>({ session: 's', next: 0, openedAtMs: 0 }, 1);
     window.add({ seqno: -1 });
     expect(() => window.add({ seqno: -1 })).toThrow('full');
   });
 });
 
-describe('what waits for a place', () => {
-  it('is taken in the order in which it came, unless it was put back or expired', () => {
+describe('a queued request', () => {
+  it('is taken in arrival order, unless it was put back or expired', () => {
     fc.assert(
       fc.property(fc.array(fc.record({ act: fc.nat(4), deadlineMs: fc.nat(20) }), { maxLength: 60 }), (acts) => {
         const queue = new WaitingQueue<{ readonly deadlineMs: number }>();
@@ -87,7 +87,7 @@ describe('what waits for a place', () => {
 });
 
 describe('the clock of a client', () => {
-  it('is woken by the first of its times, and sleeps on only where it is told to', () => {
+  it('wakes at its earliest deadline, and postpones that only on request', () => {
     const clock = new RetryClock({ retryMs: 100, retryMsMax: 400, random: () => 0.5 });
     clock.wakeBy(500);
     expect(clock.after(0, 100)).toBe(100);
@@ -97,7 +97,7 @@ describe('the clock of a client', () => {
     expect(clock.wakeAtMs).toBe(300);
   });
 
-  it('lengthens waits up to their bound', () => {
+  it('backs off up to its limit', () => {
     const clock = new RetryClock({ retryMs: 100, retryMsMax: 400, random: () => 0.5 });
     const retry = { waitMs: 100, retryAtMs: 100 };
     const waits = Array.from({ length: 5 }, () => {
@@ -109,7 +109,7 @@ describe('the clock of a client', () => {
 });
 
 describe('a client with a timer', () => {
-  it('is woken in time for what was sent after it was asked', async () => {
+  it('wakes in time for a request whose send was deferred', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     onTestFinished(() => void vi.useRealTimers());
     let onWake: () => void = () => undefined;

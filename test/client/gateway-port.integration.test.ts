@@ -32,7 +32,7 @@ describe('the port of a gateway', () => {
     if (E.isRight(next)) await next.right.close();
   });
 
-  it('is refused in one sentence where another program has it', async () => {
+  it('is refused in one sentence if another program uses it', async () => {
     const other = createServer().listen(0, '127.0.0.1');
     ended.push(() => new Promise((resolve) => other.close(resolve)));
     await once(other, 'listening');

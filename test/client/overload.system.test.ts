@@ -88,8 +88,8 @@ const run = (client: Client, times: number, paced: boolean, seconds: number, cli
   return told;
 };
 
-describe.each(Object.entries({ ironkv, ironrsm }))('%s, asked for ten times what it can do', (_, client) => {
-  it('answers nine tenths of what it can, and the rest hears in time that it is not executed', () => {
+describe.each(Object.entries({ ironkv, ironrsm }))('%s, at ten times its capacity', (_, client) => {
+  it('sustains 90 percent of its capacity, and reports the other requests as not executed in time', () => {
     const later = run(client, 10, true, 10).slice(4);
     for (const { answered, refused, unknown } of later) {
       expect(answered).toBeGreaterThan(180);
@@ -98,7 +98,7 @@ describe.each(Object.entries({ ironkv, ironrsm }))('%s, asked for ten times what
     }
   });
 
-  it('does so too where one request of each client takes longer than they wait before they ask again', () => {
+  it('does the same if one request from each client takes longer than the retry interval', () => {
     const later = run(client, 10, true, 10, 50).slice(4);
     for (const { answered, unknown } of later) {
       expect(answered).toBeGreaterThan(160);
@@ -106,13 +106,13 @@ describe.each(Object.entries({ ironkv, ironrsm }))('%s, asked for ten times what
     }
   });
 
-  it('answers hardly anybody where clients keep no pace', () => {
+  it('answers almost no requests without client congestion control', () => {
     const later = run(client, 10, false, 3).slice(2);
     const answered = later.reduce((sum, second) => sum + second.answered, 0);
     expect(answered).toBeLessThan(later.length * 40);
   });
 
-  it('answers all again soon after it is asked for less', () => {
+  it('answers all requests again soon after the load drops', () => {
     const seconds = run(client, 0.8, true, 5);
     expect(seconds.at(-1)).toMatchObject({ refused: 0, unknown: 0 });
   });
@@ -145,15 +145,15 @@ const burst = (client: Client, waitsMs: number, delayMs: (nowMs: number) => numb
   return ends;
 };
 
-describe.each(Object.entries({ ironkv, ironrsm }))('%s, with more requests than may be under way', (_, client) => {
-  it.each([8000, 15_000])('gives up none of them for an outage of %i ms', (outageMs) => {
+describe.each(Object.entries({ ironkv, ironrsm }))('%s, with more requests than may be in flight', (_, client) => {
+  it.each([8000, 15_000])('abandons no request during an outage of %i ms', (outageMs) => {
     // The first answers afterwards are slow enough for the client to look at what waits.
     const delayMs = (nowMs: number): number =>
       nowMs < 100 || nowMs > outageMs + 2000 ? 30 : nowMs < outageMs ? Infinity : 400;
     expect(burst(client, 30_000, delayMs)).toEqual({ answered: 500 });
   });
 
-  it('sends none that would be answered too late, where every answer takes seconds', () => {
+  it('sends no request that would be answered too late, if every reply takes seconds', () => {
     expect(Object.keys(burst(client, 60_000, () => 5000)).sort()).toEqual(['answered', 'refused']);
   });
 });

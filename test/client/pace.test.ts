@@ -16,8 +16,8 @@ const rounds = (pace: Pace, count: number, ms: number): readonly number[] =>
     return room;
   });
 
-describe('the pace of a client', () => {
-  it('doubles with each round of quick answers, and halves once for all that was slow together', () => {
+describe("a client's congestion window", () => {
+  it('doubles with each round of fast replies, and halves once for a group of slow replies', () => {
     const pace = new Pace(100, 1000);
     expect(rounds(pace, 5, 5)).toEqual([1, 2, 4, 8, 16]);
     expect(roomOf(pace, 10)).toBe(32);
@@ -29,34 +29,34 @@ describe('the pace of a client', () => {
     expect(roomOf(pace, 300)).toBe(17);
   });
 
-  it('never ends: one may always be under way', () => {
+  it('always allows one request in flight', () => {
     const pace = new Pace(100, 1000);
     rounds(pace, 5, 5);
     for (let nowMs = 100; nowMs < 10_000; nowMs += 100) pace.silentFor(100, nowMs);
     expect(roomOf(pace, 10_000)).toBe(1);
   });
 
-  it('takes no answer for slow that is as quick as others over a long way', () => {
+  it('does not treat the usual latency of a distant server as slow', () => {
     const pace = new Pace(100, 1000);
     pace.silentFor(100, 100);
     rounds(pace, 5, 250);
     expect(roomOf(pace, 250)).toBe(32);
   });
 
-  it('earns no room by asking for one thing at a time', () => {
+  it('does not grow with one request at a time', () => {
     const pace = new Pace(100, 1000);
     for (let nowMs = 0; nowMs < 1000; nowMs++) if (pace.allows(0, nowMs)) pace.answeredAfter(1, nowMs);
     expect(roomOf(pace, 1000)).toBe(2);
   });
 
-  it('slows down although its first answers were slow already', () => {
+  it('shrinks even if the first replies were already slow', () => {
     const pace = new Pace(100, 1000);
     rounds(pace, 3, 400);
     pace.answeredAfter(500, 900);
     expect(roomOf(pace, 900)).toBe(4);
   });
 
-  it('expects as long as it waited in vain, until the next answer', () => {
+  it('uses an unanswered wait as its latency estimate until the next reply', () => {
     const pace = new Pace(100, 1000);
     pace.silentFor(300, 300);
     expect(pace.expectedMs).toBe(300);
@@ -64,7 +64,7 @@ describe('the pace of a client', () => {
     expect(pace.expectedMs).toBeLessThan(5);
   });
 
-  it('believes that answers take longer than any wait only when that happens twice in a row', () => {
+  it('assumes that latency exceeds every timeout only after two cases in a row', () => {
     const pace = new Pace(100, 1000);
     for (let i = 0; i < 20; i++) pace.answeredAfter(8000, 8000 + i);
     expect(pace.expectedMs).toBeLessThanOrEqual(1000);
@@ -78,7 +78,7 @@ describe('the pace of a client', () => {
     expect(pace.expectedMs).toBeGreaterThan(4000);
   });
 
-  it('counts what was given up until the service has had time for it', () => {
+  it('counts abandoned requests until the service has had time to process them', () => {
     const pace = new Pace(100, 1000);
     pace.gaveUp(16, 50);
     expect(pace.allows(0, 50)).toBe(false);

@@ -41,7 +41,7 @@ const world = () => {
 };
 
 describe('a shared socket', () => {
-  it('hands each client what is its own, and all of them the news of a turn once', async () => {
+  it('routes each message to its client, and notifies all clients once per turn', async () => {
     const { client, come } = world();
     const [a, b] = [client(), client()];
     a.claim(1);
@@ -54,7 +54,7 @@ describe('a shared socket', () => {
     ]);
   });
 
-  it('leaves a name with who used it last, also when the one before leaves', () => {
+  it('keeps a name with its latest user, even if the previous user leaves', () => {
     const { client, come } = world();
     const [a, b] = [client(), client(), client()];
     a.claim(1);
@@ -83,7 +83,7 @@ describe('a shared socket', () => {
     expect(flush).toHaveBeenCalledTimes(2);
   });
 
-  it('tells every client of each birth in which it speaks: one that came later, or does not know who told', () => {
+  it('reports each cluster ID to every client, including late clients and those that do not know the sender', () => {
     const { client, speaks } = world();
     const early = client([server, newcomer]);
     expect([speaks(stranger, 6), speaks(server, 7)]).toEqual([false, true]);
@@ -107,7 +107,7 @@ describe('clients on one socket', () => {
     await Promise.all(counting);
   };
 
-  it('have sessions of their own in IronRSM, travel together, and are closed one by one', async () => {
+  it('have separate IronRSM sessions, share datagrams, and close independently', async () => {
     const cluster = await LoopbackReplicas.start(3);
     onTestFinished(() => cluster.stop());
     const opened = await RsmClient.open({ cluster: clusterName, replicas: cluster.configuration.replicas });

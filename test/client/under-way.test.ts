@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { UnderWay } from '../../src/client/under-way.js';
 
-test('what is under way is given back once, by its id, however far ids are apart', () => {
+test('a pending request is returned once by its ID, however far apart the IDs are', () => {
   const id = fc.tuple(fc.nat(3), fc.constantFrom(0, 4, 64, 1024, 2048, 2 ** 31, 2 ** 40)).map(([a, b]) => a + b);
   fc.assert(
     fc.property(fc.array(fc.tuple(id, fc.nat(30)), { maxLength: 100, size: 'max' }), (moves) => {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Durations, durationBounds } from '../../src/host/durations.js';
 
-test('a duration counts in the first class that holds it', () => {
+test('a duration is counted in the first bucket that holds it', () => {
   fc.assert(
     fc.property(fc.double({ min: 0, max: 1e6, noNaN: true }), (ms) => {
       const durations = new Durations();

@@ -55,7 +55,7 @@ it('a file does not grow with each write', () => {
   expect(statSync(path).size).toBe(size);
 });
 
-it.each([0, 5, 54, 73, 200, 3_000_000])('%i zeros at the ends of files are no records', (zeros) => {
+it.each([0, 5, 54, 73, 200, 3_000_000])('%i trailing zeros in a file are not records', (zeros) => {
   const { writer, write, open } = journal(zeros);
   write(3);
   writer.turnPage(3);
@@ -63,7 +63,7 @@ it.each([0, 5, 54, 73, 200, 3_000_000])('%i zeros at the ends of files are no re
   expect(endOf(open())).toMatchObject({ tag: 'nothing', steps: 7 });
 });
 
-it('who reads zeros that are records by now can tell that from damage', () => {
+it('a reader distinguishes corruption from zeros that have since been overwritten with records', () => {
   const { write, open } = journal(300);
   write(1);
   const reader = open();
@@ -71,7 +71,7 @@ it('who reads zeros that are records by now can tell that from damage', () => {
   expect(endOf(reader)).toMatchObject({ tag: 'fault', steps: 1, wasDurable: true, wasOverwritten: true });
 });
 
-it('zeros in the place of records are damage, also while the node writes on', () => {
+it('zeros in place of records are corruption, even while the node keeps writing', () => {
   const { path, write, open } = journal(4000);
   write(5);
   const first = open();
@@ -82,14 +82,14 @@ it('zeros in the place of records are damage, also while the node writes on', ()
   expect(endOf(reader)).toMatchObject({ tag: 'fault', steps: 1, wasDurable: true, wasOverwritten: false });
 });
 
-it('zeros are damage in a journal that no durable node keeps', () => {
+it('zeros are corruption in the journal of a non-durable node', () => {
   const { path, write, open } = journal(0, false);
   write(2);
   appendFileSync(path, Buffer.alloc(100));
   expect(endOf(open())).toMatchObject({ tag: 'fault', steps: 2 });
 });
 
-it("marks in a client's value do not make damage of a write that the power cut off", () => {
+it("sync marks inside a client's value do not make a torn write look like corruption", () => {
   const other = journal(0);
   other.write(20);
   const { writer, path, write, open } = journal(0);
@@ -105,7 +105,7 @@ it("marks in a client's value do not make damage of a write that the power cut o
 it.each([
   ['its text', 20],
   ['its length, so that it looks cut off', 9],
-])('the header of a later file was on the disk once, where a bit is another in %s', (_, at) => {
+])("a flipped bit in a later file's header counts as corruption of durable data: %s", (_, at) => {
   const { writer, path, write, open } = journal(0);
   write(1);
   writer.turnPage(1);

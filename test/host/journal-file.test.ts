@@ -108,7 +108,7 @@ const plainBytes = ({ events, ...rest }: StepRecord<unknown>) => ({
 });
 
 describe('a journal on disk', () => {
-  it('gives back what was written, over as many files as it takes', () => {
+  it('returns the written steps, across any number of files', () => {
     fc.assert(
       fc.property(stepsArb, fc.constantFrom(1, 600, 1 << 20), (steps, fileBytesMax) => {
         const folder = newFolder();
@@ -137,7 +137,7 @@ describe('a journal on disk', () => {
     expect(first?.tag === 'send' && second?.tag === 'send' && first.bytes === second.bytes).toBe(true);
   });
 
-  it('is with the operating system when a step that sends was appended, and waits where none was sent', () => {
+  it('is flushed to the operating system after a step that sends, and buffered otherwise', () => {
     const folder = newFolder();
     const writer = newWriter(folder);
     writer.append({ step: 1, events: [{ tag: 'timeout' }], actions: [], touches: [] });
@@ -148,7 +148,7 @@ describe('a journal on disk', () => {
     writer.end('over');
   });
 
-  it('begins a new one for each life of its node, and never writes over one', () => {
+  it('starts afresh for each incarnation of its node, and never overwrites a journal', () => {
     const folder = newFolder();
     expect([newWriter(folder), newWriter(folder), newWriter(folder)].map((w) => w.incarnation)).toEqual([1, 2, 3]);
     newWriter(folder).abandon();
@@ -173,7 +173,7 @@ describe('a journal on disk', () => {
   });
 });
 
-describe('a journal that is not what its node wrote', () => {
+describe('an altered journal', () => {
   let whole: Buffer;
   let path: string;
   let folder: string;
@@ -217,7 +217,7 @@ describe('a journal that is not what its node wrote', () => {
   const withBlocks = (...blocks: readonly Buffer[]) =>
     readBytes(Buffer.concat([whole.subarray(0, offsets[0]), ...blocks]));
 
-  it('is noticed wherever one byte is another', () => {
+  it('is detected whichever byte changed', () => {
     expect(readBytes(whole).last).toEqual({ tag: 'ended', why: 'over' });
     const file = join(folder, 'changed');
     for (let at = 0; at < whole.length; at++) {
@@ -240,7 +240,7 @@ describe('a journal that is not what its node wrote', () => {
     expect(last).toMatchObject({ tag: 'fault', violation: { code: 'JOURNAL_ALTERED', evidence } });
   });
 
-  it('names the record that was removed from a step, even where the length of the step was mended', () => {
+  it("names the record removed from a step, even if the step's length was adjusted", () => {
     const third = Buffer.from(block(2));
     const records = 21;
     // Kind, index and length take nine bytes of a record, its checksum four.
@@ -270,7 +270,7 @@ describe('a journal that is not what its node wrote', () => {
     });
   });
 
-  it('is cut off: torn inside of a block, without an end between two, and never complete', () => {
+  it('is never complete if truncated: it is torn inside a block, and lacks an end marker between blocks', () => {
     for (let length = offsets[0] as number; length < whole.length; length++) {
       const { last, steps: passed } = readBytes(whole.subarray(0, length));
       expect(last, `${length} bytes`).toEqual({ tag: 'nothing', torn: !offsets.includes(length) });
@@ -278,7 +278,7 @@ describe('a journal that is not what its node wrote', () => {
     }
   });
 
-  it('is interleaved with another: blocks of two journals do not continue each other', () => {
+  it('is detected if blocks of two journals are interleaved', () => {
     const other = newFolder();
     const writer = newWriter(other);
     for (const step of steps) writer.append({ ...step, actions: [] });
@@ -290,7 +290,7 @@ describe('a journal that is not what its node wrote', () => {
     expect(last).toMatchObject({ tag: 'fault', violation: { code: 'JOURNAL_ALTERED' } });
   });
 
-  it('continues with a file of another journal', () => {
+  it('is detected if it continues with a file of another journal', () => {
     const two = [newFolder(), newFolder()].map((directory, i) => {
       const writer = newWriter(directory, 1);
       for (const step of steps) writer.append({ ...step, actions: i === 0 ? step.actions : [] });
@@ -303,7 +303,7 @@ describe('a journal that is not what its node wrote', () => {
     expect(read(files).last).toMatchObject({ tag: 'fault', violation: { code: 'JOURNAL_ALTERED', evidence: { why } } });
   });
 
-  it('waits for a file that its node has just made, and goes on when that has its header', () => {
+  it('waits for a newly created file, and continues once it has a header', () => {
     const directory = newFolder();
     const writer = newWriter(directory, 1);
     for (const step of steps) writer.append(step);
@@ -322,7 +322,7 @@ describe('a journal that is not what its node wrote', () => {
     reader.close();
   });
 
-  it('lacks the end of a file that another follows', () => {
+  it('is detected if a file other than the last is truncated', () => {
     const directory = newFolder();
     const writer = newWriter(directory, 1);
     for (const step of steps) writer.append(step);

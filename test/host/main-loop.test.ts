@@ -131,7 +131,7 @@ describe('the main loop', () => {
     expect(seen).toEqual([0, 1]);
   });
 
-  it('keeps each step that the judge passed, and no other, before anything of it leaves', () => {
+  it('stores exactly the steps that the judge passed, before their packets are sent', () => {
     const kept: (readonly [number, number])[] = [];
     const node = newNode({
       next: (io) => io.send(peer, 1),
@@ -145,7 +145,7 @@ describe('the main loop', () => {
     ]);
   });
 
-  it('lets only what is settled leave before the disk has the step, and nothing of a step that was refused', () => {
+  it('sends only settled packets before the step is durable, and none of a rejected step', () => {
     const waiting: (() => void)[] = [];
     const gate = { full: false, hold: (leave: () => void) => waiting.push(leave), onRoom: () => undefined };
     const next = (io: StepIo<number, string>): void => {
@@ -165,7 +165,7 @@ describe('the main loop', () => {
   it.each([
     [afterOthers, [2]],
     [0, []],
-  ])('gives way only for a host that put work off, and once all its packets have left (%d)', (wakeAtMs, flushes) => {
+  ])('yields only if the host deferred work, and after all its packets are sent (%d)', (wakeAtMs, flushes) => {
     const waiting: (() => void)[] = [];
     const gate = { full: false, hold: (leave: () => void) => waiting.push(leave), onRoom: () => undefined };
     const node = newNode({ next: (io) => io.send(peer, 1), wakeAtMs: () => wakeAtMs, gate });
@@ -177,7 +177,7 @@ describe('the main loop', () => {
     expect(seen).toEqual(flushes);
   });
 
-  it('gives way without a disk too, after a step that sent something', () => {
+  it('also yields without a disk, after a step that sent something', () => {
     const node = newNode({ next: echo, wakeAtMs: () => afterOthers });
     const seen: number[] = [];
     node.time.giveWay = () => seen.push(node.flushes());
@@ -187,7 +187,7 @@ describe('the main loop', () => {
     expect(seen).toEqual([1]);
   });
 
-  it('never hands a packet to oneself to the network', () => {
+  it('never passes a self-addressed packet to the network', () => {
     const node = newNode({ next: (io) => io.deliverToSelf(1) });
     node.loop.step();
     expect(node.left).toEqual([]);
@@ -302,7 +302,7 @@ describe('a refused step', () => {
     expect(node.loop.steps).toBe(1);
   });
 
-  it('does not take back what left before it', () => {
+  it('does not retract packets sent before it', () => {
     const node = newNode({
       next: (io, step) => io.send(peer, step),
       judge: ({ step }) => (step === 3 ? violated('STATE_MISMATCH', 'a rule') : holds),
@@ -311,14 +311,14 @@ describe('a refused step', () => {
     expect(node.left).toEqual([`${peer} 1`, `${peer} 2`]);
   });
 
-  it('stands in the journal, with those before it, for the trace', () => {
+  it('is kept in the journal with the preceding steps, for the trace', () => {
     const node = newNode({ next: echo, judge: () => violated('STATE_MISMATCH', 'a rule') });
     node.receive(7);
     node.time.runUntil(1);
     expect(node.journal.window().map(({ events }) => events.map(({ tag }) => tag))).toEqual([['receive', 'send']]);
   });
 
-  it('is taken again by an understudy, with what came meanwhile, and nothing of it has left', () => {
+  it('sends nothing, and is retried by the understudy with the packets that arrived meanwhile', () => {
     const understudy: Host<number, string> = {
       next: (io) => {
         for (const { message } of io.receiveAll(8)) io.send(peer, message + 100);
@@ -344,7 +344,7 @@ describe('a refused step', () => {
     expect(node.loop.stopped).toBe(false);
   });
 
-  it('has no understudy where the host says that its state is wrong', () => {
+  it('gets no understudy if the host reports that its state is wrong', () => {
     const node = newNode({
       next: () => {
         throw new StopNode('another state than the others');

@@ -49,7 +49,7 @@ describe('the IO of a step', () => {
     );
   });
 
-  test('records nothing when all that waits was taken, and a timeout when a receive found nothing', () => {
+  test('records nothing for draining the inbox, and a timeout for an empty receive', () => {
     const { io } = stepOver(1);
     io.begin(1).receiveAll(10);
     expect(tags(io)).toEqual(['receive']);
@@ -84,7 +84,7 @@ describe('the IO of a step', () => {
     expect(io.finish().events).toEqual([{ tag: 'send', target: peer, bytes: codec.encode(ping(1)) }]);
   });
 
-  test('names packets to oneself by their index and takes them in any phase', () => {
+  test('identifies self-addressed packets by index, and receives them in any phase', () => {
     const { io } = stepOver(1);
     const step = io.begin(1);
     expect(step.deliverToSelf(ping(1))).toBe(0);
@@ -97,7 +97,7 @@ describe('the IO of a step', () => {
     expect(io.begin(2).deliverToSelf(ping(5))).toBe(0);
   });
 
-  test('keeps what the host records for a judge, and nothing of it without one', () => {
+  test("keeps the host's recorded actions only if there is a judge", () => {
     for (const ghost of [true, false]) {
       const { io } = stepOver(0, ghost);
       const step = io.begin(1);
@@ -155,7 +155,7 @@ describe('the IO of a step', () => {
 });
 
 describe('the inbox', () => {
-  test('hands out packets in the order of their arrival, drops what exceeds its bound, and counts it', () => {
+  test('returns packets in arrival order, and drops and counts those beyond its limit', () => {
     const inbox = new Inbox<number>(1000);
     const datum = (message: number) => ({ packet: { source: peer, target: me, message }, bytes: new Uint8Array(0) });
     let next = 0;

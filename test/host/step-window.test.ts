@@ -21,7 +21,7 @@ describe('a window of steps', () => {
     expect([window.last(1), window.last(3), window.last(4)]).toEqual(['d', 'b', undefined]);
   });
 
-  test('keeps fewer where their steps have more bytes than it may keep, but always the last', () => {
+  test('keeps fewer if their steps exceed its byte limit, but always the last', () => {
     const window = new StepWindow<string>(10, 100);
     const kept = (item: string, bytes: number): readonly string[] => {
       window.append(item, bytes);
@@ -41,7 +41,7 @@ describe('a window of steps', () => {
 });
 
 describe('a journal', () => {
-  test('counts every step, and forgets those that its bytes leave no room for', () => {
+  test('counts every step, and evicts those beyond its byte limit', () => {
     const journal = new Journal<string>(4, 250);
     for (let step = 1; step <= 6; step++) journal.append(record(step, 100));
     expect(journal.appended).toBe(6);

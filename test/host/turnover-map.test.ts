@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { TurnoverMap } from '../../src/host/turnover-map.js';
 
-test.each([10, 2000])('with %i entries that turn over, it has what a Map has, in its order', (size) => {
+test.each([10, 2000])("with %i entries under churn, it matches a Map's contents and order", (size) => {
   const [map, model] = [new TurnoverMap<number, number>(), new Map<number, number>()];
   for (let i = 0; i < 6000; i++) {
     for (const one of [map, model]) one.set(i, -i);

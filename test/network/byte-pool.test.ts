@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { BytePool } from '../../src/network/codec/byte-pool.js';
 
 describe('a pool of bytes', () => {
-  test('gives everybody bytes of his own, whatever the lengths', () => {
+  test('returns non-overlapping buffers of any lengths', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 2_000 }), { maxLength: 60 }), (lengths) => {
         const pool = new BytePool();
@@ -38,7 +38,7 @@ describe('a pool of bytes', () => {
     );
   });
 
-  test('keeps each copy as it is, whatever is copied beside later parts', () => {
+  test('leaves earlier copies intact when later parts are copied', () => {
     const parts = fc.array(fc.tuple(fc.nat(40), fc.nat(1100), fc.nat(40)), { maxLength: 30, size: 'max' });
     fc.assert(
       fc.property(parts, (all) => {
@@ -51,7 +51,7 @@ describe('a pool of bytes', () => {
     );
   });
 
-  test('shares blocks among the small only, and keeps these small', () => {
+  test('shares blocks only among small buffers, and keeps the blocks small', () => {
     const pool = new BytePool();
     const [one, other, large] = [pool.take(100), pool.take(100), pool.take(5_000)];
     expect(one.buffer).toBe(other.buffer);

@@ -32,7 +32,7 @@ describe('chunks', () => {
     );
   });
 
-  test('that are kept ahead of a missing one can all be named in an ack, and are some MiB at most', () => {
+  test('buffered after a missing chunk all fit in one ack, and total a few MiB at most', () => {
     for (const size of [1, 100, 221, 1_165, 8_157, 65_472]) {
       const ahead = aheadChunksOf(size);
       expect(ahead).toBeLessThanOrEqual(ackBitmapBytesMax * 8);

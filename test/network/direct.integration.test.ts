@@ -70,7 +70,7 @@ describe.skipIf(!isOffered)('many direct sockets (64-bit Linux)', () => {
     expect(await heard).toEqual(upTo(300).map((i) => [i % 256]));
   });
 
-  it('may close each other while they are ready, again and again, and then let their process end', () => {
+  it('can repeatedly close each other while ready, and then let their process exit', () => {
     const code = `for (let round = 0; round < 3; round++) await new Promise((resolve) => {
       const open = () => machineDgram().createSocket({}).bind({ address: '${address}', port: 0 });
       const all = Array.from({ length: 20 }, open);
@@ -84,7 +84,7 @@ describe.skipIf(!isOffered)('many direct sockets (64-bit Linux)', () => {
 });
 
 describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
-  it("exchanges datagrams of every size with Node's, and tells from whom", async () => {
+  it("exchanges datagrams of every size with Node's socket, and reports their sender", async () => {
     const [ours, theirs] = [await open(directDgram(calls)), await open(dgram)];
     for (const length of [0, 1, 64, 65, 1024, 1025, 2049, 65_507]) {
       const bytes = Uint8Array.from(upTo(length + 3), (i) => i % 251).subarray(3);
@@ -96,13 +96,13 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
     }
   });
 
-  it('hands over more than one call takes, in order, and never writes to them again', async () => {
+  it('delivers more datagrams than one system call returns, in order, and never overwrites them', async () => {
     const socket = await open(directDgram(calls));
     for (const i of upTo(150)) void send(socket, socket, Uint8Array.of(i));
     expect(await firstBytes(socket, 150)).toEqual(upTo(150));
   });
 
-  it("fails with the codes of Node's", async () => {
+  it("fails with the same error codes as Node's socket", async () => {
     for (const module of [directDgram(calls), dgram]) {
       const socket = await open(module);
       await expect(open(module, socket.address())).rejects.toMatchObject({ code: 'EADDRINUSE' });
@@ -111,7 +111,7 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
     }
   });
 
-  it("hears its peer alone once it is connected, also after that was away, as Node's does", async () => {
+  it("receives only from its peer once connected, even after the peer was down, like Node's socket", async () => {
     for (const module of [directDgram(calls), dgram]) {
       const [socket, stranger, first] = [await open(module), await open(dgram), await open(directDgram(calls))];
       const place = first.address();
@@ -129,7 +129,7 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
     }
   });
 
-  it('goes on hearing where a send took the error for which it was woken', async () => {
+  it('keeps receiving if a send consumed the error that woke it', async () => {
     const poll: SystemCalls['poll'] = (fd, callback) =>
       calls.poll(fd, (status) => {
         socket.send(Uint8Array.of(0), (error) => socket.emit('refused', error));
@@ -146,7 +146,7 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
     expect(await heard).toEqual([1]);
   });
 
-  it('hears nothing of who is muted, all of who has only its port or its address, and it again later', async () => {
+  it('drops a muted sender until it is unmuted, but not senders that share only its port or address', async () => {
     const [socket, loud] = [await open(directDgram(calls)), await open(dgram)];
     const { port } = loud.address();
     const senders = [loud, await open(dgram), await open(dgram, { address: '127.0.0.2', port })];
@@ -159,7 +159,7 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
     expect(await heard).toEqual([1, 2, 3]);
   });
 
-  it('rests only when nothing waits, and loses nothing by it', async () => {
+  it('pauses only when no datagram is waiting, and loses nothing', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const socket = await open(directDgram(calls));
     let heard = 0;
@@ -173,7 +173,7 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
     expect(await firstBytes(socket, 1)).toEqual([7]);
   });
 
-  it('keeps what the system has no room for, in order and within a bound', async () => {
+  it("queues datagrams in order and within a limit while the kernel's buffer is full", async () => {
     let tries = 0;
     const sendto: SystemCalls['sendto'] = (...parts) => (++tries % 7 === 1 ? -1 : calls.sendto(...parts));
     const socket = await open(directDgram({ ...calls, sendto, errno: () => constants.errno.EAGAIN }));
@@ -183,7 +183,7 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
     expect(await heard).toEqual(upTo(100));
   });
 
-  it("hears and sends nothing once it is closed, though its descriptor's number is used again", async () => {
+  it('receives and sends nothing once it is closed, even if its descriptor is reused', async () => {
     const socket = await open(directDgram(calls));
     const place = socket.address();
     let heard = 0;
@@ -198,7 +198,7 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
     s.on('message', ${listener}).bind({ address: '${address}', port: 0 });
     setTimeout(() => s.send(Uint8Array.of(1), s.address().port, '${address}', () => {}));`;
 
-  it('lets promises go on where nothing else happens, and its process end once it is closed', () => {
+  it('runs promise callbacks in an otherwise idle process, and lets it exit once closed', () => {
     expect(run(hearing('() => Promise.resolve().then(() => s.close())')).status).toBe(0);
   });
 
@@ -215,7 +215,7 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
     context.disable();
   });
 
-  it("gives way to Node's where that is asked for, or no binary loads", () => {
+  it("falls back to Node's socket on request, or if no binary loads", () => {
     const code = "console.log(machineDgram() === await import('node:dgram'))";
     const runs = [run(code), run(code, { IRONKEEL_SOCKET: 'node' }), run(code, {}, ['--no-addons'])];
     expect(runs.map(({ stdout }) => stdout.trim())).toEqual(['false', 'true', 'true']);

@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { addressOf, endPoint, parseEndPoint, portOf } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 
-describe('an end point', () => {
-  it('has an address that Node takes too, in every place', () => {
+describe('an endpoint', () => {
+  it('has an address that Node also accepts everywhere', () => {
     for (let n = 0; n < 1000; n++)
       for (const part of [`${n}`, `0${n}`, `00${n}`])
         for (const address of [`${part}.0.0.1`, `10.${part}.0.1`, `10.0.${part}.1`, `10.0.0.${part}`])

@@ -38,7 +38,7 @@ const dropOf = (datagram: Uint8Array): DatagramDrop | 'none' => {
 const message = fc.uint8Array({ minLength: 1, maxLength: 50 });
 
 describe('a frame', () => {
-  test('gives back the messages of a bundle', () => {
+  test('round-trips the messages of a bundle', () => {
     fc.assert(
       fc.property(fc.array(message, { minLength: 1, maxLength: 10 }), (messages) => {
         expect(read(bundle(messages))).toEqual(E.right({ tag: 'bundle', messages }));
@@ -46,7 +46,7 @@ describe('a frame', () => {
     );
   });
 
-  test('gives back a chunk', () => {
+  test('round-trips a chunk', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 300, maxLength: 2_000 }), fc.nat(2 ** 48 - 1), (whole, id) => {
         for (const chunk of chunksOf(whole, id, 256)) expect(read(writeChunk(chunk, head))).toEqual(E.right(chunk));
@@ -54,7 +54,7 @@ describe('a frame', () => {
     );
   });
 
-  test('gives back an ack', () => {
+  test('round-trips an ack', () => {
     const id = fc.nat(messageIdSpan - 1);
     const bitmap = fc.uint8Array({ maxLength: ackBitmapBytesMax }).filter((bytes) => bytes.at(-1) !== 0);
     const missing = fc.nat(2 ** 32 - 1);
@@ -90,12 +90,12 @@ describe('a frame', () => {
     );
   });
 
-  test.each(samples)('(of kind %s) is dropped when cut at any byte, or followed by one', (_, valid) => {
+  test.each(samples)('(of kind %s) is dropped if truncated at any byte, or followed by an extra byte', (_, valid) => {
     for (let length = 0; length < valid.length; length++) expect(dropOf(valid.subarray(0, length))).not.toBe('none');
     expect(dropOf(Buffer.concat([valid, Buffer.of(0)]))).toBe('droppedChecksum');
   });
 
-  test('of another cluster is not heard', () => {
+  test('of another cluster is dropped', () => {
     expect(readFrame(bundle([Uint8Array.of(1)]), clusterIdOf('other'), 100)).toEqual(E.left('droppedCluster'));
   });
 
@@ -128,7 +128,7 @@ describe('a frame', () => {
     for (const wrong of wrongs) expect([wrong, written(wrong)]).toEqual([wrong, 'droppedMalformed']);
   });
 
-  test('of an ack that says too much is malformed', () => {
+  test('with an invalid ack bitmap or status is malformed', () => {
     const ack = { id: 1, assembly: 2, status: 'partial', missing: 0, bitmap: new Uint8Array(0) } as const;
     const written = (change: Partial<Ack>): string => dropOf(writeAck({ ...ack, ...change }, head));
     expect(written({})).toBe('none');
@@ -138,7 +138,7 @@ describe('a frame', () => {
     expect(written({ status: 'unheard of' as never })).toBe('droppedMalformed');
   });
 
-  test('that asks for an ack in another way than 0 or 1 is malformed', () => {
+  test('with an ack flag other than 0 or 1 is malformed', () => {
     const chunk = writeChunk({ ...chunksOf(new Uint8Array(500), 1, 256)[0] } as never, head);
     chunk[frameHeaderBytes + 6] = 2;
     chunk.writeUInt32BE(crc32(chunk.subarray(12), (cluster ^ 2) >>> 0), 8);

@@ -41,7 +41,7 @@ describe('pacing', () => {
     expect([widest, narrowest <= 30_000]).toEqual([windowBytesMax, true]);
   });
 
-  test('puts no more on the way without an answer than the first window', async () => {
+  test('sends at most the initial window before the first ack', async () => {
     const network = new LossyNetwork(1, calm);
     const from = await network.open(a);
     let bytes = 0;
@@ -109,7 +109,7 @@ describe('a lying receiver', () => {
     return { network, from, lie };
   };
 
-  test('is not believed about chunks that were never sent, nor about messages to others', async () => {
+  test('cannot ack unsent chunks, or messages to other nodes', async () => {
     const { from, lie } = await sending();
     const sent = from.counters.chunksSent;
     lie({ missing: 1_000 });
@@ -127,7 +127,7 @@ describe('a lying receiver', () => {
     expect(from.counters.acksReceived).toBe(1);
   });
 
-  test('that starts over for ever is given up after a few times', async () => {
+  test('that keeps starting over is abandoned after a few attempts', async () => {
     const { from, lie } = await sending();
     for (let assembly = 0; assembly < 1_000; assembly++) lie({ assembly, missing: 1 });
     expect(from.counters).toMatchObject({ chunkedGivenUp: 1, acksReceived: 10, droppedAckUnknown: 990 });
@@ -135,7 +135,7 @@ describe('a lying receiver', () => {
     expect(from.unacknowledgedBytes).toBe(0);
   });
 
-  test('gains nothing by repeating itself: an ack without news asks for nothing', async () => {
+  test('triggers no sends with duplicate acks', async () => {
     const { from, lie } = await sending();
     const sent = from.counters.chunksSent;
     for (let i = 0; i < 1_000; i++) lie({});
@@ -147,7 +147,7 @@ describe('a lying receiver', () => {
 });
 
 describe('a lying sender', () => {
-  test("cannot keep another one's message out", async () => {
+  test("cannot block another sender's message", async () => {
     const network = new LossyNetwork(1, { ...calm, delayMsMax: 0.11 });
     const reassembly = {
       messageBytesMax: 400_000,

@@ -53,7 +53,7 @@ describe('a large message', () => {
     expect(again).toBeGreaterThan(0);
   });
 
-  test('arrives whole or not at all where the network is as bad as it likes', async () => {
+  test('arrives whole or not at all under arbitrary network faults', async () => {
     let gone = 0;
     const weather = fc.record({
       loss: fc.double({ min: 0.3, max: 1, noNaN: true }),
@@ -146,7 +146,7 @@ describe('a large message', () => {
     expect(to.counters.droppedChunkFinished).toBeGreaterThan(0);
   });
 
-  test('to nobody is given up after its time, with a bounded number of datagrams, and the node sleeps again', async () => {
+  test('to a dead endpoint times out after a bounded number of datagrams, and the node sleeps again', async () => {
     const network = new LossyNetwork(1, calm);
     const from = await network.open(a);
     for (let i = 0; i < 50; i++) sendBlob(from, b, messageOf(100_000, i));
@@ -159,7 +159,7 @@ describe('a large message', () => {
     expect(network.time.nextMs).toBe(Infinity);
   });
 
-  test('that goes on slowly is not given up', async () => {
+  test('is not abandoned while it makes slow progress', async () => {
     const network = new LossyNetwork(1, { ...calm, loss: 0.3, delayMsMax: 1_500 });
     const [from, to] = [await network.open(a), await network.open(b)];
     sendBlob(from, b, messageOf(1_000_000));
@@ -177,7 +177,7 @@ describe('a large message', () => {
     expect(from.counters).toMatchObject({ chunkedRefused: 1, chunkedArrived: 0 });
   });
 
-  test('that equals one under way to the same node is not sent beside it', async () => {
+  test('is not sent while an equal message to the same node is in flight', async () => {
     const network = new LossyNetwork(1, calm);
     const [from, to, third] = [await network.open(a), await network.open(b), await network.open(c)];
     for (let i = 0; i < 5; i++) sendBlob(from, b, messageOf(300_000));
@@ -189,7 +189,7 @@ describe('a large message', () => {
     expect(network.run(10_000, () => to.pending === 2)).toBe(true);
   });
 
-  test('is pushed out, the oldest to the same destination first, when too much is held', async () => {
+  test('is evicted when too much is buffered, oldest to the same destination first', async () => {
     const network = new LossyNetwork(1, calm);
     const to = await network.open(b);
     const pacing = { unacknowledgedBytesMax: 1_000_000 };
@@ -202,7 +202,7 @@ describe('a large message', () => {
     expect(network.run(5_000, () => to.pending === 1)).toBe(true);
   });
 
-  test('is not taken up while too much waits for the same node, and then is again; others are sent', async () => {
+  test('is refused only while too much is queued for the same node, and messages to others are sent', async () => {
     const network = new LossyNetwork(1, calm);
     const [to, third] = [await network.open(b), await network.open(c)];
     const from = await network.open(a, { pacing: { queuedBytesMax: 700_000 } });

@@ -19,7 +19,7 @@ describe('a member whose cluster has agreed on protocol version 2', () => {
     spokenAs({ configuration, birth: standing.birth, life });
 
   test.each([false, true])(
-    'hears nodes only under that version, and reports older ones (hearsAllLives: %s)',
+    'accepts nodes only under that version, and reports older ones (hearsAllLives: %s)',
     (hearsAllLives) => {
       const member = new Membership('c');
       const older: unknown[] = [];
@@ -38,7 +38,7 @@ describe('a member whose cluster has agreed on protocol version 2', () => {
     },
   );
 
-  test('still hears clients that connected before', () => {
+  test('still accepts clients that connected before', () => {
     const member = new Membership('c');
     member.enter(standing);
     member.raiseVersion(2);
@@ -51,12 +51,12 @@ describe('a member', () => {
   const member = new Membership('c');
   const ofB: Speaker = { configuration: 1, birth: 2 ** 52 + 1, life: 71 };
 
-  test('hears nothing of its system before it takes part', () => {
+  test("receives none of its system's messages before it joins", () => {
     expect(new Membership('c').objectionTo(b, spokenAs(ofB))).toBe('droppedBirth');
     expect(new Membership('c').objectionTo(client, spokenAs(outsider))).toBe('droppedBirth');
   });
 
-  test('hears members in their lives of this birth, and who is no member', () => {
+  test("accepts members with this cluster's incarnation IDs, and non-members", () => {
     member.enter(standing);
     expect(member.objectionTo(b, spokenAs(ofB))).toBeUndefined();
     expect(member.objectionTo(client, spokenAs(outsider))).toBeUndefined();
@@ -67,12 +67,12 @@ describe('a member', () => {
     ['in another birth', { ...ofB, birth: 2 ** 52 }, 'droppedBirth'],
     ['in another configuration', { ...ofB, configuration: 2 }, 'droppedConfiguration'],
     ['as nobody', outsider, 'droppedBirth'],
-  ])('does not hear a member that speaks %s', (_, speaker, drop) => {
+  ])('drops messages that a member sends %s', (_, speaker, drop) => {
     member.enter(standing);
     expect(member.objectionTo(b, spokenAs(speaker))).toBe(drop);
   });
 
-  test('that stops turns clients away, and no members', () => {
+  test('that is stopping refuses clients, but not members', () => {
     const stopping = new Membership('c');
     stopping.enter(standing);
     expect([stopping.turnsAway(spokenAs(outsider)), stopping.turnsAway(spokenAs(ofB))]).toEqual([false, false]);
@@ -80,7 +80,7 @@ describe('a member', () => {
     expect([stopping.turnsAway(spokenAs(outsider)), stopping.turnsAway(spokenAs(ofB))]).toEqual([true, false]);
   });
 
-  test('does not hear somebody else who speaks as a member', () => {
+  test('drops messages from a non-member that claims to be a member', () => {
     member.enter(standing);
     expect(member.objectionTo(client, spokenAs(ofB))).toBe('droppedLife');
   });
@@ -107,7 +107,7 @@ describe('the transport of a member', () => {
     return writeBundle([message], 0, 1, 4 + message.length, frameHeadOf(clusterIdOf('c'), speaker));
   };
 
-  test('keeps what came too early until it knows whom to believe, and no more than 64 datagrams of it', async () => {
+  test('buffers up to 64 early datagrams until it knows which senders to accept', async () => {
     const transport = await opened();
     const lives = new Map([
       [transport.me, 70],

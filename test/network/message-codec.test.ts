@@ -42,7 +42,7 @@ describe('the codec', () => {
     expect(E.isRight(largeCodec.decode(encoded))).toBe(true);
   });
 
-  test('gives back the message that it encoded', () => {
+  test('round-trips a message', () => {
     fc.assert(
       fc.property(messages, (message) => {
         expect(decoded(codec.encode(message))).toEqual(message);
@@ -51,7 +51,7 @@ describe('the codec', () => {
     );
   });
 
-  test('gives back messages that outgrow its buffer, and small ones after them', () => {
+  test('round-trips messages that outgrow its buffer, and small messages after them', () => {
     const big: SampleMessage = {
       tag: 'request',
       request: { client: '10.0.0.1:1' as never, seqno: 2 ** 40, operation: new Uint8Array(150_000).map((_, i) => i) },
@@ -61,7 +61,7 @@ describe('the codec', () => {
     expect(bytes.map(decoded)).toEqual([big, small, big, small]);
   });
 
-  test('gives back messages of megabytes', () => {
+  test('round-trips messages of several megabytes', () => {
     for (const length of [2_000_000, 10, 3_000_000, 70_000]) {
       const bytes = Buffer.alloc(length, `${length}`);
       const back = largeCodec.decode(largeCodec.encode(bytes));
@@ -72,7 +72,7 @@ describe('the codec', () => {
     }
   });
 
-  test('accepts one encoding of a message only: what decodes is what encode writes', () => {
+  test('accepts only the canonical encoding of a message', () => {
     let accepted = 0;
     fc.assert(
       fc.property(fc.oneof(mutated, fc.uint8Array({ maxLength: 40 })), (bytes) => {
@@ -150,7 +150,7 @@ describe('the codec', () => {
     }
   });
 
-  test('does not write to what others in the process get from msgpackr, whatever it encodes in between', () => {
+  test('does not overwrite buffers that msgpackr returned to other code in the process', () => {
     const others = new Packr({ useRecords: false });
     const request = { client: '10.0.0.1:1' as never, seqno: 1 };
     const made = Array.from({ length: 300 }, (_, i) => {
@@ -162,7 +162,7 @@ describe('the codec', () => {
     for (const [i, bytes] of made.entries()) expect(others.unpack(bytes)).toEqual(['theirs', i, 'x'.repeat(i)]);
   });
 
-  test('leaves the bytes that it decodes as they were, without a trace of the decoder', () => {
+  test('leaves its input buffer unchanged, and adds no properties to it', () => {
     for (const message of fc.sample(messages, { numRuns: 100, seed: 8 })) {
       const bytes = codec.encode(message);
       const before = Reflect.ownKeys(bytes);
@@ -177,7 +177,7 @@ describe('the codec', () => {
     expect(decoded(codec.encode({ tag: 'ping', epoch: 1 }))).toEqual({ tag: 'ping', epoch: 1 });
   });
 
-  test('refuses what MessagePack can say beyond the wire form, without throwing', () => {
+  test('refuses MessagePack features outside the wire format, without throwing', () => {
     const ping = [...codec.encode({ tag: 'ping', epoch: 1 })];
     expect(refused(ping)).toBe(false);
     expect(refused([])).toBe(true);

@@ -58,7 +58,7 @@ const lie = (change: Partial<Chunk>): Chunk => ({
 });
 
 describe('a reassembler', () => {
-  test('gives the message back in any order, with duplicates, and nothing while a chunk is missing', () => {
+  test('rebuilds a message from reordered and duplicate chunks, and returns nothing while one is missing', () => {
     fc.assert(
       fc.property(fc.integer({ min: 300, max: 3_000 }), fc.infiniteStream(fc.nat()), (length, order) => {
         const { reassembler, counters } = fresh();
@@ -143,7 +143,7 @@ describe('a reassembler', () => {
     );
   });
 
-  test('gives no message whose bytes are not those that were cut, and takes the honest one afterwards', () => {
+  test('rejects a message whose bytes differ from the original, and accepts the correct message afterwards', () => {
     const { reassembler, counters } = fresh();
     const message = messageOf(600);
     const chunks = chunksOf(message, 1, 256);
@@ -156,7 +156,7 @@ describe('a reassembler', () => {
     expect(chunks.map((chunk) => reassembler.take(source, chunk)).at(-1)).toEqual(message);
   });
 
-  test('answers a late chunk of a finished message, and does not give the message twice', () => {
+  test('acks a late chunk of a finished message, and does not deliver the message twice', () => {
     const { reassembler, counters } = fresh();
     const chunks = chunksOf(messageOf(600), 1, 256);
     for (const chunk of chunks) reassembler.take(source, chunk);
@@ -167,7 +167,7 @@ describe('a reassembler', () => {
     expect(reassembler.messagesHeld).toBe(0);
   });
 
-  test('remembers a bounded number of finished messages, of each source its own', () => {
+  test('remembers a bounded number of finished messages per source', () => {
     const { reassembler } = fresh();
     const finish = (from: typeof source, id: number): void => {
       for (const chunk of chunksOf(messageOf(300), id, 256)) reassembler.take(from, chunk);
@@ -183,7 +183,7 @@ describe('a reassembler', () => {
     ]);
   });
 
-  test('forgets a message without a new chunk after its time, by its own timer, and keeps one that goes on', () => {
+  test('expires a stalled message with its own timer, and keeps a message that makes progress', () => {
     const { reassembler, counters, wait } = fresh();
     const slow = chunksOf(messageOf(900), 2, 256);
     reassembler.take(source, first(chunksOf(messageOf(600), 1, 256)));
@@ -211,7 +211,7 @@ describe('a reassembler', () => {
     expect(time.nextMs).toBe(Infinity);
   });
 
-  test("evicts for too many messages of one source its own, and nobody else's", () => {
+  test('evicts only the messages of the source that has too many', () => {
     const { reassembler, counters } = fresh();
     const otherChunks = chunksOf(messageOf(600), 1, 256);
     for (const chunk of otherChunks.slice(1)) reassembler.take(other, chunk);
@@ -245,7 +245,7 @@ describe('a reassembler', () => {
       expect(reassembler.ackOf(source, chunk)).toMatchObject({ status: 'refused' });
   });
 
-  test('pays for what arrived, never for what a header claims', () => {
+  test('allocates memory for the received bytes, never for the size that a header claims', () => {
     const { reassembler } = fresh({
       messageBytesMax: 2 ** 32,
       heldBytesMax: 2 ** 33,
@@ -257,7 +257,7 @@ describe('a reassembler', () => {
     expect(reassembler.heldBytes).toBeLessThan(10_000);
   });
 
-  test('drops chunks that are too far ahead of the first missing one, but tells where it stands', () => {
+  test('drops chunks too far ahead of the first missing chunk, but reports its position', () => {
     const { reassembler, counters } = fresh();
     const chunks = chunksOf(messageOf(20_000), 1, 256);
     const many = lie({ id: 5, count: 5_000, length: 5_000, bytes: new Uint8Array(1) });
@@ -272,7 +272,7 @@ describe('a reassembler', () => {
     expect(counters.droppedChunkAhead).toBe(0);
   });
 
-  test('names every attempt at a message anew', () => {
+  test('gives each attempt at a message a new ID', () => {
     const { reassembler, wait } = fresh();
     const chunk = first(chunksOf(messageOf(600), 1, 256));
     reassembler.take(source, chunk);
@@ -301,7 +301,7 @@ describe('a reassembler', () => {
     expect(reassembler.take(small, at(smalls, smalls.length - 1))).toEqual(messageOf(3_000, 4));
   });
 
-  test('drops a chunk for which only those would have to make room who hold less', () => {
+  test('drops a chunk rather than evict from sources that hold less', () => {
     const { reassembler, counters } = fresh({ heldBytesMax: 29_000 });
     const [mine, others] = [chunksOf(messageOf(12_000), 1, 1_024), chunksOf(messageOf(9_000), 2, 1_024)];
     for (const chunk of others.slice(0, -1)) reassembler.take(other, chunk);
@@ -347,7 +347,7 @@ describe('a reassembler', () => {
     expect(evictions).toBeGreaterThan(0);
   });
 
-  test('never holds more for a message than it says beforehand', () => {
+  test('never uses more memory for a message than it predicts', () => {
     fc.assert(
       fc.property(fc.integer({ min: 600, max: 40_000 }), fc.infiniteStream(fc.nat()), (length, order) => {
         const { reassembler } = fresh({ heldBytesPerSourceMax: 1_000_000, heldBytesMax: 1_000_000 });

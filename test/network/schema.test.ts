@@ -73,7 +73,7 @@ describe('a schema', () => {
     );
   });
 
-  test('gives its guard and its writer one opinion on values that are nearly messages', () => {
+  test('has a guard and a writer that agree on nearly valid values', () => {
     let accepted = 0;
     fc.assert(
       fc.property(fc.oneof(nearly(messages), fc.anything()), (value) => {
@@ -85,7 +85,7 @@ describe('a schema', () => {
     expect(accepted).toBeGreaterThan(0);
   });
 
-  test('gives its guard and its reader one opinion on wire forms that are nearly right', () => {
+  test('has a guard and a reader that agree on nearly valid wire forms', () => {
     let accepted = 0;
     fc.assert(
       fc.property(nearly(messages.map(wire.toWire)), (form) => {
@@ -101,7 +101,7 @@ describe('a schema', () => {
     expect(accepted).toBeGreaterThan(0);
   });
 
-  test('tells two messages apart exactly where their wire forms differ', () => {
+  test('distinguishes two messages if and only if their wire forms differ', () => {
     fc.assert(
       fc.property(messages, messages, (a, b) => {
         const same = JSON.stringify(wire.toWire(a)) === JSON.stringify(wire.toWire(b));

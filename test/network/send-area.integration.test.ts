@@ -106,7 +106,7 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
     expect(made).not.toContain('refused');
   });
 
-  it('takes as many as one buffer as the system does, and a shorter one last', async () => {
+  it('packs as many datagrams into one buffer as the kernel allows, with a shorter datagram last', async () => {
     expect(await callsFor([...times(5, 1200), 700])).toEqual([1]);
     expect(await callsFor([...times(5, 1200), 700, 700])).toEqual([2]);
     expect(await callsFor(times(64, 10))).toEqual([1]);
@@ -121,7 +121,7 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
     expect(await callsFor([9])).toEqual(['alone']);
   });
 
-  it('sends one by one what the system refuses together, and all behind it', async () => {
+  it('sends a batch that the kernel refuses one datagram at a time, and all that follow it', async () => {
     const sendmmsg: SystemCalls['sendmmsg'] = (fd, headers, count, flags) =>
       calls.sendmmsg(fd, headers, Math.min(count, 2), flags);
     expect(await callsFor([1, 2, 3, 4, 5], { sendmmsg })).toEqual([2, 'alone', 'alone', 'alone']);
@@ -132,21 +132,24 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
     ['EINVAL', 0, 9],
     ['EMSGSIZE', undefined, 65_508],
     ['EMSGSIZE', undefined, 5_000_000],
-  ])('tells %s of the one that cannot leave (port %s, %i bytes), and sends the others', async (code, port, length) => {
-    const [from, to] = [await open(directDgram(calls)), await open(dgram)];
-    const heard = nextDatagrams(to, 2);
-    const told: unknown[] = [];
-    const sent = (error: NodeJS.ErrnoException | null): number => told.push(error?.code);
-    corkableOf(from)?.cork();
-    from.send(Uint8Array.of(1), to.address().port, address, sent);
-    from.send(new Uint8Array(length), port ?? to.address().port, address, sent);
-    from.send(Uint8Array.of(2), to.address().port, address, sent);
-    corkableOf(from)?.uncork();
-    expect(told).toEqual([undefined, code, undefined]);
-    expect(await heard).toEqual(['01', '02']);
-  });
+  ])(
+    'notifies %s of a datagram that cannot be sent (port %s, %i bytes), and sends the others',
+    async (code, port, length) => {
+      const [from, to] = [await open(directDgram(calls)), await open(dgram)];
+      const heard = nextDatagrams(to, 2);
+      const told: unknown[] = [];
+      const sent = (error: NodeJS.ErrnoException | null): number => told.push(error?.code);
+      corkableOf(from)?.cork();
+      from.send(Uint8Array.of(1), to.address().port, address, sent);
+      from.send(new Uint8Array(length), port ?? to.address().port, address, sent);
+      from.send(Uint8Array.of(2), to.address().port, address, sent);
+      corkableOf(from)?.uncork();
+      expect(told).toEqual([undefined, code, undefined]);
+      expect(await heard).toEqual(['01', '02']);
+    },
+  );
 
-  it('does not overtake what waits for room', async () => {
+  it('does not overtake datagrams that wait for buffer space', async () => {
     let tries = 0;
     const sendto: SystemCalls['sendto'] = (...parts) => (tries++ === 0 ? -1 : calls.sendto(...parts));
     const sendmmsg: SystemCalls['sendmmsg'] = (...parts) => (tries === 0 ? -1 : calls.sendmmsg(...parts));
@@ -166,7 +169,7 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
     expect((await heard).map((hex) => hex.length / 2)).toEqual(Array.from({ length: 67 }, (_, i) => i + 1));
   });
 
-  it('does not get past the filter of who muted it', async () => {
+  it('does not bypass the filter of a receiver that muted it', async () => {
     const { made, module } = watched();
     const [loud, other, to] = [await open(module), await open(module), await open(directDgram(calls))];
     shieldOf(to)?.mute([loud.address()]);
@@ -178,7 +181,7 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
     expect(made).toEqual([1, 1, 'alone']);
   });
 
-  it('sends what it gathered before it closes', async () => {
+  it('flushes its queued datagrams before it closes', async () => {
     const [from, to] = [await open(directDgram(calls)), await open(dgram)];
     const heard = nextDatagrams(to, 1);
     corkableOf(from)?.cork();

@@ -33,7 +33,7 @@ describe("a transport's timer", () => {
 });
 
 describe('an alarm', () => {
-  test('that is put off again and again sets few timers, and rings once, at the last time', () => {
+  test('that is postponed repeatedly sets few timers, and fires once, at the last deadline', () => {
     const { alarm, rings, runAll, timers } = setUp();
     for (let atMs = 10; atMs <= 100; atMs++) alarm.set(atMs);
     runAll();
@@ -41,7 +41,7 @@ describe('an alarm', () => {
     expect(timers()).toBe(2);
   });
 
-  test('that is set to an earlier time rings then', () => {
+  test('that is set to an earlier time fires then', () => {
     const { alarm, rings, runAll } = setUp();
     alarm.set(100);
     alarm.set(10);
@@ -49,7 +49,7 @@ describe('an alarm', () => {
     expect(rings).toEqual([10]);
   });
 
-  test('that was cleared does not ring, and may be set again', () => {
+  test('that was cleared does not fire, and may be set again', () => {
     const { alarm, rings, runAll, time } = setUp();
     alarm.set(10);
     alarm.clear();
@@ -59,7 +59,7 @@ describe('an alarm', () => {
     expect(rings).toEqual([20]);
   });
 
-  test('set to fractions of a millisecond is not set for no time for ever', () => {
+  test('set to a fraction of a millisecond does not spin on zero-delay timers', () => {
     const { alarm, rings, runAll, time, timers } = setUp();
     for (let i = 0; i < 1_000; i++) {
       alarm.set(time.nowMs + 0.1 + i / 7);

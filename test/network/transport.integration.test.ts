@@ -135,12 +135,12 @@ describe('the transport over loopback UDP', () => {
     expect((await opened({ bind: a.me })).me).toBe(a.me);
   });
 
-  test('refuses an address that is not of this machine', async () => {
+  test('refuses a non-local address', async () => {
     const foreign = endPoint('192.0.2.1:7001');
     expect(await tryOpen({ bind: foreign })).toEqual(E.left(`${foreign} is not an address of this machine`));
   });
 
-  test('refuses limits that make no sense, and leaves the port free', async () => {
+  test('refuses invalid limits, and leaves the port free', async () => {
     const a = await opened();
     await a.close();
     await expect(tryOpen({ bind: a.me, datagramBytesMax: 70_000 })).rejects.toThrow(/256 to 65507 bytes/);
@@ -158,7 +158,7 @@ describe('the transport over loopback UDP', () => {
     expect(a.counters).toMatchObject({ sendFailures: 0, socketErrors: 0 });
   });
 
-  test('counts sends that the system refuses, and goes on', async () => {
+  test('counts sends that the system refuses, and continues', async () => {
     const [a, b] = [await opened(), await opened()];
     send(a, endPoint('255.255.255.255:9'), [ping(1)]);
     send(a, b.me, [ping(2)]);
@@ -173,7 +173,7 @@ describe('the transport over loopback UDP', () => {
     expect(a.counters).toMatchObject({ sendsTooLarge: 1, messagesSent: 1 });
   });
 
-  test('drops what is not of its cluster, counts it, and answers nothing', async () => {
+  test('drops and counts datagrams from outside its cluster, and answers none', async () => {
     const [a, b, stranger] = [await opened(), await opened(), await opened({ clusterName: 'other' })];
     const plain = createSocket('udp4');
     const answers: string[] = [];
@@ -247,7 +247,7 @@ describe('the transport over the simulated network', () => {
     expect(b.pending).toBe(2);
   });
 
-  test('refuses an end point that is taken, frees it on close, and delivers nothing there then', async () => {
+  test('refuses an endpoint in use, frees it on close, and then delivers nothing to it', async () => {
     const { network, onTheWay } = simulated();
     const bind = endPoint('10.0.0.1:1');
     const a = await opened({ dgram: network.dgram, bind });
@@ -261,7 +261,7 @@ describe('the transport over the simulated network', () => {
     await opened({ dgram: network.dgram, bind });
   });
 
-  test('gives every socket a port of its own where any will do', async () => {
+  test('assigns a unique port to each socket that asks for any port', async () => {
     const { network } = simulated();
     const taken = await opened({ dgram: network.dgram, bind: endPoint('127.0.0.1:49153') });
     const made = [await opened({ dgram: network.dgram }), await opened({ dgram: network.dgram })];
@@ -279,7 +279,7 @@ describe('the transport over the simulated network', () => {
   });
 });
 
-describe('what waits in the inbox keeps little more memory than is counted', () => {
+describe('a queued message retains little more memory than the inbox counts', () => {
   const head = frameHeadOf(clusterIdOf('test'));
   const bundle = (...messages: readonly Uint8Array[]): Uint8Array => {
     const bodyBytes = messages.reduce((sum, { length }) => sum + 4 + length, 0);
@@ -301,7 +301,7 @@ describe('what waits in the inbox keeps little more memory than is counted', () 
     expect((keptBytes() - before) / count).toBeLessThan(2 * message.length + 1_500);
   });
 
-  test('also where short messages are decoded to many objects', async () => {
+  test('even if short messages are decoded to many objects', async () => {
     const transport = await opened({ inboxMessagesMax: 65_536 });
     const request = { client: endPoint('10.0.0.1:5'), seqno: 0, operation: new Uint8Array() };
     const batch = Array.from({ length: 20 }, () => request);
@@ -317,7 +317,7 @@ describe('what waits in the inbox keeps little more memory than is counted', () 
     expect(flood()).toBe(taken);
   });
 
-  test('and stays what it was, whatever is dropped between', async () => {
+  test('and stays intact when messages around it are dropped', async () => {
     const transport = await opened();
     const messages = Array.from({ length: 200 }, (_, i) => big(i * 7));
     for (const [i, message] of messages.entries())

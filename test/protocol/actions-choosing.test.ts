@@ -20,8 +20,8 @@ const bag = protocolOf('bag', (_: null, __: EndPoint): readonly number[] => [], 
 
 const packet = (message: Call): Packet<Call> => ({ source: me, target: me, message });
 
-describe('an action for every kind of message', () => {
-  it('takes those that change nothing, so that none is left to be ignored', () => {
+describe('an action forevery kind of message', () => {
+  it('also consumes messages that change nothing, so that none is left to be ignored', () => {
     for (const message of [{ tag: 'put', n: 1 }, { tag: 'noise' }] as const) {
       expect(bag.namesFor(packet(message))).toEqual(['hear', 'ignore']);
       expect(O.isSome(bag.step([], { tag: 'hear', packet: packet(message), timeMs: 0 }))).toBe(true);
@@ -31,20 +31,20 @@ describe('an action for every kind of message', () => {
   });
 });
 
-describe('an action that leaves something open', () => {
-  it('is offered with what is worth trying, the best first', () => {
+describe('a nondeterministic action', () => {
+  it('is offered with its candidate choices, best first', () => {
     expect(bag.stepsFor('take', [2, 5, 3], undefined, 7)).toEqual(
       [5, 3, 2].map((witness) => ({ tag: 'take', timeMs: 7, witness })),
     );
     expect(bag.stepsFor('take', [], undefined, 7)).toEqual([]);
   });
 
-  it('may be taken with anything else that is allowed', () => {
+  it('may be taken with any other allowed choice', () => {
     expect(bag.step([2, 5], { tag: 'take', timeMs: 0, witness: 2 })).toEqual(O.some({ state: [5], sends: [] }));
     expect(bag.step([2, 5], { tag: 'take', timeMs: 0, witness: 3 })).toEqual(O.none);
   });
 
-  it('is no step where a host does not say what it chose', () => {
+  it('is not a step unless the host records its choice', () => {
     expect(bag.stepOf('take', undefined, 0, undefined)).toBeUndefined();
     expect(bag.stepOf('take', undefined, 0, 0)).toEqual({ tag: 'take', timeMs: 0, witness: 0 });
   });

@@ -15,7 +15,7 @@ describe('onBoot', () => {
       packet: { source, target: endPoint('10.0.0.1:1'), message: { tag: 'boot', seed: 7 } },
     });
 
-  it("takes the runtime's packet, and nobody else's", () => {
+  it("accepts only the runtime's packet", () => {
     expect(from(bootSource)).toEqual(O.some({ state: 7, sends: [] }));
     expect(from(endPoint('10.0.0.2:1'))).toEqual(O.none);
   });

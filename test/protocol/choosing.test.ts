@@ -12,7 +12,7 @@ const protocol = protocolOf('counter', () => 0, {
   count: on('count', (s) => ({ state: s + 1, sends: [] })),
 });
 
-test('a record that does not say what the host chose names no step', () => {
+test("a record without the host's choice identifies no step", () => {
   expect(protocol.stepOf('add', undefined, undefined, 3)).toEqual({ tag: 'add', witness: 3 });
   expect(protocol.stepOf('add', undefined, undefined, undefined)).toBeUndefined();
   const me = endPoint('10.0.0.1:1');

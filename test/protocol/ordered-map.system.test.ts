@@ -68,7 +68,7 @@ const ascending = (model: Iterable<readonly [string, number]>): (readonly [strin
 const equal = (a: unknown, b: unknown): boolean => a === b;
 
 describe('an ordered map', () => {
-  test('holds after any changes what a native map holds, in order, from any text on, and all maps before it stay as they were', () => {
+  test('matches a sorted native map from any start key after any changes, and leaves old versions intact', () => {
     fc.assert(
       fc.property(fc.array(change, { maxLength: 60 }), text, (changes, from) => {
         const model = new Map<string, number>();
@@ -129,7 +129,7 @@ describe('an ordered map', () => {
     );
   });
 
-  test('is the same map where nothing changes, and shares what a change leaves alone', () => {
+  test('returns itself if nothing changes, and shares unchanged parts', () => {
     const map = OrderedMap.of(Array.from({ length: 10_000 }, (_, i): [string, number] => [String(i), i]));
     expect(map.set('77', 77)).toBe(map);
     expect(map.delete('none')).toBe(map);
@@ -160,7 +160,7 @@ describe('an ordered map', () => {
     expect(() => escaped?.set('a', 1)).toThrow('this map draft cannot be used');
   });
 
-  test('of keys that a stranger chose to continue each other is deep, and needs no recursion', () => {
+  test('needs no recursion even if adversarial keys that extend each other make it deep', () => {
     const keys = Array.from({ length: 5000 }, (_, i) => 'a'.repeat(i));
     let map = OrderedMap.of(keys.map((key): [string, number] => [key, 1]));
     expect([...map.keysFrom('a'.repeat(4998))]).toHaveLength(2);
@@ -172,7 +172,7 @@ describe('an ordered map', () => {
     expect([map.size, [...map]]).toEqual([0, []]);
   });
 
-  test('has every text of one unit in its place, whatever the order in which they come', () => {
+  test('sorts all keys of one code unit, in any insertion order', () => {
     const units = 1 << 16;
     // Odd, so that each unit comes once.
     const scattered = Array.from({ length: units }, (_, i) => String.fromCharCode((i * 40_503) % units));
@@ -188,7 +188,7 @@ describe('an ordered map', () => {
     expect(map.equals(OrderedMap.of([['', -1], ...left]), equal)).toBe(true);
   });
 
-  test('bears keys that share a long beginning and part in each nibble', () => {
+  test('handles keys that share a long prefix and diverge at each nibble', () => {
     const stem = '\u1234'.repeat(4096);
     const keys = Array.from({ length: 4 * leafKeysMax }, (_, i) => `${stem}${String.fromCharCode(1 << (i % 16))}${i}`);
     const deep = Array.from({ length: 2 * leafKeysMax }, (_, i) => stem.slice(0, 4096 - 8 * i));

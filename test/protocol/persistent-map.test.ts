@@ -84,7 +84,7 @@ describe('a persistent map', () => {
     );
   });
 
-  test('with writes that are put off is what it would be without, whichever versions are looked into first', () => {
+  test('behaves the same with deferred writes, whichever versions are read first', () => {
     const steps = fc.array(fc.record({ from: fc.nat(), puts: ops, isRead: fc.boolean() }), { maxLength: 12 });
     fc.assert(
       fc.property(steps, (list) => {
@@ -101,7 +101,7 @@ describe('a persistent map', () => {
     );
   });
 
-  test('takes more writes than it puts off, the last at a key wins, and each version stays as it was', () => {
+  test('accepts more writes than it can defer, keeps the last write to a key, and leaves each version intact', () => {
     const versions = [empty];
     for (let i = 0; i < 2500; i++) versions.push(versions[i]!.put(i % 300, i));
     for (const count of [2500, 1025, 1024, 1023, 2049, 0, 301]) {
@@ -128,7 +128,7 @@ describe('a persistent map', () => {
     );
   });
 
-  test('can be walked in pieces: what comes after any of its keys is the rest of the walk', () => {
+  test('can resume iteration after any of its keys', () => {
     let collided = 0;
     fc.assert(
       fc.property(ops, keys, (sequence, other) => {
@@ -146,7 +146,7 @@ describe('a persistent map', () => {
     expect(collided).toBeGreaterThan(0);
   });
 
-  test('has nothing to give after a key that it lacks, however near its other keys are', () => {
+  test('yields nothing after an absent key, however near its other keys are', () => {
     const map = empty.set(collidingNumbers[0]!, 1).set(collidingNumbers[1]!, 2);
     expect([...map.entriesAfter(collidingNumbers[0]!)!]).toEqual([[collidingNumbers[1]!, 2]]);
     expect(map.entriesAfter(collidingNumbers[2]!)).toBeUndefined();
@@ -239,7 +239,7 @@ describe('a persistent map', () => {
     expect([map.size, map.get(1), map.get('1')]).toEqual([2, 10, 20]);
   });
 
-  test('refuses keys that are no natural numbers, and undefined values', () => {
+  test('refuses keys that are not natural numbers, and undefined values', () => {
     for (const key of [-1, 0.5, 2 ** 53, Number.NaN, Number.POSITIVE_INFINITY, -0]) {
       expect(() => empty.set(key, 1)).toThrow(RangeError);
     }

@@ -27,8 +27,8 @@ const families = fc
 
 const ascending = (keys: Iterable<number>): number[] => [...keys].sort((a, b) => a - b);
 
-describe('a map of a sequence', () => {
-  test('stays as it was, whatever is made from it and from those beside it', () => {
+describe('a sequence map', () => {
+  test('is not changed by maps derived from it or from its siblings', () => {
     fc.assert(
       fc.property(families, (versions) => {
         for (const [map, model] of versions) {
@@ -40,7 +40,7 @@ describe('a map of a sequence', () => {
     );
   });
 
-  test('tells each key once at which two differ, also where one is of another kind', () => {
+  test('reports each differing key once, even against another kind of map', () => {
     fc.assert(
       fc.property(families, (versions) => {
         for (const [a, ofA] of versions) {
@@ -66,12 +66,12 @@ describe('a map of a sequence', () => {
     expect(rest.get(49)).toHaveLength(valueBytes);
   });
 
-  test('has its values up to the last safe integer', () => {
+  test('supports positions up to the last safe integer', () => {
     for (let first = 2 ** 53 - 200; first < 2 ** 53 - 2; first++)
       expect([...SequenceMap.of(first, ['a', 'b']).dropped(1)]).toEqual([[first + 1, 'b']]);
   });
 
-  test('takes no value that is undefined, and drops none that it lacks', () => {
+  test('refuses an undefined value, and drops no absent item', () => {
     expect(() => SequenceMap.of(7, [1]).dropped(2)).toThrow('cannot drop 2 of 1 values');
     expect(() => SequenceMap.of(7, [undefined])).toThrow('the value at 7 is undefined');
   });

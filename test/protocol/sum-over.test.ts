@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { sumOver } from '../../src/protocol/maps/sum-over.js';
 
-it('depends on the map alone, whichever it was given before', () => {
+it('depends only on the map, not on earlier calls', () => {
   const sum = sumOver<number, string>(({ length }) => length);
   const change = fc.tuple(fc.nat(), fc.nat(40), fc.option(fc.string()));
   fc.assert(
@@ -19,7 +19,7 @@ it('depends on the map alone, whichever it was given before', () => {
   );
 });
 
-it('weighs only what differs from the map before', () => {
+it('weighs only the entries that differ from the previous map', () => {
   let weighed = 0;
   const sum = sumOver<number, number>((value) => {
     weighed++;

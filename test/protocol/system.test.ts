@@ -86,7 +86,7 @@ describe('a network', () => {
     for (const network of [async, flaky, busy]) expect(deliverable(network, sent)).toEqual([0, 1, 2, 3, 4, 5]);
   });
 
-  test('keeps its promises in every behavior', () => {
+  test('keeps its guarantees in every behavior', () => {
     fc.assert(
       fc.property(choices, (choose) => {
         for (const numbers of heard(ordered, choose)) expect(numbers).toEqual([...numbers.keys()]);
@@ -97,7 +97,7 @@ describe('a network', () => {
     );
   });
 
-  test('sometimes does each of the things that it may do', () => {
+  test('exhibits each of its allowed behaviors in some run', () => {
     const overtakes = (numbers: readonly number[]): boolean => !isAscending([...new Set(numbers)]);
     const repeats = (numbers: readonly number[]): boolean => !isDistinct(numbers);
     for (const network of networks) {
@@ -121,7 +121,7 @@ describe('a system', () => {
   const init = systemInit(counter, null, hosts);
   const hello: Packet<number> = { source: left, target: right, message: 7 };
 
-  test('steps a host only on packets that were sent, and to it', () => {
+  test('steps a host only on packets that were sent to it', () => {
     const hear = { tag: 'hear', packet: hello } as const;
     expect(systemStep(counter, keyOf, init, right, hear)).toEqual(O.none);
     const sent = withSent(init, [hello], keyOf);
@@ -131,7 +131,7 @@ describe('a system', () => {
     expect(O.isSome(systemStep(counter, keyOf, sent, right, { tag: 'hear', packet: { ...hello } }))).toBe(true);
   });
 
-  test('only adds to what was sent, and adds nothing twice', () => {
+  test('only grows the set of sent packets, and adds nothing twice', () => {
     const step = systemStep(counter, keyOf, init, left, { tag: 'say' });
     if (O.isNone(step)) throw new Error('a counter may speak');
     const { state, sends } = step.value;

@@ -23,7 +23,7 @@ describe('the digest of a value', () => {
       }),
     ));
 
-  it('of bytes is what earlier builds give, with which replicas compare it', () => {
+  it('matches earlier builds for bytes, because replicas compare digests', () => {
     const of = (length: number) => Uint8Array.from({ length }, (_, i) => 255 - 37 * i);
     expect([0, 3, 4, 7, 601].map((length) => valueDigest(of(length), everyTurn))).toEqual([
       2146914945922121, 1373935623747758, 2252661707289911, 1150452424268605, 1920984194752009,
@@ -31,14 +31,14 @@ describe('the digest of a value', () => {
     expect(valueDigest(of(601), 2)).toBe(1071509649411534);
   });
 
-  it('of nested values is what earlier builds give', () => {
+  it('matches earlier builds for nested values', () => {
     const table = map(Array.from({ length: 5000 }, (_, i) => [`key ${i}`, { i, list: [i, null], none: undefined }]));
     expect([0, 7, everyTurn].map((turn) => valueDigest([3, { table, small: map([[1, 2]]) }], turn))).toEqual([
       3779605135228657, 2881711204181608, 303185666459406,
     ]);
   });
 
-  it('is the same in instalments of any size', () =>
+  it('is the same when computed in increments of any size', () =>
     fc.assert(
       fc.property(entries, fc.jsonValue(), fc.nat(), fc.integer({ min: 1, max: 9 }), (list, json, turn, size) => {
         const value = { table: map(list), json };
@@ -49,7 +49,7 @@ describe('the digest of a value', () => {
       }),
     ));
 
-  it('reads no more entries in one instalment than it may', () => {
+  it('respects the entry limit of each increment', () => {
     const read = new Set<number>();
     const watched = (i: number) => Object.defineProperty({}, 'i', { enumerable: true, get: () => read.add(i).size });
     const digestion = new Digestion(map(Array.from({ length: 1000 }, (_, i) => [i, watched(i)])), 0);
@@ -66,7 +66,7 @@ describe('the digest of a value', () => {
     for (let turn = 0; turn < 40; turn++) expect(valueDigest(map(list), turn)).toBe(valueDigest(detour, turn));
   });
 
-  it.each([10, 1024, 5000, 40_000])('takes in each entry of %i once in a round', (size) => {
+  it.each([10, 1024, 5000, 40_000])('covers each of %i entries once per round', (size) => {
     for (const key of [(i: number) => i, (i: number) => `key ${i}`]) {
       const all = map(Array.from({ length: size }, (_, i): [string | number, number] => [key(i), i]));
       const seen: unknown[] = [];
@@ -89,7 +89,7 @@ describe('the digest of a value', () => {
     expect(differs(long, long.with(9_999, 1), 40)).toBe(1);
   });
 
-  it('takes in everything at once where it is asked to', () => {
+  it('covers everything at once on request', () => {
     const large = map(Array.from({ length: 5000 }, (_, i): [number, Uint8Array] => [i, new Uint8Array(600)]));
     for (const at of [0, 300, 599])
       expect(valueDigest(large.set(77, new Uint8Array(600).with(at, 1)), everyTurn)).not.toBe(
@@ -102,7 +102,7 @@ describe('the digest of a value', () => {
     expect(valueDigest(JSON.parse(JSON.stringify(state)), 0)).toBe(valueDigest(state, 0));
   });
 
-  it('tells values apart that look alike', () => {
+  it('distinguishes similar values', () => {
     const values = [
       ...[null, false, 0, '', '0', 'null', 'false', new Uint8Array(), Uint8Array.of(0), Uint8Array.of(0, 0), [], {}],
       ...[map([]), [0], { 1: 0 }, map([['0', 0]]), map([[0, 0]]), map([['a', 'b']]), map([['b', 'a']])],

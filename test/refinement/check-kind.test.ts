@@ -43,11 +43,11 @@ describe('the codes of violations', () => {
     },
   );
 
-  it('that a system has for itself belong to the check that it was asked for', () => {
+  it('defined by a system belong to the check that reported them', () => {
     expect(checkOf(ofSystems, 'REF')).toBe('REF');
   });
 
-  it('that nobody knows are a fault of the judge, which stops no node in the name of a rule', () => {
+  it('that are unknown count as a fault of the judge, not as a broken rule', () => {
     expect(checkOf('NO_SUCH_CODE')).toBe('JUDGE');
     expect(stopsNode('JUDGE')).toBe(false);
     expect((['RC', 'RED', 'SEC', 'HOST'] as const).every(stopsNode)).toBe(true);

@@ -120,7 +120,7 @@ const request = (amount: number): Packet<TallyMessage> => ({ source: client, tar
 const withInvariant = (invariant: Invariant): Judged => new Judged({ invariants: [invariant] });
 
 describe('the cluster judge', () => {
-  it('passes a host that keeps its protocol, and follows with the service', () => {
+  it('passes a host that follows its protocol, and advances the spec with it', () => {
     const run = new Judged();
     for (const amount of [1, 2, 3]) expect(run.add(amount)).toEqual(holds);
     expect(run.step({ tag: 'announce' })).toEqual(holds);
@@ -146,7 +146,7 @@ describe('the cluster judge', () => {
     expect(codeOf(new Judged().add(101))).toBe('SPEC_STEP_REFUSED');
   });
 
-  it('reports a step of the service that nobody asked for', () => {
+  it('reports a spec step that no client requested', () => {
     const run = new Judged();
     run.judge.environmentSends(request(1));
     const check = run.step({ tag: 'take', packet: request(1) }, (s) => ({ ...s, total: s.total + 1 }));
@@ -160,7 +160,7 @@ describe('the cluster judge', () => {
     expect(codeOf(run.judge.full())).toBe('REPLY_UNJUSTIFIED');
   });
 
-  it('reports from scratch a cluster that abstracts to another state than the service reached', () => {
+  it("reports in a full check a cluster whose abstraction differs from the spec's state", () => {
     const forgets: Model['refinement'] = { ...model.refinement, steps: () => [] };
     const run = new Judged({ refinement: forgets });
     run.judge.environmentSends(request(1));
@@ -197,7 +197,7 @@ const untilThree: readonly (readonly [string, Invariant])[] = [
 
 describe('an invariant', () => {
   it.each(untilThree)(
-    'of %s is judged by the change and from scratch with one verdict, and names itself',
+    'of %s gets the same verdict incrementally and from scratch, and is reported by name',
     (_, invariant) => {
       const run = withInvariant(invariant);
       const verdicts: (string | undefined)[] = [];
@@ -222,7 +222,7 @@ describe('an invariant', () => {
     expect(codeOf(run.add(3))).toBe('INVARIANT');
   });
 
-  it('of packets is judged on those of clients and strangers too', () => {
+  it('of packets also covers clients and unauthorized senders', () => {
     const run = withInvariant(
       everyPacket('small requests', source, 'add', ({ message }) => (message.amount < 3 ? undefined : {})),
     );
@@ -230,7 +230,7 @@ describe('an invariant', () => {
     expect(codeOf(run.judge.environmentSends(request(3)))).toBe('INVARIANT');
   });
 
-  it('of packets of one kind is not asked about others', () => {
+  it('of one packet kind is not evaluated on others', () => {
     const kinds: string[] = [];
     const run = withInvariant(
       everyPacket('sums', source, 'sum', ({ message }) => {
@@ -244,7 +244,7 @@ describe('an invariant', () => {
     expect(kinds).toEqual(['sum', 'sum']);
   });
 
-  it('judged by the change agrees with itself from scratch on random behaviors', () => {
+  it('gives the same verdict incrementally and from scratch on random behaviors', () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 2 }), { maxLength: 12 }), (amounts) => {
         for (const [, invariant] of untilThree) {

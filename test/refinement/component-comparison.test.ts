@@ -88,8 +88,8 @@ const stepsUntilCaught = ({ host, state, comparison }: ReturnType<typeof pair>):
   return undefined;
 };
 
-describe('the cost of comparing by the change', () => {
-  it.each([100, 10_000])('does not follow the size of the state (%i entries)', (size) => {
+describe('the cost of incremental comparison', () => {
+  it.each([100, 10_000])('does not depend on the size of the state (%i entries)', (size) => {
     const { host, state, comparison } = pair(size);
     const steps = 50;
     let now = state;
@@ -118,13 +118,13 @@ describe('the cost of comparing by the change', () => {
 });
 
 describe('a change that the protocol did not make', () => {
-  it('is caught in its step where it is declared', () => {
+  it('is caught in its step if it is declared', () => {
     const { host, state, comparison } = pair(100);
     host.table.set(7, -7);
     expect(codeOf(comparison.changed(host, [{ component: 'table', key: 7 }], state, state))).toBe('STATE_MISMATCH');
   });
 
-  it('is caught in its step where it is a new persistent value, declared or not', () => {
+  it('is caught in its step if it is a new persistent value, declared or not', () => {
     const { host, state, comparison } = pair(100);
     host.store = host.store.set(7, Uint8Array.of(0));
     expect(codeOf(comparison.changed(host, [], state, state))).toBe('STATE_MISMATCH');
@@ -138,7 +138,7 @@ describe('a change that the protocol did not make', () => {
     ['that adds an entry', (h) => h.table.set(5000, 1)],
     ['that removes an entry', (h) => h.table.delete(500)],
     ['that removes one entry and adds another', (h) => h.table.delete(500) && h.table.set(5000, 1)],
-  ])('and that nobody declared, %s, is caught within two rounds of slices', (_, change) => {
+  ])('and that is undeclared, %s, is caught within two rounds of slices', (_, change) => {
     for (const stepsBefore of [0, 1, 2, 17, 252, 253, 254, 300, 504]) {
       const both = pair(1000);
       for (let i = 0; i < stepsBefore; i++) both.comparison.changed(both.host, [], both.state, both.state);
@@ -147,7 +147,7 @@ describe('a change that the protocol did not make', () => {
     }
   });
 
-  it('is caught by the comparison of everything at once', () => {
+  it('is caught at once by a full comparison', () => {
     const { host, state, comparison } = pair(1000);
     host.table.set(999, -1);
     expect(codeOf(comparison.full(host, state))).toBe('STATE_MISMATCH');
@@ -168,7 +168,7 @@ describe('a change that the host did not make', () => {
 });
 
 describe('declarations', () => {
-  it('of a small component compare it, even where the protocol did not change it', () => {
+  it('of a small component compare it, even if the protocol did not change it', () => {
     const { host, state, comparison } = pair(100);
     // The slice of this component passes first.
     expect(codeOf(comparison.changed(host, [], state, state))).toBeUndefined();
@@ -176,7 +176,7 @@ describe('declarations', () => {
     expect(codeOf(comparison.changed(host, [{ component: 'count' }], state, state))).toBe('STATE_MISMATCH');
   });
 
-  it('of a component that nobody knows are reported', () => {
+  it('of an unknown component are reported', () => {
     const { host, state, comparison } = pair(1);
     expect(codeOf(comparison.changed(host, [{ component: 'colour' }], state, state))).toBe('UNKNOWN_COMPONENT');
   });
@@ -189,7 +189,7 @@ describe('declarations', () => {
     }
   });
 
-  it('of what did not change are no fault', () => {
+  it('of unchanged data are allowed', () => {
     const { host, state, comparison } = pair(100);
     const touches = [{ component: 'count', key: 1 }, { component: 'table', key: 3 }, { component: 'store' }];
     expect(codeOf(comparison.changed(host, touches, state, state))).toBeUndefined();
@@ -197,7 +197,7 @@ describe('declarations', () => {
 });
 
 describe('a step that changes many entries', () => {
-  it.each([3, 16, 17, 18, 60])('has each of %i compared once, whoever names it and however often', (count) => {
+  it.each([3, 16, 17, 18, 60])('has each of %i compared once, however often either side names it', (count) => {
     const keys = Array.from({ length: count }, (_, i) => i);
     const touches = [...keys, ...keys].flatMap((key) => (key % 3 === 0 ? [] : [{ component: 'table', key }]));
     for (const wrong of [undefined, ...keys]) {

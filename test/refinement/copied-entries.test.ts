@@ -73,7 +73,7 @@ const step = (copied: (store: Store) => Store): string | undefined => {
 };
 
 describe('a copy of a large value', () => {
-  it('costs what changed since it was made', () => {
+  it('costs only as much as the changes since it was made', () => {
     expect(step((copied) => copied)).toBeUndefined();
     expect(reads).toBeLessThan(20);
   });

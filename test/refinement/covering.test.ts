@@ -18,24 +18,24 @@ const component = (name: string, protocol: (s: Counter) => unknown): Component<C
 });
 const count = component('count', (s) => s.count);
 
-it('names what of the state no component reads', () => {
+it('names the parts of the state that no component reads', () => {
   expect(covering([count], state, me)).toEqual(
     E.left(expect.objectContaining({ code: 'COMPONENTS_WRONG', evidence: { missing: 'owed' } })),
   );
   expect(covering([], state, me)).toEqual(E.left(expect.objectContaining({ evidence: { missing: 'count, owed' } })));
 });
 
-it('is content with parts of a field, and with the whole state', () => {
+it('accepts components that read parts of a field, or the whole state', () => {
   expect(E.isRight(covering([count, component('owed', ({ owed }) => [owed.first, owed.last])], state, me))).toBe(true);
   expect(E.isRight(covering([component('all', (s) => s)], state, me))).toBe(true);
   expect(E.isRight(covering([component('copy', (s) => ({ ...s }))], state, me))).toBe(true);
 });
 
-it('asks nobody to compare who a node is', () => {
+it("does not require a node's identity to be compared", () => {
   expect(E.isRight(covering([count, component('owed', (s) => s.owed)], { ...state, me }, me))).toBe(true);
 });
 
-it('names a component that there is twice, since what a host says of it would count for one', () => {
+it("reports a duplicate component, because a host's declarations would reach only one copy", () => {
   expect(covering([count, component('count', (s) => s.owed)], state, me)).toEqual(
     E.left(expect.objectContaining({ code: 'COMPONENTS_WRONG', evidence: { twice: 'count' } })),
   );

@@ -83,7 +83,7 @@ describe('the state', () => {
     expect(codeOf(node.step())).toBe('UNDECLARED_CHANGE');
   });
 
-  it('reports a declaration of a component that nobody knows', () => {
+  it('reports a declaration of an unknown component', () => {
     const node = nodeWith({ announce: (io: TallyIo) => io.touch('colour') });
     expect(codeOf(node.step())).toBe('UNKNOWN_COMPONENT');
   });
@@ -103,7 +103,7 @@ describe('the state', () => {
     expect(codeOf(node.step([add(1)]))).toBe('UNSAFE_INTEGER');
   });
 
-  it("is the judge's own: a refused step does not move it", () => {
+  it('belongs to the judge, and a rejected step does not change it', () => {
     const node = nodeWith({ announce: () => undefined });
     const before = node.judge.state;
     expect(codeOf(withEvents(() => []).step([add(1)]))).toBe('WITNESS_MISSING');

@@ -56,7 +56,7 @@ describe('the judge of a node', () => {
   });
 });
 
-describe('witnesses are hints, and a wrong one is an alarm', () => {
+describe('witnesses are hints, and a wrong witness is a violation', () => {
   it('reports an action that names a packet which the step does not have', () => {
     expect(codeWithActions((a) => [...a, { action: 'take', from: 'received', index: 2 }])).toBe('WITNESS_MISSING');
   });
@@ -67,7 +67,7 @@ describe('witnesses are hints, and a wrong one is an alarm', () => {
     );
   });
 
-  it('passes packets that are consumed in another order than they came in, and reports one that is consumed again, or not at all', () => {
+  it('passes packets consumed out of order, and reports a packet consumed twice or never', () => {
     const takes = ['received', 'received', 'received'].map((from, index) => ({ action: 'take', from, index }) as const);
     const codeWithTakes = (order: readonly number[], last = 2): string | undefined => {
       const reordered = (actions: readonly TallyAction[]): readonly TallyAction[] => [
@@ -99,7 +99,7 @@ describe('witnesses are hints, and a wrong one is an alarm', () => {
     expect(codeOf(tampered(() => ({ actions: [] })).step([add(1)]))).toBe('PACKET_NOT_CONSUMED');
   });
 
-  it('reports a host that drops a packet without a word', () => {
+  it('reports a host that silently drops a packet', () => {
     const node = nodeWith({
       next(io: TallyIo) {
         io.receiveAll(1);
@@ -129,7 +129,7 @@ describe('witnesses are hints, and a wrong one is an alarm', () => {
     expect(codeWithActions((actions) => actions.map(asNote))).toBe('STEP_NOT_ENABLED');
   });
 
-  it('passes two packets in an order other than that of their arrival, where the host says so and acted so', () => {
+  it('passes two packets consumed out of order, if the host records and follows that order', () => {
     const node = nodeWith({
       next(this: TallyHost, io: TallyIo) {
         const packets = io.receiveAll(2);
@@ -145,10 +145,10 @@ describe('witnesses are hints, and a wrong one is an alarm', () => {
   });
 });
 
-describe('packets to oneself', () => {
+describe('self-addressed packets', () => {
   const hear: TallyAction = { action: 'hear', from: 'toSelf', index: 0 };
 
-  it('reports one that no step sent', () => {
+  it('reports a packet that no step sent', () => {
     const node = nodeWith({
       announce(this: TallyHost, io: TallyIo) {
         io.deliverToSelf(note(5));
@@ -158,13 +158,13 @@ describe('packets to oneself', () => {
     expect(codeOf(node.step())).toBe('SELF_NOT_SENT');
   });
 
-  it('reports one that is consumed before it is sent', () => {
+  it('reports a packet that is consumed before it is sent', () => {
     const swap = ([a, b, announce, heard, ...rest]: readonly TallyAction[]): readonly TallyAction[] =>
       [a, b, heard, announce, ...rest] as readonly TallyAction[];
     expect(codeWithActions(swap)).toBe('SELF_NOT_SENT');
   });
 
-  it('reports one that says something else than was sent', () => {
+  it('reports a packet that differs from the packet sent', () => {
     const node = nodeWith({
       announce(this: TallyHost, io: TallyIo) {
         io.record({ action: 'announce' });
@@ -178,12 +178,12 @@ describe('packets to oneself', () => {
     expect(codeOf(node.step([add(1)]))).toBe('SELF_NOT_SENT');
   });
 
-  it('reports one that is delivered and not consumed', () => {
+  it('reports a packet that is delivered and not consumed', () => {
     const node = nodeWith({ hear: () => undefined });
     expect(codeOf(node.step([add(1)]))).toBe('PACKET_NOT_CONSUMED');
   });
 
-  it('passes one that goes out to the network, to be received in a later step', () => {
+  it('passes a packet that goes through the network, to be received in a later step', () => {
     const node = nodeWith({
       announce(this: TallyHost, io: TallyIo) {
         if (this.total === this.announced) return;
@@ -199,7 +199,7 @@ describe('packets to oneself', () => {
     expect(node.host.heard).toBe(1);
   });
 
-  it('reports one that is sent and neither delivered nor released', () => {
+  it('reports a packet that is sent and neither delivered nor released', () => {
     const node = nodeWith({
       announce(this: TallyHost, io: TallyIo) {
         io.record({ action: 'announce' });
@@ -219,7 +219,7 @@ describe('the clock', () => {
     );
   });
 
-  it('reports an action that uses another time than the one reading', () => {
+  it("reports an action whose time differs from the step's clock reading", () => {
     const node = nodeWith({
       beat(this: TallyHost, io: TallyIo, timeMs: number) {
         TallyHost.prototype.beat.call(this, io, timeMs + 1);
@@ -228,7 +228,7 @@ describe('the clock', () => {
     expect(codeOf(node.step([], 30))).toBe('CLOCK_NOT_READ');
   });
 
-  it('reports an action before its time', () => {
+  it('reports an action that is taken too early', () => {
     const node = nodeWith({
       beat(this: TallyHost, io: TallyIo, timeMs: number) {
         io.record({ action: 'beat', timeMs });
@@ -254,7 +254,7 @@ describe('the clock', () => {
   });
 });
 
-describe('what is sent', () => {
+describe("a step's output", () => {
   const other: StepEvent = { tag: 'send', target: peer, bytes: tallyCodec.encode({ tag: 'sum', total: 99 }) };
 
   it.each<[string, (events: readonly StepEvent[]) => readonly StepEvent[]]>([
@@ -273,7 +273,7 @@ describe('what is sent', () => {
     expect(codeOf(reversed.step([add(1), add(2)], 30))).toBeUndefined();
   });
 
-  it('is read from its bytes, and bytes that are no message are reported', () => {
+  it('is decoded from its bytes, and undecodable bytes are reported', () => {
     const garbled = withEvents((events) =>
       events.map((e) => (e.tag === 'send' ? { ...e, bytes: Uint8Array.of(1) } : e)),
     );

@@ -54,7 +54,7 @@ describe.each(Object.entries(shapes))('the slices of %s', (_, shape) => {
   });
 });
 
-it('values that differ, differ at one of their places', () => {
+it('unequal values differ at one of their positions', () => {
   const filler = Array.from({ length: 70 }, (_, i) => i);
   const { value } = fc.letrec<{ value: unknown }>((self) => ({
     value: fc.oneof(

@@ -43,7 +43,7 @@ describe('the reduction obligation', () => {
     expect(meets(letters)).toBe(false);
   });
 
-  it('shows the place and all events of the step', () => {
+  it('shows the position and all events of the step', () => {
     const verdict = reductionObligation(eventsOf('rsc'));
     expect(E.isLeft(verdict) && verdict.left).toMatchObject({
       code: 'REDUCTION_OBLIGATION',

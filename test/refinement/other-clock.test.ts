@@ -12,7 +12,7 @@ const readings = (): readonly unknown[] => [
 ];
 
 describe('the clock under which the judge runs the protocol', () => {
-  it('is another one than the host has, for every way of reading it', () => {
+  it("differs from the host's, however it is read", () => {
     const before = readings();
     const inside = underOtherClock(readings);
     for (const [i, reading] of inside.entries()) expect(reading).not.toBe(before[i]);
@@ -26,14 +26,14 @@ describe('the clock under which the judge runs the protocol', () => {
     expect(c).not.toBe(d);
   });
 
-  it('leaves dates of given times as they are', () => {
+  it('does not affect dates with an explicit time', () => {
     const given = underOtherClock(() => new Date(0));
     expect(given.toISOString()).toBe('1970-01-01T00:00:00.000Z');
     expect(given).toBeInstanceOf(Date);
     expect(underOtherClock(() => new Date(2020, 1, 2).getDate())).toBe(2);
   });
 
-  it('is put back after a result and after an exception alike', () => {
+  it('is uninstalled after both a return and an exception', () => {
     const { Date: date } = globalThis;
     const { now: dateNow } = Date;
     const { random } = Math;

@@ -31,7 +31,7 @@ const text = ({ source, target, message }: Packet<Word>): string =>
 const sorted = (packets: readonly Packet<Word>[]): readonly string[] => packets.map(text).sort();
 
 describe('two lists of packets', () => {
-  it('do not differ where one is an arrangement of copies of the other', () => {
+  it('are equal if one is a permutation of copies of the other', () => {
     const arranged = fc
       .array(packet)
       .chain((packets) => fc.tuple(fc.constant(packets), fc.shuffledSubarray(packets, { minLength: packets.length })));
@@ -42,7 +42,7 @@ describe('two lists of packets', () => {
     );
   });
 
-  it('differ exactly where their sorted texts do', () => {
+  it('differ if and only if their sorted texts do', () => {
     fc.assert(
       fc.property(fc.array(packet, { maxLength: 5 }), fc.array(packet, { maxLength: 5 }), (one, other) => {
         expect(sendsDiffer(one, other) === undefined).toBe(sorted(one).join() === sorted(other).join());
@@ -51,7 +51,7 @@ describe('two lists of packets', () => {
     );
   });
 
-  it('differ where one packet is more often in one of them', () => {
+  it('differ if a packet occurs more often in one of them', () => {
     fc.assert(
       fc.property(fc.array(packet, { minLength: 1 }), (packets) => {
         expect(sendsDiffer(packets, packets.slice(1))).toBeDefined();
@@ -61,7 +61,7 @@ describe('two lists of packets', () => {
     );
   });
 
-  it('differ where one message went to another target, though the messages of a broadcast are one object', () => {
+  it('differ if one message went to another target, though the messages of a broadcast are one object', () => {
     const message = { word: 'a', bytes: Uint8Array.of(1) };
     const to = (target: (typeof ends)[number]): Packet<Word> => ({ source: ends[0] as typeof target, target, message });
     const [first, second] = ends as [(typeof ends)[number], (typeof ends)[number]];

@@ -93,7 +93,7 @@ describe('equality of values', () => {
     );
   });
 
-  test('looks at bytes, at own keys in any order, and at nothing when the two are one object', () => {
+  test('compares bytes and own keys in any order, and short-circuits on identical objects', () => {
     expect(equalValues(Uint8Array.of(1, 2), Uint8Array.of(1, 2))).toBe(true);
     expect(equalValues(new Uint8Array(100).fill(7), new Uint8Array(100).fill(7))).toBe(true);
     expect(equalValues(new Uint8Array(100).fill(7), new Uint8Array(100).fill(7).fill(8, 99))).toBe(false);
@@ -119,7 +119,7 @@ describe('equality of values', () => {
     expect(equalValues([unreadable], [unreadable])).toBe(true);
   });
 
-  test('knows one zero, in every way in which values are looked at', () => {
+  test('treats 0 and -0 as equal in every operation on values', () => {
     for (const [zero, other] of [
       [0, -0],
       [[{ n: 0 }], [{ n: -0 }]],
@@ -133,7 +133,7 @@ describe('equality of values', () => {
     }
   });
 
-  test('refuses what it cannot look into, whatever stands on the other side', () => {
+  test('refuses opaque values, whatever the other side is', () => {
     class Counter {
       n = 0;
     }
@@ -177,7 +177,7 @@ describe('the first difference', () => {
     expect(firstDifference([1], { 0: 1 })).toEqual({ path: [], left: [1], right: { 0: 1 } });
   });
 
-  test('is found exactly where values are unequal, and its two sides stand at its path', () => {
+  test('is found if and only if the values are unequal, and its path leads to both sides', () => {
     const at = (v: unknown, path: readonly (string | number)[]): unknown =>
       path.reduce<unknown>((x, key) => {
         if (x instanceof MapValue) return x.get(key);
@@ -197,7 +197,7 @@ describe('the first difference', () => {
 });
 
 describe('a change on one side', () => {
-  test('is compared with the other side only where it is a change', () => {
+  test('is compared with the other side only in the changed parts', () => {
     const before = { log: table(50), votes: table(50), flags: [true, false], n: 1 };
     const after = { ...before, log: before.log.set(7, { n: 70, log: Uint8Array.of() }), n: 2 };
     const other = copy(after);
@@ -247,7 +247,7 @@ describe('a change on one side', () => {
     expect(verdicts.size).toBe(2);
   });
 
-  test('of a key for another in its very place is found, with the same value too', () => {
+  test('is found if one key replaces another in the same position, even with the same value', () => {
     const holding = (key: number) => PersistentMap.of([[key, 'same']]);
     const [aBefore, bBefore] = [holding(1), holding(1)];
     expect(equalChanges(aBefore, holding(2), bBefore, holding(2))).toBe(true);
@@ -258,7 +258,7 @@ describe('a change on one side', () => {
     expect(equalChanges(aBefore, aBefore.set(1, 'new'), other, other.set(2, 'new'))).toBe(false);
   });
 
-  test('costs what the change costs, not what the state does', () => {
+  test('costs in proportion to the change, not to the state', () => {
     const size = 10_000;
     const before = { log: table(size) };
     const after = { log: before.log.set(7, { n: 70, log: Uint8Array.of() }) };
@@ -299,7 +299,7 @@ describe('the plain form', () => {
     expect(copy(PersistentMap.of([['k', 1]]))).toBeInstanceOf(PersistentMap);
   });
 
-  test('refuses foreign input in words and never throws', () => {
+  test('refuses invalid input with a message, and never throws', () => {
     for (const foreign of [
       { '#map': 1 },
       { '#map': [['k']] },
@@ -365,7 +365,7 @@ describe('a copied value', () => {
     expect([...view]).toEqual([1, 2]);
   });
 
-  test('has two arrays where one stood in two places', () => {
+  test('has two arrays if the original referenced one array twice', () => {
     const list = [1];
     const copy = copied({ a: list, b: list }) as { readonly a: unknown; readonly b: unknown };
     expect(copy).toEqual({ a: [1], b: [1] });
@@ -373,7 +373,7 @@ describe('a copied value', () => {
   });
 });
 
-describe('a value shown', () => {
+describe('a printed value', () => {
   test('is short readable text', () => {
     const packet = {
       target: '127.0.0.1:7001',

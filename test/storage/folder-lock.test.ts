@@ -8,7 +8,7 @@ const missing = (): never => {
   throw new Error('koffi is not installed');
 };
 
-test('a folder that cannot be locked on this machine is used, and that is said', () => {
+test('a data directory that cannot be locked on this machine is used, with a warning', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ironkeel-'));
   const said: string[] = [];
   const lock = new FolderLock((message) => said.push(message), missing);

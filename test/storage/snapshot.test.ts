@@ -31,7 +31,7 @@ const stateOf = (entries: number) => ({
   list: [1, -1.5, 'two', undefined, null],
 });
 
-it('gives back the state, large ones too', () => {
+it('round-trips states, including large states', () => {
   const path = join(folder, 'state');
   for (const entries of [0, 1, 20_000]) {
     writeSnapshot(systemDisk, path, { nowMs: 5 }, stateOf(entries));
@@ -67,7 +67,7 @@ it('writes the same file for a BytesMap as for any map, and reads one where the 
   expect([found.empty, found.other, found.older].map((map) => map instanceof BytesMap)).toEqual([true, false, false]);
 });
 
-it('refuses a file that is cut off or changed, wherever', () => {
+it('refuses a file that is truncated or altered at any position', () => {
   const path = join(folder, 'state');
   writeSnapshot(systemDisk, path, null, stateOf(20));
   const whole = readFileSync(path);
@@ -86,7 +86,7 @@ it('refuses a file that is cut off or changed, wherever', () => {
   }
 });
 
-it('leaves what a file held until the new state is whole', () => {
+it("keeps a file's old contents until the new state is complete", () => {
   const path = join(folder, 'state');
   writeSnapshot(systemDisk, path, null, { is: 'old' });
   const writer = new SnapshotWriter(systemDisk, path, null, stateOf(20_000));

@@ -12,6 +12,6 @@ test.each([
   ['less than that, too soon', 10, 19, 6_000, false],
   ['a quarter of the state, in time', 10, 2.5, 7_000, true],
   ['a large state that hardly changes', 1_000, 200, 1e9, false],
-])('whether a state is due: %s', (_, state, records, passedMs, isDue) => {
+])('whether a checkpoint is due: %s', (_, state, records, passedMs, isDue) => {
   expect(isStateDue({ stateBytes: state * mib, recordBytes: records * mib, passedMs }, recordBytesDefault)).toBe(isDue);
 });

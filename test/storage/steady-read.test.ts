@@ -20,22 +20,22 @@ const one = ['node.json', 'a.1.000001.journal'];
 const two = ['node.json', 'a.1.000002.journal', 'state.1.2'];
 const three = ['node.json', 'a.1.000003.journal', 'state.1.3'];
 
-it('reads again where the node replaced its state meanwhile', async () => {
+it('rereads if the node replaced its checkpoint meanwhile', async () => {
   const read = reads(E.right(1), E.left('not found'), E.right(3));
   expect(await readSteadily(folderOf(one, two, two, three, three, three), 'x', read)).toEqual(E.right(3));
 });
 
-it('takes what it read where the node only began a file, or to write a state', async () => {
+it('keeps its result if the node only started a file or a checkpoint', async () => {
   const more = [...one, 'a.1.000002.journal', 'state.1.2.draft'];
   expect(await readSteadily(folderOf(one, more), 'x', reads(E.right(1)))).toEqual(E.right(1));
 });
 
-it('believes a fault that it finds twice', async () => {
+it('reports an error that occurs twice', async () => {
   expect(await readSteadily(folderOf(one), 'x', reads(E.left('torn'), E.right(2)))).toEqual(E.right(2));
   expect(await readSteadily(folderOf(one), 'x', reads(E.left('damaged')))).toEqual(E.left('damaged'));
 });
 
-it('gives up where the folder changes each time', async () => {
+it('gives up if the directory changes on every attempt', async () => {
   let file = 0;
   const restless = { ...systemDisk, names: () => [`state.1.${++file}`] };
   expect(await readSteadily(restless, 'x', reads(E.right(1)))).toEqual(E.left(expect.stringMatching(/Try again/)));

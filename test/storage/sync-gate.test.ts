@@ -33,7 +33,7 @@ const gateOn = (disk: Disk, writeMs = 0, waits = false) => {
   return { gate, left, failures, hold };
 };
 
-it('lets steps go together once the disk has them, and none that came later', async () => {
+it('releases steps together once they are durable, but no later steps', async () => {
   const disk = new Disk();
   const { left, hold } = gateOn(disk);
   hold(1, 2);
@@ -46,7 +46,7 @@ it('lets steps go together once the disk has them, and none that came later', as
   expect({ left, writes: disk.writes }).toEqual({ left: [1, 2, 3, 4], writes: 2 });
 });
 
-it('lets nothing go any more where the disk fails, and says so once', async () => {
+it('releases nothing after a disk failure, and reports it once', async () => {
   const disk = new Disk();
   const { left, failures, hold } = gateOn(disk);
   hold(1);
@@ -59,7 +59,7 @@ it('lets nothing go any more where the disk fails, and says so once', async () =
   expect({ left, failures }).toEqual({ left: [], failures: ['EIO'] });
 });
 
-it('lets the next step wait for a quick disk, and go on beside a slow one', async () => {
+it('makes the next step wait for a fast disk, but overlap with a slow disk', async () => {
   for (const writeMs of [0, 50]) {
     const disk = new Disk();
     const { gate, hold } = gateOn(disk, writeMs);
@@ -74,7 +74,7 @@ it('lets the next step wait for a quick disk, and go on beside a slow one', asyn
   }
 });
 
-it('waits for a quick disk in place, and no longer once it was slow', async () => {
+it('syncs a fast disk synchronously, and stops doing so once it was slow', async () => {
   for (const writeMs of [0, 50]) {
     const disk = new Disk();
     const { gate, hold, left } = gateOn(disk, writeMs, true);
@@ -87,7 +87,7 @@ it('waits for a quick disk in place, and no longer once it was slow', async () =
   }
 });
 
-it('is full where too much waits, and says when there is room', async () => {
+it('is full if too many steps wait, and signals when it has capacity', async () => {
   const disk = new Disk();
   const { gate, hold } = gateOn(disk, 50);
   hold(0);
@@ -105,7 +105,7 @@ it('is full where too much waits, and says when there is room', async () => {
   expect({ hasRoom, full: gate.full }).toEqual({ hasRoom: true, full: false });
 });
 
-it('is full where few steps wait with many bytes', async () => {
+it('is full if a few waiting steps hold many bytes', async () => {
   const disk = new Disk();
   const { gate, hold } = gateOn(disk, 50);
   hold(0);

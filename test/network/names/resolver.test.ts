@@ -36,7 +36,7 @@ describe('the limited resolver', () => {
     expect(running()).toEqual(['slow1', 'fast']);
   });
 
-  test('drops a queued lookup that nobody waits for', async () => {
+  test('drops a queued lookup that has no waiters', async () => {
     const { resolve, running, finish } = blocked();
     const abort = new AbortController();
     for (const host of ['a', 'b']) void resolve(host);

@@ -76,7 +76,7 @@ describe.skipIf(!hasIpv6).each(variants)('the $name socket, keys: $hasKeys (need
   });
 });
 
-test('an IPv4 client of a socket on :: is told the address that it dialed', () => {
+test('an IPv4 client of a socket on :: receives the address that it dialed', () => {
   expect(['::ffff:10.0.0.1', '::ffff:1', 'fd00::1'].map(unmapped)).toEqual(['10.0.0.1', '::ffff:1', 'fd00::1']);
 });
 

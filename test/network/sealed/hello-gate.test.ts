@@ -19,13 +19,13 @@ const flooded = () => {
   return { gate, taken, nowMs: 1_999 };
 };
 
-test('a flood gets handshakes in its first moment only, and after it they are free again', () => {
+test('a flood gets handshakes only at its start, and they need no cookie once it ends', () => {
   const { gate, taken, nowMs } = flooded();
   expect(taken).toBe(16);
   expect(gate.judge(newcomer, noCookie, false, nowMs + 1_000)).toBe('take');
 });
 
-test('who asks once is answered in the midst of it, and is taken with its own cookie alone', () => {
+test('a single hello is answered during a flood, and is accepted only with its own cookie', () => {
   const { gate, nowMs } = flooded();
   expect(gate.maySayLost(newcomer, nowMs)).toBe(true);
   expect(gate.judge(newcomer, noCookie, false, nowMs)).toBe('askForCookie');
@@ -33,12 +33,12 @@ test('who asks once is answered in the midst of it, and is taken with its own co
   expect(gate.judge(newcomer, gate.cookieFor(newcomer), false, nowMs)).toBe('take');
 });
 
-test('a member gets its cookie though others ask in its name', () => {
+test('a member gets its cookie even if others spoof its address', () => {
   const { gate, nowMs } = flooded();
   for (let i = 0; i < 500; i++) expect(gate.judge(newcomer, noCookie, true, nowMs)).toBe('askForCookie');
 });
 
-test('short answers have a bound, from however many end points it is asked', () => {
+test('short replies are rate-limited, however many endpoints ask', () => {
   const { gate, nowMs } = flooded();
   const sources = Array.from({ length: 2_000 }, (_, i) => endPoint(`10.0.1.1:${1 + i}`));
   expect(sources.filter((source) => gate.maySayLost(source, nowMs))).toHaveLength(511);

@@ -57,8 +57,8 @@ const sieved = async (helloShare: number) => {
 const sealed = (mark: number, bytes = 60): Uint8Array => datagramOf('sealed', 0, bytes).with(indexAt, mark);
 const hello = (mark: number): Uint8Array => datagramOf('hello', 0, lengthOf.hello).fill(0, bodyAt).with(bodyAt, mark);
 
-describe.skipIf(calls === undefined)('a sieve (64-bit Linux)', () => {
-  test("lets through what bears its sender's mark, and nothing else of a stranger", async () => {
+describe.skipIf(calls === undefined)('a packet filter (64-bit Linux)', () => {
+  test("passes datagrams with their sender's mark, and nothing else from an unauthorized sender", async () => {
     const { passed, markFor } = await sieved(0);
     for (let i = 1; i < 20; i++) {
       const from = await bound(`127.${13 * i}.${i}.1`);
@@ -68,7 +68,7 @@ describe.skipIf(calls === undefined)('a sieve (64-bit Linux)', () => {
     }
   });
 
-  test('lets through all of a member, and from its other ports what may show a quiet one', async () => {
+  test("passes all of a member's datagrams, and possible quiet-port announcements from its other ports", async () => {
     const { passed, markFor, member } = await sieved(0);
     const beside = await bound('127.0.0.3');
     expect(await passed(member, [sealed(markFor(member) ^ 1), hello(markFor(member) ^ 1)])).toBe(2);
@@ -81,13 +81,13 @@ describe.skipIf(calls === undefined)('a sieve (64-bit Linux)', () => {
     [0.25, 7, 93],
     [0.75, 107, 193],
     [1, 200, 200],
-  ])('lets through %d of the hellos without a mark', async (share, least, most) => {
+  ])('passes %d of the unmarked hellos', async (share, least, most) => {
     const [{ passed, markFor }, from] = [await sieved(share), await bound()];
     const heard = await passed(from, Array(200).fill(hello(markFor(from) ^ 1)));
     expect([heard >= least, heard <= most], `${heard}`).toEqual([true, true]);
   });
 
-  test('holds back a crowd, and not a new client, though it needs a cookie, nor one that comes back', async () => {
+  test('blocks a distributed flood, but not a new client that needs a cookie or a returning client', async () => {
     const [node, client] = [await bound('127.0.0.1', directDgram(calls as SystemCalls)), await bound('127.0.0.2')];
     const [time, shield] = [new VirtualTime(), shieldOf(node.socket)];
     const said: string[] = [];
@@ -152,13 +152,13 @@ const sharesOf = (moments: readonly (readonly [senders: number, each: number])[]
   });
 };
 
-test('a crowd is sieved from its second moment on, and not for long after its last', () => {
+test('a distributed flood is filtered from its second interval until shortly after its last', () => {
   const [crowd, calm] = [[200, 1] as const, [0, 0] as const];
   expect(sharesOf([crowd, crowd, crowd, calm, calm])).toEqual([undefined, 1, 1, 1, undefined]);
   expect(sharesOf([crowd, calm, crowd, calm])).toEqual(Array(4).fill(undefined));
 });
 
-test('senders are no crowd while all can be muted', () => {
+test('a flood does not count as distributed while all senders can be muted', () => {
   expect(sharesOf(Array(2).fill([mutedMax, 10]))).toEqual([undefined, undefined]);
   expect(sharesOf(Array(2).fill([mutedMax + 2, 10]))).toEqual([undefined, 1]);
 });
@@ -196,11 +196,11 @@ const shareUnder = (hasMark: boolean): number | undefined => {
   return last?.greeting.share;
 };
 
-test('as many hellos of a crowd are drawn as get a cookie; those with a mark take nothing from them', () => {
+test("a distributed flood's hellos are sampled at the cookie rate, and marked hellos do not count against it", () => {
   expect([shareUnder(false), shareUnder(true)]).toEqual([expect.closeTo(0.256), 1]);
 });
 
-test('the hellos of who is muted take nothing from the share of the others', () => {
+test("a muted sender's hellos do not reduce the share of the others", () => {
   const time = new VirtualTime();
   const mute = vi.fn((senders: readonly EndPoint[]) => senders);
   const [loud, one] = [new LoudSenders(timeOf(time), randomOf('loud'), mute), endPoint('10.0.0.9:9')];

@@ -78,7 +78,7 @@ const opened = (members: readonly EndPoint[] = [a, b]) => {
   return { atA, mutedMsOf, muted: () => muted, went, pass, flood, say, isQuietOpen: () => handlers.has(quiet) };
 };
 
-test('a peer is heard at a quiet port as long as there is a flood, and for a while after it', () => {
+test('a peer can use a quiet port during a flood, and for a while after it', () => {
   const { say, went, pass, flood } = opened();
   say('one');
   pass(2_000);
@@ -96,7 +96,7 @@ test('a peer is heard at a quiet port as long as there is a flood, and for a whi
   expect(went.at(-1)).toBe(`six at ${b}`);
 });
 
-test('in a long flood a port stays while its peer speaks, and goes when it is silent', () => {
+test('in a long flood, a port stays open while its peer sends, and closes when the peer is silent', () => {
   const { say, went, pass, flood, isQuietOpen } = opened();
   for (let second = 0; second < 30; second++) {
     flood();
@@ -107,7 +107,7 @@ test('in a long flood a port stays while its peer speaks, and goes when it is si
   expect(isQuietOpen()).toBe(false);
 });
 
-test('who floods is muted most of the time; not for a burst, and not afterwards', () => {
+test('a flooding sender is muted most of the time, but not for a burst and not afterwards', () => {
   const { mutedMsOf, muted, pass } = opened();
   expect(mutedMsOf(stranger, 500)).toBe(0);
   expect(mutedMsOf(stranger, 10_000)).toBeGreaterThan(8_500);
@@ -116,7 +116,7 @@ test('who floods is muted most of the time; not for a burst, and not afterwards'
   expect(mutedMsOf(stranger, 500)).toBe(0);
 });
 
-test('who floods stays muted though it is quiet just when the node listens', () => {
+test('a flooding sender stays muted even if it pauses just when the node listens', () => {
   const { mutedMsOf, muted, pass } = opened();
   mutedMsOf(stranger, 7_000);
   while (muted().length === 0) mutedMsOf(stranger, 10);
@@ -126,7 +126,7 @@ test('who floods stays muted though it is quiet just when the node listens', () 
   expect(muted()).toEqual([stranger]);
 });
 
-test('a flood in the name of a member, an administrator, or a client whose keys are too old does not mute it', () => {
+test('a flood that spoofs a member, an administrator, or a client with old keys does not mute that peer', () => {
   for (const named of [a, administrator]) expect(opened().mutedMsOf(named, 10_000)).toBe(0);
   const { say, pass, mutedMsOf } = opened([b]);
   say('one');
@@ -134,7 +134,7 @@ test('a flood in the name of a member, an administrator, or a client whose keys 
   expect(mutedMsOf(a, 10_000)).toBe(0);
 });
 
-test('a silent client is heard though a flood in its name is muted, and is not muted while it speaks', () => {
+test('an idle client gets through although a flood that spoofs it is muted, and is not muted while it sends', () => {
   const { mutedMsOf, muted, pass, say, went } = opened([b]);
   say('one');
   for (let i = 0; i < 1_000 && muted().length === 0; i++) mutedMsOf(a, 10);
@@ -161,7 +161,7 @@ test('a client needs its quiet port only until the flood is muted; a member keep
   expect(whereDuring([a, b], stranger)).toEqual([`here at ${quiet}`, `here at ${quiet}`]);
 });
 
-test('what a peer says from another port is not taken for a quiet port unless it is sealed, and empty', () => {
+test("only an authenticated, empty datagram from another port announces a peer's quiet port", () => {
   const { atA, say, went } = opened();
   say('one');
   for (const length of [32, 60]) atA.open(quiet, Buffer.alloc(length, 0x14));

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ReplayWindow, windowSize } from '../../../src/network/sealed/replay-window.js';
 
-test('a counter is new once, in any order; what lies behind the window never is', () => {
+test('a counter is accepted once, in any order, and never if it is behind the window', () => {
   const jump = fc.oneof(fc.integer({ min: -40, max: 40 }), fc.integer({ min: -3 * windowSize, max: 3 * windowSize }));
   fc.assert(
     fc.property(fc.array(jump, { maxLength: 200 }), (jumps) => {
@@ -22,7 +22,7 @@ test('a counter is new once, in any order; what lies behind the window never is'
   );
 });
 
-test('counters beyond 32 bits are told apart', () => {
+test('counters beyond 32 bits are distinguished', () => {
   const window = new ReplayWindow();
   window.see(2 ** 40);
   expect([2 ** 40, 2 ** 40 + 1, 2 ** 40 - 1, 2 ** 40 - 2 ** 32].map((n) => window.isNew(n))).toEqual([

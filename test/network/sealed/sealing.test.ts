@@ -41,7 +41,7 @@ const kindsOf = (seen: readonly SimulatedDatagram[]) => seen.map(({ bytes }) => 
 
 describe('two transports with keys', () => {
   test.each([`${'A'.repeat(43)}=`, 'c2hvcnQ='])(
-    'go on where a new member has %s for a key, which nobody has',
+    'keep working if a new member has %s as its key, for which no secret key exists',
     async (key) => {
       const { network, atA, atB } = await opened();
       atA.know(client, key);
@@ -52,7 +52,7 @@ describe('two transports with keys', () => {
     },
   );
 
-  test('hear each other after one round trip, and nobody on the way can read it', async () => {
+  test('communicate after one round trip, and an eavesdropper cannot read the traffic', async () => {
     const { network, seen, atA, atB } = await opened();
     say(atA, b, 'a secret');
     network.run(50);
@@ -64,7 +64,7 @@ describe('two transports with keys', () => {
     expect(seen.some(({ bytes }) => Buffer.from(bytes).includes('secret'))).toBe(false);
   });
 
-  test.each([0, 1, 2])('hear each other although datagram %i of the handshake is lost', async (lost) => {
+  test.each([0, 1, 2])('communicate even if datagram %i of the handshake is lost', async (lost) => {
     const { network, atA, atB } = await opened();
     let n = 0;
     network.onDatagram = () => n++ !== lost;
@@ -80,7 +80,7 @@ describe('two transports with keys', () => {
     expect(heardBy(atA)).toEqual([`${b} three`]);
   });
 
-  test('may both begin at once', async () => {
+  test('may start the handshake simultaneously', async () => {
     const { network, atA, atB } = await opened();
     for (const text of ['one', 'two', 'three']) {
       say(atA, b, text);
@@ -90,7 +90,7 @@ describe('two transports with keys', () => {
     }
   });
 
-  test('take nothing in that came before, that goes back, or that was changed', async () => {
+  test('reject replayed, reflected and altered datagrams', async () => {
     const { network, seen, atA, atB } = await opened();
     say(atA, b, 'one');
     say(atB, a, 'two');
@@ -117,7 +117,7 @@ describe('two transports with keys', () => {
     expect(droppedReplayed).toBeGreaterThan(0);
   });
 
-  test('send large messages, in datagrams no larger than they may be', async () => {
+  test('send large messages within the datagram size limit', async () => {
     const { network, seen, atA, atB } = await opened();
     atA.send(b, blobCodec.encode({ tag: 'blob', bytes: Buffer.alloc(100_000, 7) }));
     atA.flush();
@@ -127,7 +127,7 @@ describe('two transports with keys', () => {
     expect([longest <= 1_200, longest > 1_190]).toEqual([true, true]);
   });
 
-  test('are back at once when one of them restarts, whoever speaks first', async () => {
+  test('reconnect at once when one restarts, whichever sends first', async () => {
     const { network, seen, atA, atB } = await opened();
     say(atA, b, 'one');
     network.run(1_000);
@@ -148,7 +148,7 @@ describe('two transports with keys', () => {
     expect(heardBy(third)).toEqual([`${a} four`]);
   });
 
-  test('need no other keys where only one of them has something to say', async () => {
+  test('need no new keys if only one of them sends', async () => {
     const { network, seen, atA, atB } = await opened();
     for (let i = 0; i < 100; i++) {
       say(atA, b, `${i}`);
@@ -159,7 +159,7 @@ describe('two transports with keys', () => {
     expect(seen.length).toBeLessThan(200);
   });
 
-  test('renew their keys, and lose nothing by it, nor by a clock that jumps', async () => {
+  test('lose nothing during key renewal or a clock jump', async () => {
     const { network, seen, atA, atB } = await opened();
     const said: string[] = [];
     const heard: string[] = [];
@@ -180,7 +180,7 @@ describe('two transports with keys', () => {
   });
 });
 
-describe('who is not heard', () => {
+describe('rejected senders', () => {
   const textOf = (name: string): string => keyPair(name).publicKey.toString('base64');
   const ring: KeyRing = {
     members: new Map(members.map((member) => [member, textOf(member)])),
@@ -203,11 +203,11 @@ describe('who is not heard', () => {
     expect(told).toEqual(objection && expect.stringContaining(objection));
   });
 
-  test('everybody may ask where the file names no clients', () => {
+  test('any client is accepted if the configuration lists no clients', () => {
     expect(objectionTo({ ...ring, clients: undefined }, client, textOf('stranger'))).toBeUndefined();
   });
 
-  test('a key that the file does not name: both sides say so in a sentence, once, and nothing changes', async () => {
+  test('an unlisted key: both sides report it once, and nothing changes', async () => {
     const network = new LossyNetwork(1, calm);
     const news: KeyNews[] = [];
     const keys = { ...keysOf(members, a, { news }), objectionTo: new MemberKeys(ring).forTransport.objectionTo };
@@ -226,7 +226,7 @@ describe('who is not heard', () => {
     ]);
   });
 
-  test('a program without keys, of which the other side says so in a sentence', async () => {
+  test('a program without keys: the other side reports it', async () => {
     const { network, news, atA } = await opened();
     const plain = await network.open(client);
     for (let i = 0; i < 3; i++) say(plain, a, 'anybody there?');
@@ -237,7 +237,7 @@ describe('who is not heard', () => {
   });
 });
 
-test('what a message says of the key of its sender is true, or the message is dropped', async () => {
+test("a message is dropped if it misstates its sender's key", async () => {
   const network = new LossyNetwork(1, calm);
   const keyOf = (name: string): string => keyPair(name).publicKey.toString('base64');
   const server = await network.open(a, {
