@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-it('the API reference is refused where a name has no docstring, or one links what is not there', () => {
+it('the API reference fails to build if a name has no docstring or a link is broken', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ironkeel-api-'));
   try {
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));

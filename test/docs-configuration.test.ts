@@ -53,7 +53,7 @@ describe('docs/configuration.md', () => {
     await expect(generated).toMatchFileSnapshot(`${root}docs/configuration.md`);
   });
 
-  it('is held against the code: administrators are those of systems that take orders, and no nodes', () => {
+  it('matches the code: administrators need a system with admin commands, and must not be nodes', () => {
     const text = readFileSync(`${root}examples/sharded-store.yaml`, 'utf8');
     expect(accepted(text.replace('7292', '7201'))).toBe(false);
     expect(() => accepted(text.replace('127.0.0.1:7292', 'localhost'))).toThrow('administrators');
@@ -61,7 +61,7 @@ describe('docs/configuration.md', () => {
     expect(() => accepted(`${ring}administrators: []\n`)).toThrow('unknown key "administrators"');
   });
 
-  it('is held against the code: parameters that do not go together are refused', () => {
+  it('matches the code: incompatible parameters are refused', () => {
     const text = readFileSync(`${root}examples/three-replicas.yaml`, 'utf8');
     for (const wrong of [
       'viewTimeoutMs: 20000',

@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const fence = '```';
 const block = (code: string): string => `# Title\n\n${fence}ts\n${code}\n${fence}\n`;
 
-describe('the check of the documents', () => {
+describe('the documentation check', () => {
   let dir = '';
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'ironkeel-docs-'));
@@ -32,7 +32,7 @@ describe('the check of the documents', () => {
     return { status, said: stderr };
   };
 
-  it('passes links that lead somewhere and blocks that type-check beside their document', () => {
+  it("passes valid links, and code blocks that type-check in their document's directory", () => {
     const files = {
       'README.md': `[guide](docs/guide.md#how-to-run) and [above](#title)\n\n${block("import { n } from './src/n.js';\nconst twice: number = 2 * n;")}`,
       'docs/guide.md': '# Guide\n\n## How to run\n\nSee [the code](../src/n.ts) and [a site](https://example.org/).\n',
@@ -43,7 +43,7 @@ describe('the check of the documents', () => {
     expect(check(files)).toEqual({ status: 0, said: '' });
   });
 
-  it('reports each mistake with its place, and nothing else', () => {
+  it('reports each mistake with its location, and nothing else', () => {
     const mistakes = [
       // A link that leads nowhere, and one to a heading that is not there.
       ['README.md', '# Title\n\n[gone](docs/gone.md)\n', 'README.md:3: the link docs/gone.md'],

@@ -30,7 +30,7 @@ describe('docs/violations.md', () => {
     expect([...codes].filter((code) => !listed.has(code))).toEqual([]);
   });
 
-  it('would be found wanting: codes are seen in each way of writing them', () => {
+  it('is checked against codes in every form in which the source writes them', () => {
     const source =
       "violated('ONE', rule); violated(\n 'TWO_A', rule); ({ code: 'THREE', rule }); const f = (code = 'FOUR') => code;";
     expect(codesIn(source)).toEqual(['ONE', 'TWO_A', 'THREE', 'FOUR']);

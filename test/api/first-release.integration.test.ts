@@ -45,7 +45,7 @@ describe('a program written for the first release', () => {
     expect(await failureOf(join(built, program))).toBeUndefined();
   });
 
-  it('is told by the command line that a bare definition needs migrating', async () => {
+  it('the command line reports that a bare definition needs migrating', async () => {
     const failure = await failureOf('bin/ironkeel.js', 'simulate', join(built, 'lock/index.js'));
     expect(failure).toMatch(/"lockSystem" is a SystemDefinition.*"Migrate type parameters" in docs\/first-release.md/);
   });

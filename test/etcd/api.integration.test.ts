@@ -188,7 +188,7 @@ describe('locks and elections', () => {
   const lock = (name: string, lease: unknown) =>
     begin(port, 'lock/lock').end(JSON.stringify({ name: btoa(name), lease }));
 
-  test('a caller that disconnects or loses its lease leaves the queue, and lets nobody overtake the owner', async () => {
+  test('a caller that disconnects or loses its lease leaves the queue, and no waiter overtakes the owner', async () => {
     const { key } = await replyTo(lock('a', await grant()));
     const [leaver, ID] = [lock('a', await grant()), await grant()];
     const expired = replyTo(lock('a', ID));

@@ -63,7 +63,7 @@ describe.skipIf(!isInstalled('etcdctl'))('etcdctl', () => {
     await second.ended;
   });
 
-  test('finds all members, and is told which command replaces an unsupported one', async () => {
+  test('finds all members, and learns which command replaces an unsupported one', async () => {
     await expect
       .poll(async () => (await run('member list')).match(/started, r\d, udp:\S+ http:/g), patiently)
       .toHaveLength(3);

@@ -8,13 +8,13 @@ describe('a lossy channel', () => {
     expect(await explore(lossyChannel)).toMatchObject({ complete: true, found: [], distinct: 6 ** 3 });
   });
 
-  it('may lose one for ever under weak fairness', async () => {
+  it('may lose one forever under weak fairness', async () => {
     const { found } = await explore({ ...lossyChannel, fair: ({ tag }) => tag !== 'lose' });
     expect(found).toMatchObject([{ code: 'LEADS_TO', rule: 'in the end all are acked' }]);
     expect(found[0]?.trace.slice(found[0].loopFrom).map(({ taken }) => taken?.tag)).toContain('lose');
   });
 
-  it('has as many states as three of six can be chosen with repetition, where senders are interchangeable', async () => {
+  it('has one state for each multiset of three out of six, if senders are symmetric', async () => {
     const properties = lossyChannel.properties.filter(({ kind }) => kind !== 'leadsTo');
     const explored = await explore({ ...lossyChannel, properties }, { symmetry: true });
     expect(explored).toMatchObject({ complete: true, found: [], distinct: 56 });

@@ -3,11 +3,11 @@ import { petersonsLock } from '../../examples/petersons-lock.js';
 import { explore } from '../../src/checks/explorer/index.js';
 
 describe("Peterson's lock", () => {
-  it('is safe and lets everybody in', async () => {
+  it('is safe and starvation-free', async () => {
     expect(await explore(petersonsLock)).toMatchObject({ complete: true, cut: 0, found: [], fault: undefined });
   });
 
-  it('starves both where nobody owes process 0 a step', async () => {
+  it('starves both processes without fairness for process 0', async () => {
     const { found } = await explore({ ...petersonsLock, fair: ({ process }) => process === 1 });
     expect(found.map(({ code, rule }) => `${code}: ${rule}`)).toEqual([
       'LEADS_TO: process 0 gets in',
@@ -15,7 +15,7 @@ describe("Peterson's lock", () => {
     ]);
   });
 
-  it('lets two in where nobody looks at the turn or the flag, with a shortest trace', async () => {
+  it('violates mutual exclusion if the turn or the flag is ignored, with a shortest trace', async () => {
     const { found } = await explore({
       ...petersonsLock,
       next: (s, action) => {

@@ -93,14 +93,14 @@ const run = (seed: number, share: number, sessionsMax: number, timeoutMs: number
 const countsOf = (outcomes: readonly CountOutcome[]): readonly number[] =>
   outcomes.flatMap((outcome) => (outcome.tag === 'count' ? [outcome.count] : []));
 
-describe('a client of sessions that is made of the shared parts', () => {
+describe('a session client built from the shared parts', () => {
   it.each([1, 2, 3, 4, 5])('has each increment executed once on a bad network (seed %i)', (seed) => {
     const { counted, outcomes } = run(seed, 0.2, 8, Infinity);
     expect(counted).toBe(60);
     expect(new Set(countsOf(outcomes)).size).toBe(60);
   });
 
-  it.each([6, 7, 8])('says what is known where sessions expire and requests are given up (seed %i)', (seed) => {
+  it.each([6, 7, 8])('reports the known outcome when sessions expire and requests time out (seed %i)', (seed) => {
     const { counted, outcomes } = run(seed, 0.3, 2, 300);
     const unknown = outcomes.filter((o) => o.tag === 'failed' && o.error.known === 'unknown').length;
     const counts = countsOf(outcomes);
@@ -112,7 +112,7 @@ describe('a client of sessions that is made of the shared parts', () => {
     expect(tags).toEqual(new Set(['count', 'Timeout', 'SessionExpired']));
   });
 
-  it('settles what waits when it is closed', () => {
+  it('settles pending requests when it is closed', () => {
     const outcomes: CountOutcome[] = [];
     const client = new CountClient(
       { server, window: 1, retryMs: 40, retryMsMax: 200, random: () => 0.5, token: () => 1 },

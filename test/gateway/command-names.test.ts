@@ -7,13 +7,13 @@ const all = ['get', 'set', 'strlen', 'append', 'eval_ro'];
 const names = new CommandNames(all);
 
 describe('the names of commands', () => {
-  it('are found in any case', () => {
+  it('are case-insensitive', () => {
     for (const text of ['get', 'GET', 'Set', 'strLEN', 'APPend', 'EVAL_ro']) {
       expect(names.find(Buffer.from(text))).toBe(text.toLowerCase());
     }
   });
 
-  it('are found where the bytes are a name, and nowhere else', () => {
+  it('match only the exact bytes of a name', () => {
     const near = fc.mixedCase(fc.constantFrom(...all)).map((text) => Buffer.from(text));
     const changed = fc.tuple(near, fc.nat(5), fc.integer({ min: 0, max: 255 })).map(([bytes, at, byte]) => {
       const other = Buffer.from(bytes);
@@ -28,7 +28,7 @@ describe('the names of commands', () => {
     );
   });
 
-  it('are small letters', () => {
+  it('are lowercase', () => {
     for (const name of ['', 'Get', 'a-b', 'a1'])
       expect(() => new CommandNames([name])).toThrow('cannot name a command');
   });

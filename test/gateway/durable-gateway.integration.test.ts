@@ -35,7 +35,7 @@ describe.each([
   { name: 'IronKV', system: ironkv },
   ...campaignOnly({ name: 'IronRSM', system: 'system: ironrsm\napplication: kv\n' }),
 ])('a durable node of $name that is killed under pipelines', ({ system }) => {
-  it('comes back with all that a Get was told, and that a Set was answered for', async () => {
+  it('recovers every value that a Get returned and every acknowledged Set', async () => {
     const clusters = new DurableClusters(bench);
     await clusters.add('one', 1, system);
     const flags = ['--config', clusters.configOf('one'), '--node', 'a', '--data-dir', clusters.folderOf('one', 'a')];

@@ -109,7 +109,7 @@ const opened = async (store: RespStore, limits = connectionLimits): Promise<Resp
 const systemBytes = 12 * mebibyte;
 
 describe('a connection of the gateway', () => {
-  it('stops reading a client that does not read, holds little for it, and goes on when it does', async () => {
+  it('stops reading from a client that does not read, buffers little, and resumes when it does', async () => {
     const valueBytes = 50_000;
     const watch: Watch = { asked: 0, told: 0 };
     const limits = { ...connectionLimits, heldBytesMax: 100_000 };
@@ -130,7 +130,7 @@ describe('a connection of the gateway', () => {
     expect(watch.asked).toBe(requests);
   });
 
-  it('asks another host for no more values than it has room for, however large they turn out', async () => {
+  it('requests no more values from another host than it can buffer, however large they are', async () => {
     cluster = await LoopbackCluster.start(2);
     const [, other] = cluster.configuration.hosts;
     if (other === undefined) throw new Error('two hosts');
@@ -158,7 +158,7 @@ describe('a connection of the gateway', () => {
     expect(await raw.line()).toBe('+PONG');
   });
 
-  it('keeps room for values that its own commands make large', async () => {
+  it('reserves memory for values that its own commands enlarge', async () => {
     cluster = await LoopbackCluster.start(1);
     const watch: Watch = { asked: 0, told: 0 };
     const gateway = await opened(watched(await openStore(cluster, 0), watch));
@@ -172,7 +172,7 @@ describe('a connection of the gateway', () => {
     expect(watch.told).toBeLessThan(connectionLimits.heldBytesMax + systemBytes + value.length);
   });
 
-  it('drops replies for which there is no room since values grew, says so, and goes on', async () => {
+  it('drops replies that no longer fit because values grew, reports it, and continues', async () => {
     const watch: Watch = { asked: 0, told: 0 };
     const limits = { ...connectionLimits, heldBytesMax: mebibyte, replyBytesMax: 3 * mebibyte, argumentsMax: 10 };
     const gateway = await opened(
@@ -200,7 +200,7 @@ describe('a connection of the gateway', () => {
     expect(await raw.line()).toBe('+PONG');
   });
 
-  it('counts the values of an MGET while they come', async () => {
+  it('counts the values of an MGET as they arrive', async () => {
     const settle: (() => void)[] = [];
     const value = Buffer.alloc(mebibyte, 'v');
     const outcome: StoreSettlement = { tag: 'outcome', outcome: { tag: 'value', value } };
@@ -222,7 +222,7 @@ describe('a connection of the gateway', () => {
     expect(await raw.line()).toBe('*10');
   });
 
-  it('asks the store for nothing of a command that is above the limits', async () => {
+  it('sends no part of an oversized command to the store', async () => {
     const watch: Watch = { asked: 0, told: 0 };
     const gateway = await opened({ ...storeOf(1, () => 1, watch), valueBytesMax: 10 });
     const raw = client(gateway.port);
@@ -239,7 +239,7 @@ describe('a connection of the gateway', () => {
     expect(watch.asked).toBe(0);
   });
 
-  it('refuses by name what is longer than it would ever keep, and goes on', async () => {
+  it('refuses oversized input with a specific error, and continues', async () => {
     const watch: Watch = { asked: 0, told: 0 };
     const gateway = await opened({ ...storeOf(1, () => 1, watch), valueBytesMax: mebibyte });
     const raw = client(gateway.port);
@@ -265,7 +265,7 @@ describe('a connection of the gateway', () => {
     await raw.says(`*2\r\n$3\r\nGET\r\n$${512 * mebibyte + 1}\r\n`, '-ERR Protocol error: invalid bulk length\r\n');
   });
 
-  it('ends without a word where the client speaks HTTP, and executes nothing of what follows', async () => {
+  it('closes silently if the client sends HTTP, and executes nothing after it', async () => {
     const watch: Watch = { asked: 0, told: 0 };
     const told: string[] = [];
     const gateway = await listen(
@@ -303,7 +303,7 @@ describe('a connection of the gateway', () => {
 });
 
 describe('all connections of a gateway', () => {
-  it('hold no more than their limit together: those that hold the most are ended, and others are served', async () => {
+  it('share one memory limit: the largest are closed, and the others are served', async () => {
     const valueBytes = 8 * mebibyte;
     const limits = { ...connectionLimits, allHeldBytesMax: 33 * mebibyte };
     const gateway = await opened(
@@ -333,7 +333,7 @@ describe('all connections of a gateway', () => {
     expect(await small.read(whole)).toHaveLength(whole);
   });
 
-  it('have commands that are not whole counted with what their arguments cost', async () => {
+  it('are charged for the arguments of incomplete commands', async () => {
     const limits = { ...connectionLimits, allHeldBytesMax: 6 * mebibyte };
     const gateway = await opened(
       storeOf(1, () => 1, { asked: 0, told: 0 }),
@@ -350,7 +350,7 @@ describe('all connections of a gateway', () => {
     await client(gateway.port).says(command('GET', 'k'), '$1\r\nv\r\n');
   });
 
-  it('have one command each at a time where half of the limit is held', async () => {
+  it('run one command each at a time once half of the limit is used', async () => {
     const settle: (() => void)[] = [];
     const outcome: StoreSettlement = { tag: 'outcome', outcome: { tag: 'value', value: Buffer.from('v') } };
     const store: RespStore = {
@@ -381,7 +381,7 @@ describe('all connections of a gateway', () => {
     expect(await still(() => settle.length, 50)).toBe(4);
   });
 
-  it('are ended from the largest on, and no more of them than have to be', async () => {
+  it('are closed largest first, and only as many as necessary', async () => {
     const ended: number[] = [];
     const held = new ClientMemory(100);
     const holders = [0, 1, 2, 3].map((i): Holder => ({ evict: () => ended.push(i) }));

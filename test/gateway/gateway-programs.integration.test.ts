@@ -81,7 +81,7 @@ const systems = [
   ['ironrsm', 'system: ironrsm\napplication: kv\n'],
 ] as const;
 
-describe.each(systems)('before %s', (system, extra) => {
+describe.each(systems)('in front of %s', (system, extra) => {
   const bench = new Bench();
   let nodes: readonly Running[] = [];
   let ports: readonly number[] = [];
@@ -286,7 +286,7 @@ describe.each(systems)('before %s', (system, extra) => {
       expect(sums).toEqual(Array.from({ length: 500 }, (_, i) => i + 1));
     });
 
-    it('gets errors as errors of replies', async () => {
+    it('receives errors as reply errors', async () => {
       const redis = client(port());
       const failing = (asked: Promise<unknown>) =>
         asked.then(
@@ -323,7 +323,7 @@ describe.each(systems)('before %s', (system, extra) => {
       expect(await client(port()).get('io:total')).toBe(String(expected.length));
     });
 
-    it('connects again after its connection was closed, and goes on', async () => {
+    it('connects again after its connection was closed, and continues', async () => {
       const redis = client(port());
       await redis.set('io:again', '1');
       const closed = new Promise<void>((resolve) => redis.once('close', () => resolve()));
@@ -334,7 +334,7 @@ describe.each(systems)('before %s', (system, extra) => {
     });
   });
 
-  it.runIf(system === 'ironrsm')('clients of surviving replicas go on when the leader is killed', async () => {
+  it.runIf(system === 'ironrsm')('clients of surviving replicas continue when the leader is killed', async () => {
     const replicas = nodes.map(({ stderr }) =>
       endPoint(String(logLines(stderr).find(({ event }) => event === 'ready')?.address)),
     );
@@ -365,11 +365,11 @@ describe.each(systems)('before %s', (system, extra) => {
   });
 });
 
-describe('a replica whose cluster is not there yet', () => {
+describe('a replica whose cluster has not formed yet', () => {
   const bench = new Bench();
   afterAll(() => bench.clean());
 
-  it('answers LOADING, and the clients that connected meanwhile go on once it takes part', async () => {
+  it('answers LOADING, and serves the already connected clients once it joins', async () => {
     const config = await bench.cluster(3, 'system: ironrsm\napplication: kv\n');
     const [port = 0] = await bench.ports(1);
     releasePorts([port]);

@@ -72,7 +72,7 @@ describe('the gateway', () => {
     expect(await raw.rest()).toBe('+OK\r\n');
   });
 
-  it("refuses the rest in Redis' own form", async () => {
+  it("refuses other commands in Redis's error format", async () => {
     const raw = client((await start(1, { keyBytesMax: 8, valueBytesMax: 40 })).port);
     await raw.says(command('HSET', 'x\r\ny'), "-ERR unknown command 'HSET', with args beginning with: 'x  y' \r\n");
     await raw.says(command('GET'), "-ERR wrong number of arguments for 'get' command\r\n");
@@ -117,7 +117,7 @@ describe('the gateway', () => {
     expect(await raw.rest()).toMatch(/\$5\r\nproto\r\n:3\r\n[\s\S]*\$2\r\nme\r\n_\r\n\+OK\r\n$/);
   });
 
-  it('answers each command in the version that was spoken when it came', async () => {
+  it('answers each command in the protocol version that applied when it arrived', async () => {
     const raw = client((await start()).port);
     raw.socket.write(command('GET', 'none') + command('HELLO', '3') + command('GET', 'none') + command('HELLO', '2'));
     raw.socket.write(command('GET', 'none') + command('HELLO', '4') + command('GET', 'none') + command('QUIT'));
@@ -142,7 +142,7 @@ describe('the gateway', () => {
     await raw.says(command('GET', 'none'), '$-1\r\n');
   });
 
-  it('refuses a command of several keys by name, and does nothing of it, where one of them is too long', async () => {
+  it('refuses a whole multi-key command with a specific error if one key is too long', async () => {
     const raw = client((await start(1, { keyBytesMax: 8, valueBytesMax: 40 })).port);
     const longKey = '-ERR KEY_TOO_LONG: the key is longer than the limit of 8 bytes\r\n';
     const longValue = '-ERR VALUE_TOO_LARGE: the value is longer than the limit of 40 bytes\r\n';
@@ -202,7 +202,7 @@ describe('the gateway', () => {
     await client(port).says(command('GET', 'k5-shared'), `$${total.length}\r\n${total}\r\n`);
   });
 
-  it('lets nothing in between the read and the write of GETSET, and nothing behind it overtake', async () => {
+  it('executes GETSET atomically, and lets no later command overtake it', async () => {
     const { port } = await start();
     const raws = Array.from({ length: 4 }, () => client(port));
     const told = await Promise.all(
@@ -225,7 +225,7 @@ describe('the gateway', () => {
     expect(new Set(values).size).toBe(80);
   });
 
-  it('gives the sessions of closed connections to others', async () => {
+  it('reuses the sessions of closed connections', async () => {
     const { cluster: hosts, port } = await start();
     for (let n = 0; n < 10; n++) {
       const raw = client(port);
@@ -236,7 +236,7 @@ describe('the gateway', () => {
     expect(hosts.hostAt(0).sessions.size).toBe(1);
   });
 
-  it('answers what was asked before the client closed its side', async () => {
+  it('answers the commands sent before the client half-closed the connection', async () => {
     const { port } = await start();
     const raw = client(port);
     raw.socket.end(
@@ -246,8 +246,8 @@ describe('the gateway', () => {
   });
 });
 
-describe('several commands at one moment', () => {
-  it('are executed for no client that vanishes before EXEC, and hold nothing then', async () => {
+describe('the commands of a transaction', () => {
+  it('are discarded and freed if the client disconnects before EXEC', async () => {
     const { cluster: hosts, port } = await start();
     const [gone, stays] = [client(port), client(port)];
     await gone.says(command('MULTI') + command('SET', 'k', 'x'.repeat(100_000)), '+OK\r\n+QUEUED\r\n');
@@ -258,7 +258,7 @@ describe('several commands at one moment', () => {
     expect(hosts.hostAt(0).table.size).toBe(0);
   });
 
-  it('are refused whole where different hosts of IronKV have their keys', async () => {
+  it('are all refused if their keys are on different IronKV hosts', async () => {
     const { cluster: hosts, port } = await start(2);
     const administrator = await hosts.administrator();
     const order = { lo: Buffer.from('m'), hi: null, recipient: hosts.configuration.hosts[1] as EndPoint };
@@ -276,7 +276,7 @@ describe('several commands at one moment', () => {
     );
   });
 
-  it('are done anew where others change their keys meanwhile, and what comes behind them waits', async () => {
+  it('are retried if other clients change their keys, while later commands wait', async () => {
     const { port } = await start();
     const raws = Array.from({ length: 4 }, () => client(port));
     const moment =
@@ -302,8 +302,8 @@ describe('several commands at one moment', () => {
   });
 });
 
-describe('a search', () => {
-  it('meets every key on every host once, and knows no cursor that it gave to nobody', async () => {
+describe('a scan', () => {
+  it('returns every key on every host once, and refuses a cursor that it never issued', async () => {
     const { cluster: hosts, port } = await start(2);
     const administrator = await hosts.administrator();
     const order = { lo: Buffer.from('k5'), hi: null, recipient: hosts.configuration.hosts[1] as EndPoint };
@@ -329,8 +329,8 @@ describe('a search', () => {
   });
 });
 
-describe('a gateway of whose cluster a host is dead', () => {
-  it('answers commands for its keys with an error, and those behind them for other keys as ever', async () => {
+describe('a gateway whose cluster has a dead host', () => {
+  it("returns errors for that host's keys, and answers later commands for other keys normally", async () => {
     // Time passes only where this test says so. Packets still travel, between turns of the event loop.
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     onTestFinished(() => void vi.useRealTimers());

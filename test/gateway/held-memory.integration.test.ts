@@ -99,7 +99,7 @@ describe('a gateway counts all that it keeps in memory', () => {
   });
 });
 
-describe('what is kept of something long keeps nothing of the rest', () => {
+describe('a retained slice does not keep its large buffer alive', () => {
   const part = new Uint8Array(longBytes).subarray(100, 5100).fill(1);
 
   it('a reply that may wait in the socket', () => {
@@ -109,7 +109,7 @@ describe('what is kept of something long keeps nothing of the rest', () => {
     expect(new Uint8Array(value.buffer)).toEqual(part);
   });
 
-  it('the key at which a search goes on', () => {
+  it('the key at which a scan resumes', () => {
     const cursors = new Cursors();
     const key = cursors.keyAt(cursors.cursorAt(part)) as Uint8Array;
     expect(new Uint8Array(key.buffer)).toEqual(part);

@@ -30,7 +30,7 @@ it('gives turns in order of arrival, independently for other keys, and then forg
   expect(turns.size).toBe(0);
 });
 
-it('lets nobody overtake the current turn when a waiting connection leaves', async () => {
+it('lets no connection overtake the current turn when a waiting connection leaves', async () => {
   const { afterLeaving } = queued('a', 'a', 'a');
   expect(await afterLeaving(1)).toEqual([0]);
   expect(await afterLeaving(0)).toContain(2);

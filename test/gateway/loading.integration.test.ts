@@ -48,7 +48,7 @@ const storeOf = (more: Partial<RespStore> = {}): RespStore => ({
 const starting = '-LOADING the node is starting\r\n';
 
 describe('a port without a store', () => {
-  it('answers LOADING to each command that needs one, and the others as ever', async () => {
+  it('answers LOADING to commands that need a store, and other commands normally', async () => {
     const raw = client(await takePort());
     for (const [name, { arity }] of keyCommands) {
       await raw.says(command(name, ...Array.from({ length: Math.abs(arity) - 1 }, () => 'k')), starting);
@@ -76,7 +76,7 @@ describe('a port without a store', () => {
     await raw.says(command('GET', 'k'), '-LOADING the node waits for b, c\r\n');
   });
 
-  it('answers a pipeline in order, one reply for each command, also to a client that closed its side', async () => {
+  it('answers each command of a pipeline in order, even after the client half-closes', async () => {
     const raw = client(await takePort());
     const count = 2000;
     let sent = '';
@@ -89,7 +89,7 @@ describe('a port without a store', () => {
     expect(await raw.rest()).toBe(answer);
   });
 
-  it('reads no more for a client that does not read than it has room for', async () => {
+  it('bounds its buffers for a client that does not read', async () => {
     const limits = { ...connectionLimits, heldBytesMax: 100_000 };
     const port = await takePort(limits);
     const raw = client(port);
@@ -112,7 +112,7 @@ describe('a port without a store', () => {
 });
 
 describe('a connection that was opened before there was a store', () => {
-  it('goes on with the store, in the middle of a command too', async () => {
+  it('switches to the store, even in the middle of a command', async () => {
     const port = await takePort();
     const [raw, cut] = [client(port), client(port)];
     await raw.says(command('CLIENT', 'SETNAME', 'me'), '+OK\r\n');
@@ -131,7 +131,7 @@ describe('a connection that was opened before there was a store', () => {
 });
 
 describe('a store that is not ready yet', () => {
-  it('is not asked before it is, and says why', async () => {
+  it('receives no commands until it is ready, and reports why', async () => {
     let why: string | undefined = 'half of it is there';
     let sessions = 0;
     const ready = storeOf();
@@ -154,7 +154,7 @@ describe('a store that is not ready yet', () => {
 describe('a replica of IronRSM', () => {
   const view = ballot(1, 0);
 
-  it('is loading until it has heard from a majority, also where nothing was executed yet', () => {
+  it('is loading until a majority has responded, even if nothing was executed yet', () => {
     const lone = new LoneReplica();
     expect(rsmLoading(lone.host)).toBe('the replica is waiting for a majority');
     lone.take(1, heartbeat(view));
@@ -163,7 +163,7 @@ describe('a replica of IronRSM', () => {
     expect(rsmLoading(lone.host)).toBeUndefined();
   });
 
-  it('is loading until it has executed what others had when it heard from a majority, and never again', () => {
+  it('is loading until it reaches the position that a majority first reported, and never again', () => {
     const lone = new LoneReplica();
     lone.take(0, heartbeat(view, { opsComplete: 2 }));
     expect(rsmLoading(lone.host)).toBe('the replica is catching up: it has executed 0 of 2 operations');
@@ -179,7 +179,7 @@ describe('a replica of IronRSM', () => {
 });
 
 describe('a port that is drained', () => {
-  it('answers what was asked, tells later commands that they were not executed, and ends each connection', async () => {
+  it('answers accepted commands, refuses later ones as not executed, and closes each connection', async () => {
     const port = await takePort();
     let answer = (): void => undefined;
     const asked = new Promise<void>((resolve) => {

@@ -18,7 +18,7 @@ const setting = (keys: readonly string[], value: string): string => keys.map((k)
 const oks = (count: number): string => '+OK\r\n'.repeat(count);
 
 describe('a pipeline of Sets', () => {
-  it('is one request, of which each Set is load, ends a TTL, and is seen by what follows', async () => {
+  it('is one request, in which each Set counts as load, clears a TTL, and is visible to later commands', async () => {
     const { cluster, raw } = await start(1);
     await raw.says(command('SET', 'k3', 'old', 'EX', '600'), oks(1));
     const host = cluster.hostAt(0);
@@ -29,13 +29,13 @@ describe('a pipeline of Sets', () => {
     await raw.says(setting(keysOf(16), '1') + command('INCR', 'k15'), `${oks(16)}:2\r\n`);
   });
 
-  it('is a request for each Set where the protocol acts in the place of the host', async () => {
+  it('is one request per Set if the protocol runs in place of the host', async () => {
     const { cluster, raw } = await start(1, {}, false);
     await raw.says(setting(keysOf(16), 'a'), oks(16));
     expect(cluster.hostAt(0).stamp).toBe(16);
   });
 
-  it('is counted by a DBSIZE behind it, whichever host has the keys', async () => {
+  it('is counted by a later DBSIZE, whichever host has the keys', async () => {
     const { cluster, raw, hosts } = await start(2);
     const order = { lo: Buffer.from('k5'), hi: null, recipient: hosts[1] };
     expect(E.isRight(await (await cluster.administrator()).shard(order, 10_000))).toBe(true);
@@ -64,7 +64,7 @@ describe('a pipeline of Sets', () => {
 describe('a pipeline of Gets', () => {
   const getting = (keys: readonly string[]): string => keys.map((key) => command('GET', key)).join('');
 
-  it('is one request, also with Sets in it, of which each key is load', async () => {
+  it('is one request, even with Sets in it, and each key counts as load', async () => {
     const { cluster, raw } = await start(1);
     await raw.says(setting(keysOf(3), 'a'), oks(3));
     const host = cluster.hostAt(0);
@@ -101,14 +101,14 @@ describe('a pipeline of Gets', () => {
   });
 });
 
-describe('what concerns all keys', () => {
+describe('a command on the whole key space', () => {
   const before = command('GETSET', 'a', '1') + command('GETSET', 'b', '1') + command('SET', 'c', '1');
 
   it.each([
     ['DBSIZE', command('DBSIZE'), ':3\r\n'],
     ['KEYS', command('KEYS', '*'), '*3\r\n$1\r\na\r\n$1\r\nb\r\n$1\r\nc\r\n'],
     ['FLUSHALL', command('FLUSHALL') + command('EXISTS', 'a', 'b', 'c'), '+OK\r\n:0\r\n'],
-  ])('comes behind all that was asked before, also behind several transactions: %s', async (_, asked, told) => {
+  ])('runs after all earlier commands, even after several transactions: %s', async (_, asked, told) => {
     const { raw } = await start(1);
     await raw.says(before + asked, `$-1\r\n$-1\r\n+OK\r\n${told}`);
   });

@@ -73,7 +73,7 @@ describe('while the leader is killed', () => {
     await bench.clean();
   });
 
-  it('each goes on, and nothing that was acknowledged is lost or counts twice', { timeout: 300_000 }, async () => {
+  it('each client continues, and no acknowledged write is lost or duplicated', { timeout: 300_000 }, async () => {
     const [, one = 0, other = 0] = ports;
     const redis = new Redis(one, { maxRetriesPerRequest: 20 });
     const sessions = await createClient({ url: `redis://127.0.0.1:${other}` }).connect();

@@ -42,7 +42,7 @@ const cut = (input: Buffer, at: readonly number[]): readonly Buffer[] => {
 };
 
 describe('the parser of a gateway', () => {
-  it('reads arrays and inline commands, one behind the other', () => {
+  it('reads consecutive arrays and inline commands', () => {
     const input = Buffer.concat([
       array('SET', 'k', '\r\n$\0\xff'),
       Buffer.from('ping\r\n\r\n  get   k \n'),
@@ -52,12 +52,12 @@ describe('the parser of a gateway', () => {
     expect(parsed([input])).toEqual([['SET', 'k', '\r\n$\0\xff'], ['ping'], ['get', 'k'], ['GET', '']]);
   });
 
-  it('finds just the arguments that were sent, however many they are', () => {
+  it('returns exactly the arguments that were sent, however many', () => {
     const commands = Array.from({ length: 20 }, (_, n) => Array.from({ length: n + 1 }, (_, i) => `${n}.${i}`));
     expect(parsed([Buffer.concat(commands.map((words) => array(...words)))])).toStrictEqual(commands);
   });
 
-  it('finds the same wherever its input is cut', () => {
+  it('gives the same result wherever its input is split', () => {
     const words = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 5 });
     const command = fc.oneof(
       words.map((args) => array(...args.map((arg) => Buffer.from(arg)))),
@@ -74,7 +74,7 @@ describe('the parser of a gateway', () => {
     );
   });
 
-  it('counts for an argument of a command that is not whole more than its bytes', () => {
+  it('charges an overhead for each argument of an incomplete command', () => {
     const parser = new RespParser(limits);
     parser.push(Buffer.from(`*1000\r\n${'$1\r\nv\r\n'.repeat(999)}`));
     expect(parser.next()).toEqual({ tag: 'more' });
@@ -83,7 +83,7 @@ describe('the parser of a gateway', () => {
     expect(parser.heldBytes).toBe(0);
   });
 
-  it('never throws, and ends at the same mistake, on any bytes', () => {
+  it('never throws, and stops at the same error, on any bytes', () => {
     const pieces = fc.constantFrom(
       '*',
       '$',
@@ -130,7 +130,7 @@ describe('the parser of a gateway', () => {
     expect(parsed([Buffer.from(input)])).toEqual([`ERR Protocol error: ${message}`]);
   });
 
-  it('refuses a command as soon as its announced bytes are too many, before they come', () => {
+  it('refuses a command as soon as its declared size exceeds the limit', () => {
     const start = Buffer.concat([
       Buffer.from('*3\r\n'),
       array('x'.repeat(200_000)).subarray(4),
@@ -141,7 +141,7 @@ describe('the parser of a gateway', () => {
     ]);
   });
 
-  it('takes an argument at the limit, and holds no more for it in small pieces than in one', () => {
+  it('accepts an argument at the limit, and uses no more memory if it arrives in small pieces', () => {
     const value = 'v'.repeat(200_000);
     const input = array('set', value);
     const parser = new RespParser(limits);
@@ -156,7 +156,7 @@ describe('the parser of a gateway', () => {
     expect(most).toBeLessThan(210_000);
   });
 
-  it('reads over what is longer, holds nothing of it, and says which argument it was', () => {
+  it('skips an oversized argument without buffering it, and reports which it was', () => {
     const parser = new RespParser(limits);
     const input = Buffer.concat([array('set', 'x'.repeat(400_000), 'v', 'y'.repeat(200_001)), array('get', 'k')]);
     const told: unknown[] = [];
@@ -178,7 +178,7 @@ describe('the parser of a gateway', () => {
     expect(most).toBeLessThan(3000);
   });
 
-  it('goes on with an argument as it began, though the limit comes down meanwhile', () => {
+  it('finishes an argument under its original limit, even if the limit drops meanwhile', () => {
     const changing = { ...limits };
     const parser = new RespParser(changing);
     const input = Buffer.concat([array('set', 'k', 'v'.repeat(1000)), array('set', 'k', 'v'.repeat(1000))]);
@@ -194,15 +194,15 @@ describe('the parser of a gateway', () => {
   it.each([
     ...METHODS.map((method) => `${method} /a?b="c HTTP/1.1`),
     ...['PRI * HTTP/2.0', 'CONNECT a:1 HTTP/1.0', 'POST /', 'post', 'Host: a', 'host:a', ' Host: a'],
-  ])('ends at the line of HTTP %j', (line) => {
+  ])('stops at the HTTP line %j', (line) => {
     expect(parsed([Buffer.from(`ping\r\n${line}\r\nset a b\r\n`)])).toEqual([['ping'], 'http']);
   });
 
-  it.each(['get /', 'set / HTTP/1.1', 'get posts', 'echo HTTP/1.1', 'hosts'])('takes %j for a command', (line) => {
+  it.each(['get /', 'set / HTTP/1.1', 'get posts', 'echo HTTP/1.1', 'hosts'])('treats %j as a command', (line) => {
     expect(parsed([Buffer.from(`${line}\r\n`)])).toEqual([line.split(' ')]);
   });
 
-  it('stays silent after a mistake', () => {
+  it('emits nothing after an error', () => {
     const parser = new RespParser(limits);
     parser.push(Buffer.from('*x\r\n'));
     const first = parser.next();

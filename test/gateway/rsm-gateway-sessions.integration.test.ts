@@ -12,8 +12,8 @@ afterEach(stopGateways);
 
 const increment = (raw: RawClient, count: number): Promise<void> => raw.says(command('INCR', 'n'), `:${count}\r\n`);
 
-describe('sessions of a gateway before IronRSM', () => {
-  it('live on where connections read much and are then idle', () => incrementAfterReads(40, 1 << 20));
+describe('sessions of an IronRSM gateway', () => {
+  it('stay alive if connections read heavily and then go idle', () => incrementAfterReads(40, 1 << 20));
 
   it('serve more connections than the cluster has room for sessions', async () => {
     const sessionsMax = 8;

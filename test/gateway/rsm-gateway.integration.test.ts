@@ -27,8 +27,8 @@ const infoOf = async (port: number): Promise<ReadonlyMap<string, string>> => {
   return new Map(text.split('\r\n').map((line) => line.split(':', 2) as [string, string]));
 };
 
-describe('what clients seldom do', () => {
-  it('SCAN with a cursor that nobody gave goes on from there, as in Redis', async () => {
+describe('unusual client behavior', () => {
+  it('SCAN continues from a cursor that was never issued, as in Redis', async () => {
     const { ports } = await startGateways(1);
     const raw = client(ports[0] as number);
     await raw.says(command('SET', 'k', 'v'), '+OK\r\n');
@@ -56,7 +56,7 @@ describe('what clients seldom do', () => {
 });
 
 describe('INFO', () => {
-  it('tells what is so: clients, connections, commands, keys, memory', async () => {
+  it('reports the actual clients, connections, commands, keys and memory', async () => {
     const { ports } = await startGateways(1);
     const port = ports[0] as number;
     const before = await infoOf(port);
@@ -76,7 +76,7 @@ describe('INFO', () => {
   });
 });
 
-describe('the gateway before IronRSM', () => {
+describe('the IronRSM gateway', () => {
   it('answers each command as Redis does, at every replica', async () => {
     const { ports } = await startGateways(3);
     for (const [i, port] of ports.entries()) {
@@ -106,7 +106,7 @@ describe('the gateway before IronRSM', () => {
     }
   });
 
-  it('lets a key end though nothing else happens meanwhile, and removes those that nobody asks for', async () => {
+  it('expires a key while the cluster is idle, and removes expired keys that are never read', async () => {
     const { cluster: replicas, ports } = await startGateways(3);
     const raw = client(ports[1] ?? 0);
     await raw.says(command('SET', 'k', 'v', 'PX', '300') + command('GET', 'k'), '+OK\r\n$1\r\nv\r\n');
@@ -122,7 +122,7 @@ describe('the gateway before IronRSM', () => {
       await expect.poll(() => (host.executor.app as KvState).values.size).toBe(1);
   });
 
-  it('puts commands into the replicas as packets of ordered sessions, those of one moment in one request', async () => {
+  it('submits commands through ordered sessions, and batches simultaneous commands in one request', async () => {
     const { cluster: replicas, ports } = await startGateways(1);
     const raw = client(ports[0] ?? 0);
     await raw.says(command('INCR', 'n').repeat(10), Array.from({ length: 10 }, (_, i) => `:${i + 1}\r\n`).join(''));
@@ -154,7 +154,7 @@ describe('the gateway before IronRSM', () => {
     await client(ports[0] ?? 0).says(command('GET', 'shared'), `$3\r\n${rounds * ports.length}\r\n`);
   });
 
-  it('shows MSET whole, and swaps by GETSET what nobody else got', async () => {
+  it('applies MSET atomically, and GETSET returns each old value to only one client', async () => {
     const { ports } = await startGateways(3);
     const [one = 0, two = 0, three = 0] = ports;
     let writing = true;
@@ -189,7 +189,7 @@ describe('the gateway before IronRSM', () => {
     expect(new Set(got).size).toBe(59);
   });
 
-  it('gives the sessions of closed connections to others', async () => {
+  it('reuses the sessions of closed connections', async () => {
     const { cluster: replicas, ports } = await startGateways(1);
     const opened: number[] = [];
     for (let n = 0; n < 10; n++) {
@@ -204,7 +204,7 @@ describe('the gateway before IronRSM', () => {
     expect(new Set(opened).size).toBe(1);
   });
 
-  it('refuses by name what is too long, and stores nothing of it', async () => {
+  it('refuses oversized input with a specific error, and stores none of it', async () => {
     const { ports } = await startGateways(1, { requestBytesMax: 2000 });
     const raw = client(ports[0] ?? 0);
     const long = 'k'.repeat(4097);
@@ -232,7 +232,7 @@ describe('the gateway before IronRSM', () => {
     await raw.says(command('SET', 'a', 'x'.repeat(1900)), '+OK\r\n');
   });
 
-  it('answers reads of what the same pipeline made large, a few at a time', async () => {
+  it('answers reads of values that the same pipeline enlarged, a few at a time', async () => {
     const { ports } = await startGateways(1);
     const raw = client(ports[0] ?? 0);
     const value = 'x'.repeat(1 << 20);
@@ -246,7 +246,7 @@ describe('the gateway before IronRSM', () => {
     expect(await raw.line()).toBe('+PONG');
   });
 
-  it('reads no more for a client that does not read than it has room for, at every replica', async () => {
+  it('bounds its buffers for a client that does not read, at every replica', async () => {
     const { cluster: replicas } = await startGateways(3);
     const value = 'x'.repeat(1 << 20);
     for (const [i, replica] of replicas.started.entries()) {
@@ -287,7 +287,7 @@ describe('the gateway before IronRSM', () => {
     }
   });
 
-  it('goes on where the replies to a pipeline are more than a message holds', async () => {
+  it('continues if the replies to a pipeline exceed one message', async () => {
     const { cluster: replicas } = await startGateways(1);
     // A replica that is behind does not know how large values have become.
     const port = await openGateway(replicas, replicas.started[0] as StartedReplica, (store) => ({
@@ -316,7 +316,7 @@ describe('the gateway before IronRSM', () => {
     expect(await raw.line()).toBe('*2');
   });
 
-  it('answers a command with an error where the replicas do not answer in time', async () => {
+  it('answers a command with an error if the replicas do not answer in time', async () => {
     const { cluster: replicas } = await startGateways(2);
     const [alive, dead] = replicas.started as [StartedReplica, StartedReplica];
     const port = await openGateway(replicas, alive, undefined, 1500);

@@ -32,7 +32,7 @@ describe('a transaction', () => {
     expect(gateway.heldBytes).toBe(0);
   });
 
-  it('has an error in the place of each reply for which there is no room, and is executed whole', async () => {
+  it('executes fully, and returns an error in place of each reply that does not fit', async () => {
     const { raw } = await connected({ ...connectionLimits, replyBytesMax: 1000 });
     const value = 'v'.repeat(600);
     await transact(raw, [command('SET', 'k', value), command('GET', 'k'), command('GET', 'k'), command('INCR', 'n')]);
@@ -42,7 +42,7 @@ describe('a transaction', () => {
     expect(lines).toEqual(['*4', '+OK', '$600', value, dropped, ':1']);
   });
 
-  it('is refused where it has too many commands, though none asks the store', async () => {
+  it('is refused if it has too many commands, even if none uses the store', async () => {
     const { raw } = await connected();
     await transact(raw, Array(65_537).fill(command('PING')));
     expect(await raw.line()).toMatch(/^-ERR the request has more than 65536 operations; nothing was executed/);
@@ -51,7 +51,7 @@ describe('a transaction', () => {
   it.each([
     [4, { tag: 'outcomes', outcomes: null }],
     [5, { tag: 'failed', error: { message: expect.stringContaining('exceed the limits of one request') } }],
-  ])('is compared by IronKV with four of the longest values, and keeps no more: %i', async (count, ending) => {
+  ])('lets IronKV compare at most four values of the maximum size: %i', async (count, ending) => {
     const value = new Uint8Array(1 << 24);
     const request = ({ tag }: Command, settled: (settlement: Settlement) => void): void => {
       const outcome =
@@ -68,7 +68,7 @@ describe('a transaction', () => {
     expect(await new Promise((resolve) => session.all([], expected, resolve))).toEqual(ending);
   });
 
-  it('is not executed by IronKV where it would read too many versions of a long value', async () => {
+  it('is not executed by IronKV if it would read too many versions of a long value', async () => {
     const { raw } = await connected();
     const round = [command('APPEND', 'k', 'x'), command('GETRANGE', 'k', '0', '0')];
     await transact(raw, [command('SETRANGE', 'k', '1000000', 'x'), ...Array(70).fill(round).flat()]);

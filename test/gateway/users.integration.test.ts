@@ -28,7 +28,7 @@ const users = { web: 'open', default: 'sesame' };
 const unknown = '-NOAUTH Authentication required.\r\n';
 const wrong = '-WRONGPASS invalid username-password pair or user is disabled.\r\n';
 
-it('serves nobody who has not said who it is', async () => {
+it('serves no unauthenticated client', async () => {
   const client = await connected(users);
   for (const words of [['GET', 'k'], ['SET', 'k', 'v'], ['PING'], ['ECHO', 'x'], ['INFO']]) {
     await client.says(command(...words), unknown);
@@ -62,7 +62,7 @@ it('accepts small commands before AUTH, and large ones in the same pipeline afte
   await client.says(command('AUTH', 'sesame') + command('ECHO', text), `+OK\r\n$20000\r\n${text}\r\n`);
 });
 
-it('takes a password alone for that of the user default, and one with HELLO', async () => {
+it("treats a bare password as the default user's, and accepts credentials in HELLO", async () => {
   const client = await connected(users);
   await client.says(command('AUTH', 'sesame'), '+OK\r\n');
   await client.says(command('ECHO', 'x'), '$1\r\nx\r\n');
@@ -70,13 +70,13 @@ it('takes a password alone for that of the user default, and one with HELLO', as
   await other.says(command('HELLO', '2', 'AUTH', 'default', 'sesame'), '*14\r\n');
 });
 
-it('says that there are no users where it serves everybody', async () => {
+it('reports that there are no users if authentication is off', async () => {
   const client = await connected();
   await client.says(command('ECHO', 'x'), '$1\r\nx\r\n');
   await client.says(command('AUTH', 'x'), '-ERR AUTH <password> called without any password');
 });
 
-it('lets the user admin alone remove all keys, where there are users', async () => {
+it('lets only the user admin remove all keys, if users are configured', async () => {
   let cleared = 0;
   const session = {
     ...unasked,

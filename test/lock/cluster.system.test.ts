@@ -28,7 +28,7 @@ describe.each(networks)('a lock on a network that is $name', (network) => {
     );
   });
 
-  test('goes round, and sometimes takes every kind of step that this network can bring about', () => {
+  test('circles the ring, and reaches every kind of step that this network allows', () => {
     const reached = new Set<NodeStep['tag']>();
     let epochsMax = 0;
     for (let seed = 1; seed <= sized(3, 5); seed++) {
@@ -71,7 +71,7 @@ describe('a lock that is broken on purpose', () => {
     expect(caught(keeps)).toMatchObject({ rule: expect.stringContaining('only the last node') });
   });
 
-  test('is caught when a node takes a grant of an old epoch', () => {
+  test('is caught when a node accepts a grant of an old epoch', () => {
     const takesOld = mutant((s, step) => {
       if (step.tag !== 'accept' || step.packet.message.tag !== 'transfer' || s.role.tag === 'holding') return undefined;
       if (step.packet.target !== s.place.me || step.packet.message.epoch > s.epoch) return undefined;
@@ -80,7 +80,7 @@ describe('a lock that is broken on purpose', () => {
     expect(caught(takesOld)).toMatchObject({ code: 'INVARIANT' });
   });
 
-  test('is caught when a node takes a grant of a stranger', () => {
+  test('is caught when a node accepts a grant from an unauthorized sender', () => {
     const credulous = mutant((s, step) => {
       if (step.tag !== 'accept' || step.packet.message.tag !== 'transfer') return undefined;
       const { message, target } = step.packet;
@@ -158,7 +158,7 @@ describe('a lock that is broken on purpose', () => {
 });
 
 describe('a control, equivalent to the lock', () => {
-  test('stays green: a node that waits longer before it sends again, one that holds longer', () => {
+  test('passes with a longer retransmission interval, and with a longer hold time', () => {
     const patient = mutant((_, step) => (step.tag === 'resend' && step.timeMs < 100 ? O.none : undefined));
     const slow = mutant((s, step) =>
       step.tag === 'grant' && s.role.tag === 'holding' && step.timeMs < s.role.grantAtMs + 30 ? O.none : undefined,

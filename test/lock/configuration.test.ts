@@ -16,14 +16,14 @@ const mistakes = (...args: Parameters<typeof lockConfiguration>): readonly strin
 };
 
 describe('the configuration of a lock', () => {
-  test('has defaults, and takes what it is given', () => {
+  test('has defaults, and accepts overrides', () => {
     expect(lockConfiguration(nodes)).toEqual(E.right({ nodes, parameters: defaultParameters }));
     expect(lockConfiguration(nodes, { holdMs: 5 })).toEqual(
       E.right({ nodes, parameters: { ...defaultParameters, holdMs: 5 } }),
     );
   });
 
-  test('says what to mend', () => {
+  test('says what to fix', () => {
     expect(mistakes([a])).toEqual(['a cluster must have 2 to 64 nodes, not 1']);
     expect(mistakes([a, b, a])).toEqual(['two nodes have the same address: give each node its own']);
     expect(mistakes(nodes, { holdms: 1 })).toEqual([
@@ -40,7 +40,7 @@ describe('the configuration of a lock', () => {
     ]);
   });
 
-  test('is what the command line makes of a cluster', () => {
+  test('is derived from the cluster configuration by the command line', () => {
     const described = nodes.map((address, i) => ({ id: `n${i}`, address }));
     const made = lockSystem.constants({ nodes: described, application: undefined, parameters: { resendMs: 7 } });
     expect(made).toEqual(E.right({ nodes, parameters: { ...defaultParameters, resendMs: 7 } }));

@@ -26,7 +26,7 @@ describe('a host of the lock', () => {
     expect(() => new LockHost(configuration, stranger)).toThrow('not a node of this lock');
   });
 
-  test('takes a grant and everything else that came in one macro step', () => {
+  test('handles a grant and all other received packets in one macro step', () => {
     const node = new TestNode(b);
     node.deliver({ source: a, bytes: bytes({ tag: 'transfer', epoch: 2 }) });
     node.deliver({ source: a, bytes: bytes({ tag: 'transfer', epoch: 2 }) });
@@ -55,7 +55,7 @@ describe('a host of the lock', () => {
     expect(node.step(1_000).sends).toEqual([]);
   });
 
-  test('refines the protocol on every step of every run, and the ring the service, whatever is lost or comes twice', () => {
+  test('refines the protocol on every step, and the ring refines the service, despite loss and duplication', () => {
     fc.assert(
       fc.property(choices, fc.integer({ min: 1, max: 200 }), (choose, moves) => {
         expect(judgedHosts(choose, moves).violation).toBeUndefined();
@@ -64,7 +64,7 @@ describe('a host of the lock', () => {
     );
   });
 
-  test('sometimes does everything that it can do', () => {
+  test('takes each of its actions in some run', () => {
     const { violation, epochs, actions } = judgedHosts(seededChoices(1), 5_000);
     expect(violation).toBeUndefined();
     expect(epochs).toBeGreaterThan(20);
@@ -124,14 +124,14 @@ describe('the judge of a node', () => {
     expect(stopped(keeps)).toMatchObject({ code: 'STATE_MISMATCH', evidence: { component: 'role' } });
   });
 
-  test('stops a host that changes its epoch without a word', () => {
+  test('stops a host that changes its epoch without declaring it', () => {
     const drifts = thatAlso((host) => {
       if (host.epoch > 2) host.epoch++;
     });
     expect(stopped(drifts)).toMatchObject({ evidence: { component: 'epoch' } });
   });
 
-  test('stops a host that sends a grant too much, another grant, or none', () => {
+  test('stops a host that sends an extra grant, a wrong grant, or none', () => {
     const twice = withIo((io) =>
       bent(io, {
         send: (target, message) => {
@@ -151,7 +151,7 @@ describe('the judge of a node', () => {
     for (const faulty of [twice, skips, silent]) expect(stopped(faulty)).toMatchObject({ code: 'SENDS_MISMATCH' });
   });
 
-  test('stops a host that takes an old grant, and one that stopped listening', () => {
+  test('stops a host that accepts an old grant, and a host that ignores its packets', () => {
     const goesBack = withIo((io, host) =>
       bent(io, {
         record: (action) => {
@@ -173,7 +173,7 @@ describe('the judge of a node', () => {
     expect(stopped(deaf)).toMatchObject({ code: 'STEP_NOT_ENABLED' });
   });
 
-  test('stops a host that grants before its time, or leaves a packet out of its records', () => {
+  test('stops a host that grants too early, or omits a packet from its records', () => {
     const hasty = withIo((io) => bent(io, { clock: () => io.clock() + 5 }));
     expect(stopped(hasty)).toMatchObject({ code: expect.stringMatching(/STEP_NOT_ENABLED|STATE_MISMATCH/) });
     const forgetful = withIo((io) =>

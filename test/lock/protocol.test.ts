@@ -88,7 +88,7 @@ describe('a node of the lock', () => {
     expect(stepped(second, { tag: 'answerAgain', packet: grantToB })).toEqual(O.none);
   });
 
-  test('tells anyone who asks how it stands', () => {
+  test('reports its status to any sender', () => {
     const question = packet(stranger, a, { tag: 'statusRequest', nonce: 3 });
     expect(must(first, { tag: 'answerStatus', packet: question })).toEqual({
       state: first,

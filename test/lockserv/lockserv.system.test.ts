@@ -23,7 +23,7 @@ const firstFound = async (faults: readonly FaultName[], seeds = 30) => {
 };
 
 describe('LockServ', () => {
-  it('has two holders where packets come twice, in a counterexample of a few steps', async () => {
+  it('has two holders if packets are duplicated, in a counterexample of a few steps', async () => {
     const found = await firstFound(['duplicate']);
     expect(found).toMatchObject({ code: 'INVARIANT', rule: mutualExclusion });
     const counterexamples = await lockServ.counterexamples();
@@ -39,7 +39,7 @@ describe('LockServ', () => {
     expect(found[0]?.rule).toBe(mutualExclusion);
   });
 
-  it('has a service that lends its lock to one agent at a time, and takes it back from nobody else', () => {
+  it('has a service that grants its lock to one agent at a time, and lets only that agent release it', () => {
     const [a, b] = [endPoint('10.0.0.2:7000'), endPoint('10.0.0.3:7000')];
     expect(lockServService.next(null, { from: null, to: a })).toEqual(O.some(a));
     expect(lockServService.next(a, { from: null, to: b })).toEqual(O.none);
@@ -47,7 +47,7 @@ describe('LockServ', () => {
     expect(lockServService.next(a, { from: a, to: null })).toEqual(O.some(null));
   });
 
-  it('is judged: a server that forgets who waits is found out', async () => {
+  it('is judged: a server that forgets its waiters is caught', async () => {
     const system = await lockServ.simulated();
     const createHost: typeof system.definition.createHost = (constants, me) => {
       const host = new LockServHost(constants, me);

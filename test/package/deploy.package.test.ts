@@ -68,7 +68,7 @@ const runIn = (line: string): Promise<Ended> => {
 };
 
 describe('examples/deploy', () => {
-  it('makes an image that has the command, and a folder for data', { timeout: 300_000 }, async () => {
+  it('builds an image with the command and a data directory', { timeout: 300_000 }, async () => {
     for (const copied of linesOf('COPY')) {
       const [, to = ''] = copied.split(' ');
       copyFileSync(outside.packageFile, join(outside.folder, 'image', to, basename(outside.packageFile)));

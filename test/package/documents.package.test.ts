@@ -81,7 +81,7 @@ const otherThings = [
 ];
 
 describe('the documents of the package', () => {
-  it('name what can be imported, or else its file', () => {
+  it('mention only importable names, or give their file', () => {
     const [somewhere, doors] = [exportedSomewhere(), exportedByDoors()];
     const lacking = documents.flatMap((path) =>
       // Words in one case alone are names of faults, fields and flags.
@@ -96,7 +96,7 @@ describe('the documents of the package', () => {
       expect(doors).toContain(name);
   });
 
-  it('link only what is there too', () => {
+  it('link only to files in the package', () => {
     const gone = documents.flatMap((path) =>
       [
         ...proseOf(path)

@@ -38,12 +38,12 @@ const cruise = (): readonly string[] => {
   return summary.violations.map(({ rule, from }) => `${rule.name}: ${from}`);
 };
 
-describe('the import rules for projects of others', () => {
-  it('are kept by a new project', () => {
+describe("the import rules for users' projects", () => {
+  it('hold for a new project', () => {
     expect(cruise()).toEqual([]);
   });
 
-  it('refuse a host that reaches its protocol, and one that reaches a judge through the large door', () => {
+  it('refuse a host that imports its protocol, or a judge through the main entry point', () => {
     const host = readFileSync(join(folder, 'host.ts'), 'utf8');
     const messages = readFileSync(join(folder, 'messages.ts'), 'utf8');
     writeFileSync(

@@ -38,7 +38,7 @@ const failuresWith = async (name: string, file: string, find: string, replace: s
 };
 
 describe('the suite of a new system', () => {
-  it.runIf(isCampaign)('has nothing to say of it as it is', async () => {
+  it.runIf(isCampaign)('passes on the unmodified system', async () => {
     expect([...(await failuresWith('whole', 'protocol.ts', '', ''))]).toEqual([]);
   });
 

@@ -44,7 +44,7 @@ const follow = (heading: string, then?: () => Promise<void>): Promise<readonly E
 const take = (): Promise<Ended> => outside.run('npx ironkeel client --config cluster.yaml take', 'queue');
 
 describe('a new project', () => {
-  it('is made by one command, which says how to go on', () => {
+  it('is created by one command, which prints the next steps', () => {
     expect(created).toMatchObject({ code: 0, said: expect.stringContaining('cd queue && npm install && npm test') });
   });
 
@@ -58,7 +58,7 @@ describe('a new project', () => {
     await expectAnswers(outside, template);
   });
 
-  it('runs on three processes by its protocol alone, and answers a client', async () => {
+  it('runs on three processes with only its protocol, and answers a client', async () => {
     const [first, status, explored] = await follow('Run the protocol alone', async () => {
       expect(await outside.run('node client.js', 'queue')).toEqual({ code: 0, said: '2\n' });
     });
@@ -70,7 +70,7 @@ describe('a new project', () => {
     });
   });
 
-  it.runIf(isCampaign)('runs on three processes by its host code, and is simulated', async () => {
+  it.runIf(isCampaign)('runs on three processes with its host code, and is simulated', async () => {
     const [simulated] = await follow('The host', async () => {
       expect(await take()).toEqual({ code: 0, said: '3\n' });
     });
@@ -78,34 +78,40 @@ describe('a new project', () => {
     expect(simulated?.said).toContain('\n0 violations');
   });
 
-  it.runIf(isCampaign)('has its judge catch a bug in the host, on nodes too, which go on by the protocol', async () => {
-    const [planted] = await follow('A bug in the host');
-    expect(planted).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION (host refinement)') });
-    const undo = applyDiff(project(), under('A bug in the host', 'diff')[0] ?? '');
-    try {
-      await follow('The host', async () => {
-        expect((await take()).said + (await take()).said).toBe('4\n5\n');
-      });
-    } finally {
-      undo();
-    }
-  });
+  it.runIf(isCampaign)(
+    'has its judge catch a host bug, also on real nodes, which fall back to the protocol',
+    async () => {
+      const [planted] = await follow('A bug in the host');
+      expect(planted).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION (host refinement)') });
+      const undo = applyDiff(project(), under('A bug in the host', 'diff')[0] ?? '');
+      try {
+        await follow('The host', async () => {
+          expect((await take()).said + (await take()).said).toBe('4\n5\n');
+        });
+      } finally {
+        undo();
+      }
+    },
+  );
 
-  it.runIf(isCampaign)('has an invariant find a bug in both, whose counterexample is small', async () => {
-    const [found, replayed, exported] = await follow('A bug in both');
-    expect(found).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION (invariant)') });
-    const [, steps, recorded] = /: (\d+) steps of .*; (\d+) steps were recorded/.exec(found?.said ?? '') ?? [];
-    expect(Number(steps)).toBeLessThanOrEqual(Number(recorded));
-    expect(Number(steps)).toBeLessThan(8);
-    expect(replayed).toMatchObject({ code: 1, said: expect.stringContaining('reproduced with the same steps') });
-    expect(exported?.code).toBe(0);
-    const undo = under('A bug in both', 'diff').map((diff) => applyDiff(project(), diff));
-    const simulated = await outside.run('npx ironkeel simulate ./system.ts --runs 20', 'queue');
-    for (const one of undo) one();
-    expect(simulated).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION (invariant)') });
-  });
+  it.runIf(isCampaign)(
+    'has an invariant find a bug shared by host and protocol, with a small counterexample',
+    async () => {
+      const [found, replayed, exported] = await follow('A bug in both');
+      expect(found).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION (invariant)') });
+      const [, steps, recorded] = /: (\d+) steps of .*; (\d+) steps were recorded/.exec(found?.said ?? '') ?? [];
+      expect(Number(steps)).toBeLessThanOrEqual(Number(recorded));
+      expect(Number(steps)).toBeLessThan(8);
+      expect(replayed).toMatchObject({ code: 1, said: expect.stringContaining('reproduced with the same steps') });
+      expect(exported?.code).toBe(0);
+      const undo = under('A bug in both', 'diff').map((diff) => applyDiff(project(), diff));
+      const simulated = await outside.run('npx ironkeel simulate ./system.ts --runs 20', 'queue');
+      for (const one of undo) one();
+      expect(simulated).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION (invariant)') });
+    },
+  );
 
-  it.runIf(isCampaign)('takes the first change, which the judge asks for in the host', async () => {
+  it.runIf(isCampaign)("accepts the guide's first change, which the judge then requires in the host", async () => {
     const [messages = '', protocol = '', ...others] = under('The first change', 'diff');
     for (const diff of [messages, protocol]) applyDiff(project(), diff);
     const half = await outside.run('npm test', 'queue');

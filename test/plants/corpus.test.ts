@@ -28,7 +28,7 @@ describe('the corpus', () => {
     expect(ids, `run: ironkeel plants --record --only ${ids.join(',')}`).toEqual([]);
   });
 
-  it('has a name of its own for each plant', () => {
+  it('has a unique name for each plant', () => {
     expect(new Set(names).size).toBe(names.length);
   });
 
@@ -43,12 +43,12 @@ describe('the corpus', () => {
     for (const source of sources.values()) parseAst(source);
   });
 
-  it('has bugs, controls and faults of checks', () => {
+  it('has bugs, controls and checker faults', () => {
     const kinds = Object.values(plants).flatMap((list) => list.map(kindOf));
     for (const kind of ['bug', 'control', 'check fault']) expect(kinds).toContain(kind);
   });
 
-  it('names, for each fault of a check, a bug that the check catches', () => {
+  it('names, for each checker fault, a bug that the check catches', () => {
     for (const list of Object.values(plants)) {
       for (const { breaks, checks } of list.filter((plant) => kindOf(plant) === 'check fault')) {
         const bug = list.find(({ id }) => id === breaks);
@@ -62,14 +62,14 @@ describe('the corpus', () => {
 describe('a patch', () => {
   const patch = { file: 'a.js', find: 'if (a < b)\n return 1;', replace: 'return $&;' };
 
-  it('takes all blanks for equal, and its replacement as it stands', () => {
+  it('treats all whitespace as equal, and inserts its replacement literally', () => {
     expect(applyPatch('x; if (a <   b) return 1; y;', patch)).toBe('x; return $&; y;');
   });
 
   it.each([
     ['nowhere', 'x;', 0],
     ['twice', 'if (a < b) return 1; if (a < b) return 1;', 2],
-  ])('that fits %s is refused', (_, source, times) => {
+  ])('that matches %s is refused', (_, source, times) => {
     expect(() => applyPatch(source, patch)).toThrow(PatchMismatch);
     expect(() => applyPatch(source, patch)).toThrow(`occurs ${times} times in a.js`);
   });

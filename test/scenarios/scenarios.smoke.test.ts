@@ -14,13 +14,13 @@ const systems = fileURLToPath(new URL('../../systems/', import.meta.url));
 for (const name of readdirSync(systems)) scenarioSuite(await systemNamed(name), join(systems, name, 'scenarios'));
 
 describe('a scenario', () => {
-  it('is the same text again, whatever stood below its commands', async () => {
+  it('regenerates the same text, whatever output was below its commands', async () => {
     const told = await lock.scenario('# Why.\n> cluster 2\nold words\n> run a');
     expect(told).toMatch(/^# Why\.\n> cluster 2\n\n> run a\na: grant\n/);
     expect(await lock.scenario(told)).toBe(told);
   });
 
-  it('tells nothing of what is hidden, nor of orders after ">>"', async () => {
+  it('prints nothing for hidden events, or for commands after ">>"', async () => {
     const told = await lock.scenario('> hide transfer\n>> cluster 2\n>> run a\n> deliver');
     expect(told).toMatch(/^> hide transfer\n>> cluster 2\n>> run a\n\n> deliver\nb: /);
     expect(told).not.toContain('<- a transfer');
@@ -43,7 +43,7 @@ describe('a scenario', () => {
     await expect(told).rejects.toThrow('line 1: registers must be one of paxos, chain, but is ring');
   });
 
-  it('tells of a violation, wherever it happens', async () => {
+  it('reports a violation, wherever it happens', async () => {
     const story = readFileSync(join(systems, 'lockserv/scenarios/repeated.txt'), 'utf8');
     const told = await lockServ.scenario(story.replace(/^> /gm, '>> '));
     expect(told.split('\n').filter((line) => /^[^#>]/.test(line))).toEqual([expect.stringMatching(/^VIOLATION /)]);

@@ -12,7 +12,7 @@ const run = (code: string): string =>
   execFileSync(process.execPath, ['--input-type=module', '--eval', code], { cwd: root, encoding: 'utf8' });
 
 describe('the built package', () => {
-  it('is there (the scripts that run tests build it)', () => {
+  it('exists (the test scripts build it)', () => {
     expect(existsSync(`${root}dist/src/index.js`)).toBe(true);
   });
 
@@ -33,7 +33,7 @@ describe('the built package', () => {
     expect(loaded.trimEnd().split('\n')).toEqual(entries.map(({ names }) => names?.join()));
   });
 
-  it('has a command that runs as it stands in the checkout', () => {
+  it('has a command that runs directly from the checkout', () => {
     expect(statSync(`${root}bin/ironkeel.js`).mode & 0o111).toBe(0o111);
     expect(execFileSync(`${root}bin/ironkeel.js`, ['--version'], { encoding: 'utf8' })).toMatch(/^\d+\.\d+\.\d+\n$/);
   });

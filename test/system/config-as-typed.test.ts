@@ -37,7 +37,7 @@ it('empty sections, joined: false and a trailing --- change nothing', () => {
   expect(read(typed)).toMatchObject({ nodes: [{ id: 'a' }] });
 });
 
-it('an empty list of users or client keys admits nobody, rather than everybody', () => {
+it('an empty list of users or client keys admits no client, rather than all', () => {
   expect(read(file('users:\n#  app: 1234'))).toMatchObject({ users: new Map() });
   expect(read(file('keys:\n  clients:', `id: a, key: "${publicKey()}"`))).toMatchObject({
     keys: { clients: new Set() },

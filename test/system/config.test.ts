@@ -48,7 +48,7 @@ describe('the configuration of a cluster', () => {
     );
   });
 
-  it('sends small datagrams where a node is not on the loopback interface', () => {
+  it('sends small datagrams if a node is not on the loopback interface', () => {
     const parsed = parseConfig(good.replace('127.0.0.1:7002', '10.0.0.2:7002'), 'c.yaml', shapes);
     expect(E.isRight(parsed) && parsed.right.network.datagramBytesMax).toBe(1200);
   });
@@ -183,7 +183,7 @@ describe('the configuration of a cluster', () => {
     expect(E.isLeft(parsed) && parsed.left[0]).toContain('unknown key "application"');
   });
 
-  it.each(['', '- 1\n', 'just text'])('that is no map (%j) is refused', (text) => {
+  it.each(['', '- 1\n', 'just text'])('that is not a map (%j) is refused', (text) => {
     const parsed = parseConfig(text, 'c.yaml', shapes);
     expect(E.isLeft(parsed) && parsed.left).toHaveLength(1);
     expect(E.isLeft(parsed) && parsed.left[0]).toMatch(
@@ -210,7 +210,7 @@ describe('the configuration of a cluster', () => {
 });
 
 describe('the nearest name', () => {
-  it('is found across case and small slips, and not invented', () => {
+  it('is found despite case and small typos, but not for unrelated names', () => {
     expect(nearest('heartbeatperiodms', ['heartbeatPeriodMs', 'viewTimeoutMs'])).toBe('heartbeatPeriodMs');
     expect(nearest('colour', ['heartbeatPeriodMs', 'viewTimeoutMs'])).toBeUndefined();
   });

@@ -101,8 +101,8 @@ const journal = (): string => join(dataDir, readdirSync(dataDir).find((name) => 
 /** Bytes of its records, without the zeros that follow them. */
 const recordBytes = (): number => readFileSync(journal()).findLastIndex((byte) => byte !== 0) + 1;
 
-describe('a durable node that ended', () => {
-  it('goes on with all that it did, in the same life, again and again', async () => {
+describe('a durable node that stopped', () => {
+  it('recovers all its steps with the same incarnation ID, across repeated restarts', async () => {
     const first = await start();
     expect(await increment(3)).toBe(3);
     for (const count of [4, 5, 6]) {
@@ -121,7 +121,7 @@ describe('a durable node that ended', () => {
     ]);
   });
 
-  it('goes on without a record that was cut off, of which nothing left', async () => {
+  it('recovers without a torn record, whose packets were never sent', async () => {
     await start();
     await increment(3);
     const length = recordBytes();
@@ -152,7 +152,7 @@ describe('a durable node that ended', () => {
     expect(readdirSync(dataDir)).toEqual(names);
   });
 
-  it('says where it could not leave its state, and goes on from its records', async () => {
+  it('reports a failed checkpoint, and recovers from its WAL', async () => {
     await start();
     await increment(3);
     const inTheWay = join(dataDir, 'state.1.2');
@@ -167,7 +167,7 @@ describe('a durable node that ended', () => {
   it.each([
     ['changed', (bytes: Buffer, at: number) => bytes.fill((bytes[at] as number) ^ 1, at, at + 1)],
     ['wiped in part', (bytes: Buffer, at: number) => bytes.fill(0, at, at + 300)],
-  ])('does not go on from records that were %s, and leaves them as they are', async (_, damage) => {
+  ])('refuses WAL records that were %s, and leaves them unchanged', async (_, damage) => {
     await start();
     await increment(3);
     const at = recordBytes();
@@ -181,8 +181,8 @@ describe('a durable node that ended', () => {
   });
 });
 
-describe('a durable node that runs for long', () => {
-  it('writes its state now and then, and forgets the records before it', async () => {
+describe('a long-running durable node', () => {
+  it('checkpoints periodically, and deletes the earlier WAL records', async () => {
     await start();
     const opened = await RsmClient.open({ cluster: 'test', replicas: [me()] });
     if (E.isLeft(opened)) throw new Error(opened.left);
@@ -207,8 +207,8 @@ describe('a durable node that runs for long', () => {
   });
 });
 
-describe('a cluster file that was changed between two starts', () => {
-  it('may give a node other values of what is its own business', async () => {
+describe('a cluster configuration that changed between two starts', () => {
+  it('may change node-local settings', async () => {
     await start({ parameters: { catchUpOpsMax: 7, retainOpsMax: 100 } });
     await increment(20);
     await crash();
@@ -216,7 +216,7 @@ describe('a cluster file that was changed between two starts', () => {
     expect(await increment(1)).toBe(21);
   });
 
-  it('may not change what decides what is executed', async () => {
+  it('may not change cluster-wide settings', async () => {
     await start();
     await end();
     expect(await start({ parameters: { sessionWindow: 8 } })).toEqual(
@@ -225,8 +225,8 @@ describe('a cluster file that was changed between two starts', () => {
   });
 });
 
-describe('a folder', () => {
-  it('with records to which no state leads is refused, though older files would do', async () => {
+describe('a data directory', () => {
+  it('is refused if no checkpoint leads to its WAL, even though older files would work', async () => {
     await start();
     await increment(1);
     await crash();
@@ -239,7 +239,7 @@ describe('a folder', () => {
     expect(await start()).toEqual(E.left(expect.stringMatching(/state\.2\.1 is missing/)));
   });
 
-  it('with an older state in the place of the last one is refused', async () => {
+  it('is refused if an older checkpoint replaced the latest', async () => {
     await start();
     await increment(1);
     await end();
@@ -251,7 +251,7 @@ describe('a folder', () => {
     expect(await start()).toEqual(E.left(expect.stringMatching(/state\.2\.2 was written as state\.1\.2/)));
   });
 
-  it('of another cluster or of something else is refused in one sentence, and keeps what it holds', async () => {
+  it('of another cluster or program is refused in one sentence, and keeps its contents', async () => {
     await start();
     await end();
     const held = readdirSync(dataDir);

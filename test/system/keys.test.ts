@@ -23,7 +23,7 @@ keys:
   clients: { web: ${web} }
 `;
 
-describe("the keys in a cluster's file", () => {
+describe('the keys in a cluster configuration', () => {
   it('are those of its nodes, clients and administrators', () => {
     const parsed = parseConfig(good, 'c.yaml', shapes);
     expect(E.isRight(parsed) && parsed.right).toMatchObject({
@@ -64,13 +64,13 @@ describe("the keys in a cluster's file", () => {
       'c.yaml:3: "administrators" lists addresses, but no key',
     ],
     ['clients that are no map', `{ web: ${web} }`, 'web', 'c.yaml:9: keys.clients must be a map from names to public'],
-  ])('%s is a mistake, told in a sentence', (_what, from, to, sentence) => {
+  ])('%s is an error, reported in one sentence', (_what, from, to, sentence) => {
     expect(good).toContain(from);
     const parsed = parseConfig(good.replace(from, to), 'c.yaml', shapes);
     expect(E.isLeft(parsed) && parsed.left).toEqual([expect.stringContaining(sentence)]);
   });
 
-  it('mean nothing where the nodes have none', () => {
+  it('are refused if the nodes have no keys', () => {
     const parsed = parseConfig(good.replace(/, key: \S+ /g, ' '), 'c.yaml', shapes);
     expect(E.isLeft(parsed) && parsed.left).toEqual([expect.stringContaining('c.yaml:7: "keys" requires a "key"')]);
   });

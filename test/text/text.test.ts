@@ -109,7 +109,7 @@ describe('numbers', () => {
     );
   });
 
-  it('are JavaScript numbers only where no digit is lost', () => {
+  it('are JavaScript numbers only if no digit is lost', () => {
     expect(['1e3', '-0', '0.1', '9007199254740991'].map(exactNumber)).toEqual([1000, 0, 0.1, 2 ** 53 - 1]);
     for (const text of ['9007199254740992', '1767000000.123456789', '1e400', '1e-400'])
       expect(exactNumber(text)).toBeInstanceOf(Decimal);

@@ -62,7 +62,7 @@ it.each(['RandomElement(1..6)', 'LET r == RandomElement(1..6) IN r'])('%s differ
 it.each([
   { count: 1, steps: 999 },
   { count: 999, steps: 1 },
-])('random walks draw anew in a state that they have seen: %o', async (walks) => {
+])('random walks make a new random choice in a revisited state: %o', async (walks) => {
   const path = fileOf("VARIABLE x  Init == x = 0  Next == x' = RandomElement(1..50) \\div 50  Inv == x = 0");
   const prepared = new PreparedSpec(path, { configText: 'INIT Init NEXT Next INVARIANT Inv', walks });
   expect(verdictsOf(await prepared.walk({ walks: walks.count, steps: walks.steps }))).toEqual(['INVARIANT Inv']);

@@ -98,7 +98,7 @@ describe('PlusCal', () => {
     expect(modules.variables.map(({ name }) => name)).toEqual(['x']);
   });
 
-  it('uses a stored translation unless it is told to translate', async () => {
+  it('uses a stored translation unless translation is requested', async () => {
     const stored = "\\* BEGIN TRANSLATION\nVARIABLE x\nSpec == x = 0 /\\ [][x' = x]_x\n\\* END TRANSLATION";
     const text = moduleText('M', bodyOf('--algorithm A { variables x = 0; { a: x := 1 } }', stored));
     const path = join(directoryWith({ 'M.tla': text, 'M.cfg': 'SPECIFICATION Spec' }), 'M.tla');
@@ -147,7 +147,7 @@ describe('a mistake in an algorithm', () => {
   const plain = (body: string, more = ''): string =>
     `--algorithm A { variables x = 0; ${more} process (P = 1) { ${body} } }`;
 
-  it('is reported with its place, its line and what was expected', () => {
+  it('is reported with its location, its line and what was expected', () => {
     expect(() => specOf(bodyOf(plain('a: skip;\nwhile (TRUE) skip')))).toThrow(
       'M.tla:4:1: found a statement without a label; expected one, because every "while" needs one\n  while (TRUE) skip } } *)\n  ^^^^^',
     );

@@ -22,11 +22,11 @@ import { firstSeed, run } from '../refinement/broken-systems.js';
 import { goodRuns } from './runs.js';
 import { tally } from './tally.js';
 
-describe('the numbers that a node has seen', () => {
+describe('the sequence numbers that a node has seen', () => {
   const aboveMax = 4;
   const numbers = fc.array(fc.integer({ min: 0, max: 25 }), { maxLength: 60 });
 
-  it('are the same to host and protocol, are few, and let no number in twice', () => {
+  it('are equal in host and protocol, stay few, and admit no number twice', () => {
     fc.assert(
       fc.property(numbers, (arriving) => {
         const host = new SeenNumbers();
@@ -47,21 +47,21 @@ describe('the numbers that a node has seen', () => {
     );
   });
 
-  it('are none above the floor once all came, in whatever order', () => {
+  it('leave nothing above the floor once all have arrived, in any order', () => {
     expect([2, 0, 3, 1].reduce((seen, number) => withSeen(seen, number, aboveMax), nothingSeen)).toEqual({
       floor: 4,
       above: [],
     });
   });
 
-  it('count one that too many others overtook', () => {
+  it('include a number that too many others overtook', () => {
     const overtaken = [1, 2, 3, 4].reduce((seen, number) => withSeen(seen, number, aboveMax), nothingSeen);
     expect(isSeen(overtaken, 0)).toBe(true);
   });
 });
 
-describe('LockServ with numbers', () => {
-  it('lends its lock to one agent at a time, and to each, where packets come twice', async () => {
+describe('LockServ with sequence numbers', () => {
+  it('grants its lock to every agent, one at a time, despite duplicate packets', async () => {
     const reached = await goodRuns(await lockServSeqNum.simulated(), sized(8, 25), faultsOf(repeating));
     for (const action of lockServSeqNum.parts.protocol.names)
       expect([action, reached[action]]).not.toEqual([action, 0]);
@@ -91,7 +91,7 @@ describe('LockServ with numbers', () => {
     expect(found?.rule).toBe('at most one agent holds the lock');
   });
 
-  it('is judged: host code that takes a packet again is found out', async () => {
+  it('is judged: host code that accepts a duplicate packet is caught', async () => {
     const system = await lockServSeqNum.simulated();
     const createHost: typeof system.definition.createHost = (constants, me) => {
       const host = system.definition.createHost(constants, me);
@@ -104,7 +104,7 @@ describe('LockServ with numbers', () => {
 });
 
 describe('a system with clients and a history', () => {
-  it('counts twice what comes twice, and with numbers does not', async () => {
+  it('counts a duplicate twice, but once with sequence numbers', async () => {
     const bare = await tally.simulated();
     const seed = await firstSeed((options) => simulate(bare, { ...options, faults: ['duplicate'] }));
     expect((await simulate(bare, run(seed, 300, ['duplicate']))).found?.code).toBe('NOT_LINEARIZABLE');
@@ -112,13 +112,13 @@ describe('a system with clients and a history', () => {
     expect(Math.min(reached.add ?? 0, reached.repeat ?? 0)).toBeGreaterThan(0);
   });
 
-  it('that sends a message again has sent it once, as its own model sees it', async () => {
+  it('sees a retransmitted message as sent once in its own model', async () => {
     const numbered = await seqNum(lock).simulated();
     const { resend = 0, repeat = 0 } = await goodRuns(numbered, sized(2, 10), faultsOf(busy));
     expect(Math.min(resend, repeat)).toBeGreaterThan(0);
   });
 
-  it('claims no more than before, but for repeated packets', () => {
+  it('claims no more than before, except tolerance of duplicate packets', () => {
     const { safeUnder, liveUnder } = claimsWithNumbers({ safeUnder: [ordered, async, flaky], liveUnder: [ordered] });
     expect(safeUnder).toEqual(networks.filter(({ crashes }) => !crashes));
     expect(liveUnder).toEqual([ordered]);

@@ -53,7 +53,7 @@ describe('joined schemas', () => {
   });
 });
 
-describe('what was written for some of the messages', () => {
+describe('code written for a subset of the messages', () => {
   const me = endPoint('10.0.0.1:7000');
   const packetOf = (message: Both) => ({ source: endPoint('10.0.0.2:7000'), target: me, message });
   const wider = widen(pings, both);

@@ -10,8 +10,8 @@ import { type Format, formatsOfThisBuild, formOf, textOf, unnoticedChange } from
 
 const fileOf = (name: string): string => fileURLToPath(new URL(`./formats/${name}.txt`, import.meta.url));
 
-describe('what nodes send and keep', () => {
-  it('has the format that its version says', async () => {
+describe('the data that nodes send and store', () => {
+  it('has the format of its declared version', async () => {
     for (const format of await formatsOfThisBuild()) {
       const file = fileOf(format.name);
       // Not even `-u` writes another format under the same version.
@@ -33,7 +33,7 @@ describe('a format that changes', () => {
     ['another order', schema((S) => S.struct({ note: S.text(8), nonce: S.nat }))],
     ['another bound', schema((S) => S.struct({ nonce: S.nat, note: S.text(9) }))],
     ['a field that may be null', schema((S) => S.struct({ nonce: S.nullable(S.nat), note: S.text(8) }))],
-  ])('by %s is told what to do, unless its version is new', (_, changed) => {
+  ])('by %s fails with instructions, unless its version is new', (_, changed) => {
     const sentence = unnoticedChange(formatWith(formOf(changed)), kept);
     expect(sentence).toMatch(
       /^The format "ping" has changed, and its version 3 has not.*Raise the version \(wireVersion/,
@@ -42,7 +42,7 @@ describe('a format that changes', () => {
     expect(unnoticedChange(formatWith(formOf(changed), 4), kept)).toBeUndefined();
   });
 
-  it('is the same as long as nothing did', () => {
+  it('is not reported if nothing changed', () => {
     expect(unnoticedChange(formatWith(formOf(ping)), kept)).toBeUndefined();
   });
 });

@@ -32,7 +32,7 @@ const told = async (node: Running): Promise<unknown> => {
   return logLines(node.stderr).find(({ event }) => event === 'otherBuild')?.message;
 };
 
-describe('a node of another wire', () => {
+describe('a node with another wire version', () => {
   it.each([
     ['without keys', false],
     ['with keys', true],
@@ -55,7 +55,7 @@ describe('a node of another wire', () => {
   });
 });
 
-describe('a client of another wire', () => {
+describe('a client with another wire version', () => {
   it('is named once in the log of the node, however often it asks', async () => {
     const { fromClient = '', probe = '' } = expectedOf[firstRelease]?.wire ?? {};
     const config = await bench.cluster(1);
@@ -74,7 +74,7 @@ describe('a client of another wire', () => {
     expect(lines).toMatchObject([{ version: 2, message: expect.stringContaining(advice) }]);
   });
 
-  it('is told why it waits in vain', async () => {
+  it('learns why it gets no reply', async () => {
     const config = await bench.cluster(1);
     await bench.serve(config, 'a');
     const client = ['client', '--config', config, '--timeout', '3000', 'get', 'greeting'];

@@ -52,7 +52,7 @@ const ofAnotherBuild = {
 const contentsOf = (folder: string) =>
   readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'latin1')]);
 
-describe('a folder of another version', () => {
+describe('a data directory of another version', () => {
   it.each([
     [
       'node.json',

@@ -17,8 +17,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 counterexampleSuite(lock, folder);
 
-describe('where the bug is still there', () => {
-  it('the steps lead to it again', async () => {
+describe('if the bug is still present', () => {
+  it('the steps reproduce it', async () => {
     const replayed = await lockCounterexamples.replay(counterexample);
     expect(replayed).toMatchObject({ right: { same: true, found: { code: counterexample.violation.code } } });
   });

@@ -21,7 +21,7 @@ const failing = (assertion: () => void): string => {
 };
 
 describe('the matchers', () => {
-  it('say whether a check holds, and of one that does not its rule and evidence', () => {
+  it('report whether a check holds, with the rule and evidence if it fails', () => {
     expect(holds).toHold();
     expect(violated('INVARIANT', 'a rule')).not.toHold();
     expect(failing(() => expect(violated('INVARIANT', 'a rule', { epoch: 3 })).toHold())).toMatch(

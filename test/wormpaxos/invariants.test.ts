@@ -42,7 +42,7 @@ const write = (id: number, value: Uint8Array): readonly PaxosMessage[] => [
 const told = { ...initial, slots: initial.slots.set(0, { status: 'told', batch: Uint8Array.of(1) }) };
 const tick = { tag: 'tick', opn: 0 } as const;
 
-it('finds nothing wrong with a replica that was told what was written', () => {
+it('passes a replica that received the written value', () => {
   expect(broken(told, ...write(0, Uint8Array.of(1)))).toEqual([]);
 });
 
