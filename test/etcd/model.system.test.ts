@@ -1,57 +1,21 @@
 /** The simulator's etcd clients and model, against the store and two gateways without a cluster. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Random } from '../../src/checks/simulator/random.js';
-import { VirtualTime } from '../../src/checks/simulator/virtual-time.js';
-import type { LocalService } from '../../src/client/local-service.js';
 import { type WatchRequest, watchRequest } from '../../src/etcd/api/messages.js';
-import { startApiClients } from '../../src/etcd/checks/api-clients.js';
+import { type LocalSession, runLocally } from '../../src/etcd/checks/local-run.js';
 import { codecs, expectedOf } from '../../src/etcd/checks/model/calls.js';
 import { refusals } from '../../src/etcd/checks/model/refusal.js';
 import { emptyModel } from '../../src/etcd/checks/model/space.js';
-import { EtcdMonitor } from '../../src/etcd/checks/monitor.js';
+import type { EtcdMonitor } from '../../src/etcd/checks/monitor.js';
 import { Requests } from '../../src/etcd/checks/requests.js';
-import { speedUp, tracedEtcd } from '../../src/etcd/checks/traced.js';
-import { Gateway } from '../../src/etcd/gateway/gateway.js';
 import { WatchStream } from '../../src/etcd/gateway/watch-stream.js';
+import { init, next, type SpecStep } from '../../src/etcd/spec.js';
 import { commandKinds, commandReply } from '../../src/etcd/store/commands.js';
-import { type EtcdState, initialState } from '../../src/etcd/store/state.js';
 import { holds } from '../../src/spec/check.js';
 import { sized } from '../campaign-size.js';
 
-type Execute = (command: Uint8Array) => Uint8Array;
-type Session = (command: Uint8Array, execute: Execute) => Parameters<Parameters<LocalService['request']>[2]>[0];
-
-const run = (seed: number, session: Session = (command, execute) => execute(command)): EtcdMonitor => {
-  const [random, time, monitor] = [new Random(seed), new VirtualTime(), new EtcdMonitor()];
-  const after = (ms: number, callback: () => void): void => void time.after(ms, callback);
-  const soon = (callback: () => void): void => after(random.int(0, 2), callback);
-  const listeners: (() => void)[] = [];
-  let state = initialState;
-  const install = (next: unknown): void => {
-    state = next as EtcdState;
-    monitor.committed(state, time.nowMs);
-    for (const listener of listeners) if (random.chance(0.3)) listener();
-  };
-  const execute: Execute = (command) => {
-    const applied = tracedEtcd.apply(state, command, time.nowMs);
-    install(applied.state);
-    return applied.reply;
-  };
-  const request = monitor.calls.observing((command, _, done) => soon(() => done(session(command, execute))));
-  const steps = { onStep: (listener: () => void) => listeners.push(listener), afterSync: soon };
-  const turns = { soon, nowMs: () => time.nowMs * speedUp };
-  const gateways = [1, 2].map(() => new Gateway({ request, state: () => state }, steps, turns));
-  const tick = (): void => {
-    install(tracedEtcd.expiry?.sweep(state, time.nowMs));
-    if (random.chance(0.03)) install(tracedEtcd.quota?.set(state, random.pick([8000, 30_000, 1e9])));
-    after(10, tick);
-  };
-  tick();
-  const world = { random, monitor, after, nowMs: () => time.nowMs, pickGateway: () => random.pick(gateways) };
-  startApiClients({ ...world, hasLeases: () => true, isHealed: () => false });
-  while (time.nowMs < 1500 && !monitor.hasFailed) time.runNext();
-  return monitor;
-};
+const run = (seed: number, session?: LocalSession): EtcdMonitor =>
+  runLocally(new Random(seed), seed % 4 === 2, session);
 
 test('the store and the gateway agree with the model, and every command is executed', () => {
   const missing = new Set<string | undefined>(commandKinds);
@@ -66,7 +30,13 @@ test('the store and the gateway agree with the model, and every command is execu
 });
 
 test('every field of every request is drawn, and so is every error', () => {
-  const model = { ...emptyModel, spec: run(1).spec, limitBytes: 0 };
+  const writes = [{ key: 'a', value: Uint8Array.of(1), lease: '-7' }];
+  const steps: SpecStep[] = [
+    { tag: 'grant', id: '-7', ttlMs: 2000 },
+    { tag: 'write', writes },
+    { tag: 'compact', revision: 2 },
+  ];
+  const model = { ...emptyModel, spec: steps.reduce((s, step) => next(s, step, 0) ?? s, init), limitBytes: 0 };
   const requests = new Requests(new Random(1), () => model.spec);
   const isSet = new Map<string, boolean>();
   const note = (parent: string, fields: object): void => {
@@ -91,7 +61,7 @@ test('every field of every request is drawn, and so is every error', () => {
 
 const failure = (rule: string): object => ({ left: { rule: expect.stringContaining(rule) } });
 
-test.each<[string, Session]>([
+test.each<[string, LocalSession]>([
   ['a call has the reply', (c, execute) => commandReply.encode({ ...commandReply.decode(execute(c)), details: 'no' })],
   ['a call takes effect', () => commandReply.encode({ revision: 1 })],
   ['at most once', (command, execute) => execute(command) && execute(command)],

@@ -70,7 +70,7 @@ class UnaryClient {
 }
 
 /** Starts a client of the unary calls, and two of Watch streams. */
-export const startApiClients = (world: World): void => {
-  const requests = new Requests(world.random, () => world.monitor.spec);
+export const startApiClients = (world: World, hasLargeValues = false): void => {
+  const requests = new Requests(world.random, () => world.monitor.spec, hasLargeValues);
   for (const Client of [UnaryClient, StreamClient, StreamClient]) new Client(world, requests).act();
 };

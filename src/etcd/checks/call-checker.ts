@@ -36,8 +36,9 @@ interface Committed {
 
 type Fail = (rule: string, evidence: Record<string, unknown>) => void;
 
+/** Larger requests differ in their first bytes too. */
 const nameOf = (kind: string | undefined, request: Uint8Array): string =>
-  `${kind} ${asBuffer(request).toString('hex')}`;
+  `${kind} ${asBuffer(request).toString('hex', 0, 8000)}`;
 
 const endOfLease = (state: EtcdState, id: string): number => {
   const lease = state.leases.get(id);

@@ -11,6 +11,9 @@ const values = ['', 'x', 'y', 'xy', '10', '9', '\0\xff', 'z'.repeat(200)].map((t
 /** One is a prefix of another, and two are equal as doubles. Other clients of a run use small positive IDs. */
 const leases = ['-7', '-70', '9223372036854775806', '9223372036854775807'];
 
+/** An event with two such values exceeds the size of a fragment. */
+const largeBytes = 800_000;
+
 /** A gateway sends the other two commands by itself, for reads. */
 export type DrawnKind = Exclude<CallKind, 'barrier' | 'clock'>;
 
@@ -25,8 +28,10 @@ export class Requests {
   readonly #random: Random;
   readonly #spec: () => EtcdSpec;
   readonly #keys: readonly string[];
+  readonly #hasLargeValues: boolean;
 
-  constructor(random: Random, spec: () => EtcdSpec) {
+  constructor(random: Random, spec: () => EtcdSpec, hasLargeValues = false) {
+    this.#hasLargeValues = hasLargeValues;
     this.#random = random;
     this.#spec = spec;
     const share = random.pick([0.2, 0.5, 1]);
@@ -35,6 +40,8 @@ export class Requests {
 
   call(): readonly [DrawnKind, object] {
     const kind = this.#random.pick(kinds);
+    if (kind === 'put' && this.#hasLargeValues && this.#random.chance(0.4))
+      return [kind, { key: 'a', value: Buffer.alloc(largeBytes, this.#random.int(1, 9)) }];
     return [kind, this.#request(kind, 2)];
   }
 
@@ -42,11 +49,10 @@ export class Requests {
     const random = this.#random;
     return {
       ...this.#keyRange(0.05),
-      ...this.#some(0.5, { startRevision: this.#revision(), prevKv: true, progressNotify: true }),
+      ...this.#some(0.5, { startRevision: this.#revision(), prevKv: true, progressNotify: true, fragment: true }),
       ...this.#some(0.25, {
         filters: random.pick([[0], [1], [1, 0]]),
         watchId: String(random.int(1, 3)),
-        fragment: true,
       }),
     };
   }
@@ -145,7 +151,7 @@ export class Requests {
     return {
       ...(this.#random.chance(0.7) ? { key: kv.key } : this.#keyRange()),
       ...{ target, result: this.#enum(3) },
-      ...[{ version }, { createRevision }, { modRevision }, { value }, { lease }][target],
+      ...[{ version }, { createRevision }, { modRevision }, { value: value.subarray(0, 200) }, { lease }][target],
     };
   }
 

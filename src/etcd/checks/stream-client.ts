@@ -18,10 +18,13 @@ import type { Requests } from './requests.js';
 interface Watch extends WatchCreate {
   readonly end: string;
   next: number;
+  /** The events of the fragments of an incomplete response. */
+  readonly fragments: WatchResponse['events'][number][];
 }
 
 const wholeStream = '-1';
 const watchesMax = 6;
+const fragmentBytesMax = 1.5 * 2 ** 20;
 
 /** The client's end of one stream. */
 class CheckedStream {
@@ -122,7 +125,14 @@ class CheckedStream {
     if (watch === undefined) return undefined;
     if (canceled) this.watches.delete(watchId);
     if (canceled && cancel?.watchId === watchId && compactRevision === 0) return { watchId, canceled };
-    this.#advance(watch, revision, response);
+    const bytes = events.reduce(
+      (sum, { kv, prevKv }) => sum + (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0),
+      0,
+    );
+    if (watch.fragment && events.length > 1 && bytes > fragmentBytesMax) return undefined;
+    watch.fragments.push(...events);
+    if (response.fragment) return { watchId, events, fragment: watch.fragment };
+    this.#advance(watch, revision, { ...response, events: watch.fragments.splice(0) });
     if (canceled) return { watchId, canceled, compactRevision };
     return events.length > 0 || watch.progressNotify ? { watchId, events } : undefined;
   }
@@ -144,7 +154,8 @@ class CheckedStream {
       while (this.watches.has(watchId));
     } else if (this.watches.has(watchId))
       return { ...refused, cancelReason: 'mvcc: duplicate watch ID provided on the WatchStream' };
-    this.watches.set(watchId, { ...request, key, end, next: Math.max(1, request.startRevision || revision + 1) });
+    const next = Math.max(1, request.startRevision || revision + 1);
+    this.watches.set(watchId, { ...request, key, end, next, fragments: [] });
     return { watchId, created: true };
   }
 

@@ -358,6 +358,7 @@ export const serviceSimulationOf = <T extends EngineTypes>(
 /** The etcd application, with gateways whose watches and leases are checked against their own spec. */
 const etcdSimulation = async <T extends EngineTypes>(engine: SimulatedEngine<T>): Promise<ServiceSimulation<T>> => {
   const { etcdGoals, tracedEtcd: application, withGateways } = await import('../../../etcd/checks/simulation.js');
+  const { withLocalRun } = await import('../../../etcd/checks/local-run.js');
   const goals = [...(engine.applicationGoals ?? []), ...etcdGoals];
   const general = { ...engine, detours: undefined, goals } as unknown as SimulatedEngine<ServiceTypes>;
   const parameters = { sessionsMax: 8 };
@@ -376,7 +377,8 @@ const etcdSimulation = async <T extends EngineTypes>(engine: SimulatedEngine<T>)
       if (!hasProductionSettings(options)) return withGateways(base.draw(random, few), false);
       // Nested transactions need more than the small limits that other runs draw.
       const cluster = base.draw(random, { ...few, parameters: { requestBytesMax: 8000, ...options.parameters } });
-      return withGateways({ ...cluster, hasQuotas: drawsQuotas(random, options, quotaVersion) }, true);
+      const hasQuotas = drawsQuotas(random, options, quotaVersion);
+      return withLocalRun(withGateways({ ...cluster, hasQuotas }, true), random.fork());
     },
     plain: servicePlain(engine.defaultParameters, { place: etcdApplication, application }),
   };
