@@ -37,7 +37,8 @@ const shown = (value: unknown): string =>
     typeof part === 'string' && part.length > 120 ? `${part.slice(0, 90)}...${part.slice(-20)}` : (part?.is ?? part),
   );
 
-const lineOf = ({ connection, words, reply }: Step): string => `${connection}: ${shown(words)} -> ${shown(reply)}`;
+const lineOf = ({ connection, words, reply }: Step): string =>
+  `    connection ${connection}: ${shown(words)} -> ${shown(reply)}`;
 
 const textOf = ({ keys, sessions }: State): string =>
   JSON.stringify([[...keys].sort(), sessions.map((one) => ({ ...one, queue: one.queue?.length, sent: 0 }))]);
@@ -64,9 +65,14 @@ class Search {
       return { tag: this.#attempts > attemptsMax ? 'out of budget' : 'explained', compared };
     }
     const { order, step, state, expected } = this.#deepest;
-    const evidence = { command: shown(step.words), found: shown(step.reply), expected: shown(expected) };
-    const context = { connection: step.connection, keys: shown([...state.keys]), after: order.slice(-10).map(lineOf) };
-    return { tag: 'wrong', evidence: { ...evidence, ...context } };
+    const picture = [
+      '  The longest order that the model allows ends with:',
+      ...order.slice(-10).map(lineOf),
+      `  The keys are then ${shown([...state.keys])}, and this reply is wrong:`,
+      lineOf(step),
+      `  The model gives ${shown(expected)}`,
+    ];
+    return { tag: 'wrong', evidence: { command: step.words[0], picture } };
   }
 
   #extends(state: State): boolean {

@@ -17,6 +17,9 @@ import type { ApplicationStep } from './log-order.js';
 const valueBytesMax = 2 ** 20;
 const malformed: KvOperationReply = { tag: 'refused', error: 'MALFORMED' };
 
+const valueOrError = <A>(decoded: E.Either<string, A>): A | string =>
+  E.isRight(decoded) ? decoded.right : decoded.left;
+
 const storedIn = ({ values, ends }: KvState): Map<string, Entry> => entriesOf(values.keys(), values, ends);
 
 const bytesOf = (entries: Iterable<readonly [string, Entry]>): number =>
@@ -111,14 +114,12 @@ export class KvModelCheck implements ReplyCheck {
 
   observe({ before, after, operations, replies, timeMs }: ApplicationStep): void {
     const [model, state] = [new KvModel(before as KvState, timeMs), after as KvState];
+    const commands = operations.map((bytes) => valueOrError(operationCodec.decode(bytes)));
     for (const [i, reply] of replies.entries()) {
-      const [operation, found] = [
-        operationCodec.decode(operations[i] as Uint8Array),
-        operationReplyCodec.decode(reply),
-      ];
-      const expected =
-        E.isRight(operation) && E.isRight(found) ? model.execute(operation.right, found.right) : malformed;
-      this.#compare('a command has the reply of the key-value model', found, E.right(expected), { operation, timeMs });
+      const [command, found] = [commands[i], valueOrError(operationReplyCodec.decode(reply))];
+      const isDecoded = typeof command === 'object' && typeof found === 'object';
+      const expected = isDecoded ? model.execute(command, found) : malformed;
+      this.#compare('a command has the reply of the key-value model', found, expected, { command, timeMs });
       this.#compared++;
     }
     const stored = storedIn(state);
@@ -126,7 +127,7 @@ export class KvModelCheck implements ReplyCheck {
       'a step leaves the keys, TTLs, versions and memory use of the key-value model',
       [liveIn(stored, timeMs), [...versionsIn(state, timeMs)].sort(), state.quota?.usedBytes],
       [liveIn(model.table.entries, timeMs), [...model.versions].sort(), state.quota && bytesOf(stored)],
-      { operations, timeMs },
+      { commands, timeMs },
     );
   }
 

@@ -153,7 +153,7 @@ const drawCase = (random: Random, workload: KvSteering['workload']): number => {
   return workload === 'valid writes' ? random.int(4, 11) : random.int(0, 17);
 };
 
-/** `next`, with scans and with every option of the single-key commands. Redis clients send all kinds of transactions. */
+/** `next`, with scans and with every option of the single-key commands. */
 export const withAnyCommand =
   (next: (random: Random) => Command, keys: readonly string[]) =>
   (random: Random): Command => {
