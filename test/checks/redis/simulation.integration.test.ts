@@ -2,6 +2,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { TableModel } from '../../../src/checks/key-value/model.js';
 import { OutcomeLedger } from '../../../src/checks/key-value/outcome-ledger.js';
+import { withoutLiveness } from '../../../src/checks/simulator/canary/optional-checks.js';
 import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
 import { type RunOptions, type RunResult, simulate } from '../../../src/checks/simulator/simulator.js';
 import { loadSystem } from '../../../src/cli/systems/systems.js';
@@ -20,7 +21,15 @@ describe.each([
 ] as const)('%s in %s runs', (name, tier) => {
   const run = async (seed: number, options: Partial<RunOptions> = {}): Promise<RunResult> => {
     const system = await ((await loadSystem(name)) as AnySystem).simulated();
-    return simulate(system, { seed, tier, steps: 150, nodes: 3, faults: [], drawChecks: true, ...options });
+    return simulate(options.faults ? system : withoutLiveness(system), {
+      seed,
+      tier,
+      steps: 150,
+      nodes: 3,
+      faults: [],
+      drawChecks: true,
+      ...options,
+    });
   };
   const firstRule = async (first: number): Promise<string | undefined> => {
     for (let seed = first; seed < 70; seed += 7) {

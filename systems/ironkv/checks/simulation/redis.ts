@@ -16,6 +16,9 @@ export const redisParameters = {
   ...{ sessionsMax: 64, sessionWindowMax: { oneOf: [4, 64, 64] } },
 };
 
+/** With fewer versions than keys in use, transactions would drop each other's versions, and never commit. */
+export const redisSizes = { versionsKept: 128 };
+
 const isSwitched = (state: HostState | undefined): boolean => state !== undefined && versionOf(state) >= 2;
 
 /** A gateway on each of `hosts`. It guesses from its host's durable state, which may lag. */

@@ -38,7 +38,7 @@ import { SessionInventor } from './inventor.js';
 import { KeyVersions } from './key-versions.js';
 import { Misuser } from './misuser.js';
 import { answersAndDeliveries } from './progress.js';
-import { redisBackend, redisParameters } from './redis.js';
+import { redisBackend, redisParameters, redisSizes } from './redis.js';
 import { SimulatedRegistrar } from './registrar.js';
 import { withReplyChecks } from './reply-checks.js';
 import type { KvSteering } from './steering.js';
@@ -273,7 +273,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   const resting = [...clients, ...orderers, ...inventors, ...registrars];
   const progress = (healed: Healed<HostState>): Progress => answersAndDeliveries(resting, healed);
   // Drawn after the rest of the cluster, so that they do not change its draws.
-  const sized = { ...constants, sizes: drawSizes(random) };
+  const sized = { ...constants, sizes: { ...drawSizes(random), ...(hasRedis && redisSizes) } };
   const plain = {
     constants: sized,
     hosts: all,
