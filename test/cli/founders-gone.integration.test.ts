@@ -55,6 +55,8 @@ it('a simulated run in which the only first replica is replaced and lost makes p
     faults,
     '--hold-version',
     '1',
+    '--simulator-version',
+    '1',
     '--seed',
     '900574',
     '--runs',

@@ -68,7 +68,7 @@ it('records and replays a light run for a mixed hunt', async () => {
   edit('plants.ts', 'runs: ', 'mixed: true, runs: 100 + ');
   expect((await plants('--record', '--only', 'host')).code).toBe(0);
   expect(JSON.parse(readFileSync(seedsFile, 'utf8'))).toMatchObject({
-    version: 2,
+    version: 3,
     plants: { host: { tier: 'light' } },
   });
   expect((await plants('--replay-only', '--only', 'host')).json.rows).toMatchObject([{ replay: 'caught' }]);
@@ -127,7 +127,7 @@ it('fails a plant that has no seed to replay, or that names a file that does not
 
 it.each([
   ['<<<<<<<', 'plant-seeds.json:1'],
-  ['{ "version": 3 }', 'has format version 3'],
+  ['{ "version": 4 }', 'has format version 4'],
   ['{ "version": 1, "plants": { "host": { "seed": -1 } } }', 'for the plant "host"'],
 ])('refuses the seeds file %s', async (text, problem) => {
   writeFileSync(seedsFile, text);

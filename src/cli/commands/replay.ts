@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { isCounterexample } from '../../checks/counterexamples/counterexample.js';
 import { allFaultNames } from '../../checks/simulator/faults/faults.js';
+import { currentSimulatorVersion } from '../../checks/simulator/simulator-version.js';
 import { checkName } from '../../refinement/check-kind.js';
 import { isNodeTrace, type NodeTrace, readNodeTrace } from '../../refinement/host/node-trace.js';
 import { isSameRule } from '../../refinement/renamed-rules.js';
@@ -20,6 +21,7 @@ import { runSimulation } from './simulate.js';
 interface ReplayFlags {
   readonly seed: number | undefined;
   readonly steps: number;
+  readonly simulatorVersion?: number | undefined;
   readonly system: string | undefined;
   readonly json: boolean | undefined;
 }
@@ -122,6 +124,11 @@ export const registerReplay = (program: Command): void => {
     .option('--seed <n>', 'with a system: the seed to run', wholeFlag('--seed', 0))
     .option('--steps <n>', 'with a system: host steps before the faults heal', wholeFlag('--steps', 1), 1000)
     .option('--tier <tier>', 'with a system: light or full (default: full)', tierFlag)
+    .option(
+      '--simulator-version <n>',
+      'with a system: use 1 for a seed that release 0.3.0 reported',
+      wholeFlag('--simulator-version', 1, currentSimulatorVersion),
+    )
     .option('--system <module>', systemHelp)
     .option('--json', 'print one JSON object as the last line')
     .action(async (what: string, flags: ReplayFlags) => {

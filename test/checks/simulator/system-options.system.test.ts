@@ -10,7 +10,7 @@ import { parseSystemOptions, systemOptionFlags } from '../../../src/cli/commands
 import { E } from '../../../src/spec/prelude.js';
 import { ironrsm } from '../../../systems/ironrsm/system.js';
 
-const run: RunOptions = { seed: 3, steps: 60, faults: [], nodes: 3 };
+const run: RunOptions = { seed: 3, steps: 60, faults: [], nodes: 3, simulatorVersion: 1 };
 
 const simulationOptions: SimulationOptions = {
   slow: { type: 'boolean', description: 'slow disks' },

@@ -66,6 +66,8 @@ export const expectSeenWhole = async <T extends ActionTypes & SystemTypes>(
       faults: faultNames,
       nodes: undefined,
       drawChecks: true,
+      // The seeds were chosen to reach every part under this version.
+      simulatorVersion: 1,
     });
     expect(found).toBeUndefined();
   }

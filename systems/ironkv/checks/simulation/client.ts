@@ -45,7 +45,9 @@ export const usersOf = (
       client: (effects, random, before, paced = false) => {
         before?.close();
         const drawn = { random: () => random.next(), nonce: () => random.int(0, wireMax.nonce) };
-        return new ClientCore({ ...one, ...shared, ...reliable, ...drawn, paced }, effects);
+        // The clients of replicated groups have this option, and the others do not.
+        const unorderedReads = paced && random.chance(0.5);
+        return new ClientCore({ ...one, ...shared, ...reliable, ...drawn, paced, unorderedReads }, effects);
       },
       next: nextCommand,
       record: ({ me, nowMs }, user, command, deadlineMs) =>
