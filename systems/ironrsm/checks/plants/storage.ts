@@ -40,8 +40,8 @@ const order: readonly RsmPlant[] = [
     patches: [
       {
         file: 'src/host/journal/writer.js',
-        find: 'if (this.#durable) this.#disk.sync(this.#handle); } catch',
-        replace: '} catch',
+        find: 'if (this.#durable) this.#disk.sync(this.#handle); this.#disk.close(',
+        replace: 'this.#disk.close(',
       },
     ],
     hunt: crashes,
