@@ -11,6 +11,7 @@ export const actions = {
 /** `process` consumes a packet. The witness of `tellDigest` is the position and its digest. */
 export type ServiceAction = ActionRecord<keyof typeof actions | 'process' | 'tellDigest'>;
 
+// Not simulated: Raft does not call this; other engines do.
 /** Memoizes the `process` records by packet index, for received packets or for those sent `toSelf`. */
 export const processActions = (toSelf: boolean): ((index: number) => ServiceAction) => {
   const made: ServiceAction[] = [];

@@ -10,6 +10,7 @@ export class ApplicationFailure extends Error {
   readonly session: number | undefined;
   readonly seqno: number | undefined;
 
+  // Not simulated: the application throws in no passing run.
   constructor(
     application: string,
     { client, session, seqno }: Pick<ExecuteRequest, 'client'> & Partial<ExecuteRequest>,

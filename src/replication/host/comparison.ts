@@ -14,6 +14,7 @@ export class StateDiffers extends StopNode {
   /** The number of executed batches at which the states differ. */
   readonly opn: number;
 
+  // Not simulated: replicas diverge in no passing run.
   constructor(opn: number, alike: number, different: number) {
     super(
       `STATE_DIFFERS: after ${opn} batches, the state of this replica differs from that of ${different} others, and at most ${alike} can share it; ` +

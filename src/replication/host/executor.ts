@@ -111,6 +111,7 @@ export class Executor {
     );
   }
 
+  // Not simulated: Raft does not call this; other engines do.
   /** Whether the batch of operation `opn` is still unknown, and is less than `logLengthMax` ahead. */
   awaits(opn: number): boolean {
     const ahead = opn - this.opsComplete;
@@ -259,6 +260,7 @@ export class Executor {
     this.#scope.touch('executor.app');
   }
 
+  // Not simulated: only a user's service has such commands.
   #command(command: ServiceCommand): void {
     if (this.#application.command === undefined) return;
     this.app = this.#application.command(this.app, command, this.applicationTime);

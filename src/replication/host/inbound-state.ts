@@ -35,6 +35,7 @@ export class InboundState {
 export const isConsistent = (record: SessionsRecord, window: number): boolean => {
   const { uses, nextSession, sessions, done, first, ended, membership } = record;
   const addresses = new Set(membership.members.map(({ address }) => address));
+  // Not simulated: only a faulty peer fails this check.
   if (addresses.size === 0 || addresses.size !== membership.members.length) return false;
   const live = new Map<number, { readonly floor: number; readonly high: number }>();
   const usesSeen = new Set<number>();
@@ -42,6 +43,7 @@ export const isConsistent = (record: SessionsRecord, window: number): boolean =>
   let lastId = -1;
   for (const { id, token, floor, high, use } of sessions) {
     if (id <= lastId || id >= nextSession || tokens.has(token)) return false;
+    // Not simulated: only a faulty peer fails this check.
     if (use > uses || usesSeen.has(use) || high - floor >= window) return false;
     usesSeen.add(use);
     live.set(id, { floor, high });

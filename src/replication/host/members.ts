@@ -107,6 +107,7 @@ export class Members {
       this.current = { ...this.#current, configuration: configuration + 1, since: opn + 1, ...after };
   }
 
+  // Not simulated: of the engines, only Raft calls this.
   /** The members that executing `request` now would lead to; `undefined` if it would change nothing. */
   preview(request: MembersRequest): Pick<Membership, 'members' | 'awaited' | 'former'> | undefined {
     const { configuration } = this.#current;

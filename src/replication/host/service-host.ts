@@ -84,6 +84,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
         return this.members.orderOf(source, message);
       case 'upgrade':
         if (message.quotaBytes !== undefined || message.command !== undefined) {
+          // Not simulated: only a user's service has such commands.
           const since = message.command === undefined ? quotaVersion : managedVersion;
           const isActive = this.members.version >= since && message.version <= this.members.version;
           return isActive && source === versionSource ? message : undefined;
@@ -92,6 +93,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
     }
   }
 
+  // Not simulated: Raft does not call this; other engines do.
   /** Consumes a message of state transfer from a known replica. Returns whether it installed a state. */
   onTransfer(source: EndPoint, message: TransferMessage): boolean {
     switch (message.tag) {
@@ -148,6 +150,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
     return value === null ? 0 : value.length;
   }
 
+  // Not simulated: Raft does not call this; other engines do.
   /** Asks every known replica to make this incarnation a voting member. */
   askToJoin(): void {
     const { current, life, outsiders } = this.members;

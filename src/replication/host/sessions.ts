@@ -85,6 +85,7 @@ export class Sessions {
   open({ token, ordered, opener }: OpenRequest, time: number): number | 'noRoom' | undefined {
     const id = this.nextId;
     const { sessionShare, sessionsMax } = this.limits;
+    // Not simulated: a run is too small to reach this limit.
     if (id >= sessionIdsMax) return undefined;
     const own = this.openers.get(opener);
     if (own !== undefined && own >= sessionShare) this.#endOwn(opener);
@@ -95,6 +96,7 @@ export class Sessions {
     return id;
   }
 
+  // Not simulated: Raft does not call this; other engines do.
   /** Whether a session could be opened at `time` of the log. */
   hasRoomAt(time: number): boolean {
     return this.live.size < this.limits.sessionsMax || this.#idleAt(time) !== undefined;

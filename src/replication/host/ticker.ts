@@ -48,6 +48,7 @@ export class Ticker {
     return this.#batchAtMs + tickSilenceMsMax;
   }
 
+  // Not simulated: without timers in the application, only Raft calls this.
   /** For an engine that otherwise polls at its heartbeats: when to wake for the application's next timer. */
   get timerWakeMs(): number {
     const dueMs = this.#leadership.leading() ? this.#timerDueMs : Infinity;
@@ -56,6 +57,7 @@ export class Ticker {
 
   /** Like `timerWakeMs`, but only if the application needs regular ticks, and would take a late one for an outage. */
   get regularWakeMs(): number {
+    // Not simulated: only applications with timers take this path.
     return this.#application.expiry?.nextTickMs === undefined ? Infinity : this.timerWakeMs;
   }
 
@@ -63,6 +65,7 @@ export class Ticker {
   get #timerDueMs(): number {
     const { app, time, applicationTime } = this.#executor;
     const { expiry } = this.#application;
+    // Not simulated: only applications with timers take this path.
     const dueMs = expiry?.nextDueMs?.(app) ?? expiry?.nextTickMs?.(app) ?? Infinity;
     const earliestMs = this.#tickAtMs + (this.#isTickInFlight ? tickPeriodMs : timerGapMs);
     return Math.max(earliestMs, dueMs + (time - applicationTime) - this.#leadership.ahead);
@@ -88,6 +91,7 @@ export class Ticker {
   }
 
   #findsBacklog(): boolean {
+    // Not simulated: only applications with timers take this path.
     if (this.#application.expiry?.nextDueMs !== undefined) return false;
     const { now } = this.#scope;
     if (now < this.#nextSampleMs || !this.#leadership.leading()) return false;

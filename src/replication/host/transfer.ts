@@ -222,6 +222,7 @@ export class Transfer {
       return true;
     }
     const joined = this.#application.join(inbound.app, bytes);
+    // Not simulated: only a faulty peer fails this check.
     if (E.isLeft(joined)) return false;
     inbound.app = joined.right;
     this.#scope.touch('transfer.inboundApp');

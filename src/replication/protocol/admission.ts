@@ -59,6 +59,7 @@ const admitClose = (s: ServiceReplica, client: EndPoint, { session, token }: Mes
     ? { request: { tag: 'close', client, session } }
     : ignored;
 
+// Not simulated: Raft does not call this; other engines do.
 /** The request that makes `source` a voting member; `undefined` if it is ineligible or already is one. */
 const joinRequest = (
   s: ServiceReplica,
@@ -98,6 +99,7 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
       return { request: changeRequest(s, source, m) };
     case 'upgrade':
       if (m.quotaBytes !== undefined) return admitSetting(s, source, m, quotaVersion);
+      // Not simulated: only a user's service has such commands.
       if (m.command !== undefined) return admitSetting(s, source, m, managedVersion);
       return source === versionSource && isOwed(s, m) ? { request: { tag: 'upgrade', version: m.version } } : ignored;
   }
@@ -126,6 +128,7 @@ export const keyOf = (r: Request, window: number): RequestKey => {
   if (r.tag === 'execute') return slotOf(r.session, r.seqno, window);
   if (r.tag === 'replace') return `${r.configuration}/${r.member}/${r.life}`;
   if (r.tag === 'upgrade' && r.quotaBytes !== undefined) return `q${r.quotaBytes}`;
+  // Not simulated: only a user's service has such commands.
   if (r.tag === 'upgrade' && r.command !== undefined) return `${r.command} ${r.values}`;
   if (r.tag === 'upgrade') return `v${r.version}`;
   if (r.tag === 'tick') return 'tick';

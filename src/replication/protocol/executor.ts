@@ -53,6 +53,7 @@ export const withDecided = (
   logBytes,
 });
 
+// Not simulated: of the engines, only WormPaxos calls this.
 /** The next batch is committed. The leader of `view` will reply to its clients; with null, this replica does not. */
 export const decide = <S extends ServiceReplica>(s: S, view: View | null, batch: Uint8Array): S => ({
   ...s,

@@ -139,6 +139,7 @@ class BatchRun {
       this.#opened(client, token, live);
       return;
     }
+    // Not simulated: a run is too small to reach this limit.
     if (this.nextSession === sessionIdsMax) return;
     if ((this.openers.get(opener) ?? 0) >= this.#parameters.sessionShare) this.#endOneOf(opener);
     else if (this.#live.size >= this.#parameters.sessionsMax && !this.#giveRoom()) {
@@ -158,6 +159,7 @@ class BatchRun {
     this.app = this.#application.expiry?.sweep(this.app, this.#applicationTime, pausedMs) ?? this.app;
   }
 
+  // Not simulated: only a user's service has such commands.
   command(command: ServiceCommand): void {
     this.app = this.#application.command?.(this.app, command, this.#applicationTime) ?? this.app;
   }
@@ -320,6 +322,7 @@ const skippedMs = ({ time, membership }: Machine, stamp: number, measured: Measu
   const gapMs = stamp - time;
   if (measured === undefined) return gapMs > batchGapMsMax && versionOf(membership) >= 2 ? gapMs : 0;
   // A proposer that missed the previous batch measured from before it, and would shorten the TTLs that it set.
+  // Not simulated: only WormPaxos has concurrent measurements.
   const applies = measured.concurrent ? measured.after <= time : measured.after === time;
   return applies ? Math.min(gapMs, stamp - measured.after - measured.elapsedMs) : gapMs;
 };

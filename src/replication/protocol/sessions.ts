@@ -121,6 +121,7 @@ export const encodeSessions = ({ time, sessions: s, membership }: Encoded, windo
   return sessionsCodec.encode({ time, uses, nextSession, sessions, done, first, ended, membership });
 };
 
+// Not simulated: Raft does not call this; other engines do.
 /** Whether an `open` would find room at `time`. Takes linear time if the table is full. */
 export const hasRoom = ({ live }: Sessions, time: number, { sessionsMax, sessionIdleMs }: Limits): boolean => {
   if (live.size < sessionsMax) return true;
@@ -145,6 +146,7 @@ export const decodeSessions = (
   { parameters: { sessionWindow: window } }: Pick<Configuration, 'parameters'>,
 ): E.Either<string, Encoded> => {
   const decoded = sessionsCodec.decode(bytes);
+  // Not simulated: only a faulty peer fails this check.
   if (E.isLeft(decoded)) return decoded;
   const { time, uses, nextSession, sessions, done, first, ended, membership } = decoded.right;
   const live = PersistentMap.of(sessions.map(({ id, ...session }): [number, Session] => [id, session]));

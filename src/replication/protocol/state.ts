@@ -95,6 +95,7 @@ export const quorumSize = (replicas: number): number => Math.floor(replicas / 2)
 /** The membership after the last batch that the replica has executed. */
 export const membershipOf = (s: ServiceReplica): Membership => s.executor.machine.membership;
 
+// Not simulated: Raft does not call this; other engines do.
 /** The quorum size of a replica's configuration. */
 export const quorumOf = (s: ServiceReplica): number => quorumSize(membershipOf(s).members.length);
 
@@ -105,6 +106,7 @@ export const indexIn = (s: ServiceReplica, address: EndPoint): number =>
 /** A replica's own index, or -1 if it is not a member. */
 export const indexOf = (s: ServiceReplica): number => indexIn(s, s.constants.me);
 
+// Not simulated: Raft does not call this; other engines do.
 /** The address of a member. */
 export const addressOf = (s: ServiceReplica, index: number): EndPoint =>
   (membershipOf(s).members[index] as Member).address;

@@ -30,6 +30,7 @@ const sameCursor = (a: Cursor, b: Cursor): boolean => {
 /** Whether `next` is a valid cursor after a piece of `bytes` at `at`. This bounds the size of the received sessions. */
 const follows = (at: Cursor, bytes: Uint8Array, next: Cursor | null): boolean => {
   if (at.tag === 'app') return next === null || (next.tag === 'app' && next.after !== null);
+  // Not simulated: only a faulty peer fails this check.
   if (next === null) return false;
   if (next.tag === 'app') return next.after === null;
   const end = at.offset + bytes.length;

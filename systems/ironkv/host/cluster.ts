@@ -51,6 +51,7 @@ export class Cluster {
 
   /** Whether `source` may be a host that joined later. */
   mayHaveJoined(source: EndPoint): boolean {
+    // Not simulated: only replicated IronKV takes this path.
     return this.joined.has(source) || (this.#isGrouped && groupNameOf(source) !== undefined);
   }
 

@@ -50,8 +50,10 @@ export class Custody {
     let free: string | null = '';
     for (const piece of pieces.sort((a, b) => Buffer.compare(a.lo, b.lo))) {
       const lo = textOfKey(piece.lo);
+      // Not simulated: only a faulty peer fails this check.
       if (free === null || lo < free) return false;
       free = endOf(piece);
+      // Not simulated: only a faulty peer fails this check.
       if (map.ownsAny(this.#cluster.myIndex, lo, free)) return false;
     }
     return true;

@@ -252,6 +252,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     if (this.#protocolVersion >= 2) this.#ttls.tick();
   }
 
+  // Not simulated: only replicated IronKV takes this path.
   /** Exposes the components to a replicated host, which drives them from its log instead of calling `next`. */
   parts() {
     return {

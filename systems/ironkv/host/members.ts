@@ -115,19 +115,23 @@ export class Members {
       return false;
     const mine = this.#cluster.hosts;
     // A roster never shrinks, because hosts that have left keep their indices.
+    // Not simulated: only a faulty peer fails this check.
     if (version > this.#cluster.roster.version && hosts.length < mine.length) return false;
     const common = Math.min(mine.length, hosts.length);
+    // Not simulated: only a faulty peer fails this check.
     for (let i = 0; i < common; i++) if (mine[i] !== hosts[i]?.address) return false;
     return hosts.some(({ address }) => address === this.#cluster.me);
   }
 
   /** Whether this is a valid `farewell` from the host at `sender`. */
   isRightFarewell(sender: number, { map }: Extract<Body, { tag: 'farewell' }>): boolean {
+    // Not simulated: only a faulty peer fails this check.
     if (this.#cluster.standingOf(sender) !== 'leaving') return false;
     let last: string | undefined;
     for (const { lo, host } of map) {
       const text = textOfKey(lo);
       const comesNext = last === undefined ? text === '' : last < text;
+      // Not simulated: only a faulty peer fails this check.
       if (!comesNext || host === sender || this.#cluster.standingOf(host) !== 'member') return false;
       last = text;
     }
@@ -197,6 +201,7 @@ export class Members {
   #join(address: EndPoint, key: string): MemberVerdict {
     const { roster, administrators } = this.#cluster;
     if (administrators.has(address)) return 'IS_ADMINISTRATOR';
+    // Not simulated: a run is too small to reach this limit.
     if (roster.hosts.length === hostsMax) return 'TOO_MANY_HOSTS';
     if (this.#isUnderWay()) return 'UNDER_WAY';
     const hosts = [...roster.hosts, { address, key, standing: 'member' } as const];
@@ -207,6 +212,7 @@ export class Members {
   #leave(index: number): MemberVerdict {
     if (this.#isUnderWay()) return 'UNDER_WAY';
     const isOther = ({ standing }: HostEntry, i: number): boolean => i !== index && standing === 'member';
+    // Not simulated: the workload never removes the host that its clients start from.
     if (!this.#cluster.roster.hosts.some(isOther)) return 'LAST_HOST';
     this.#goBy(this.#with(index, 'leaving'));
     return 'changing';

@@ -116,11 +116,13 @@ export class Mover {
     this.#handOverPiece(position, move);
   }
 
+  // Not simulated: only replicated IronKV takes this path.
   /** For a replicated host: the position of the move whose turn it is at `nowMs`, if any. */
   dueMove(nowMs: number): number | undefined {
     return nowMs < this.#restsUntilMs ? undefined : this.#nextPosition();
   }
 
+  // Not simulated: only replicated IronKV takes this path.
   /** For a replicated host: takes this action for the move at `position`, if it is enabled. */
   perform(action: 'inform' | 'delegate', position: number): void {
     const move = this.moves[position];

@@ -96,6 +96,7 @@ export class SessionTable {
     const horizon = this.horizons[myIndex] as number;
     let count = Math.max(this.opened, Math.floor(horizon / hostsMax));
     if (count * hostsMax + myIndex < horizon) count++;
+    // Not simulated: a run is too small to reach this limit.
     if (count >= opensMax) return undefined;
     const left = (this.bounds[myIndex] as number) - count;
     // Raise the bound early, so that peers receive the announcement before its sessions are used.

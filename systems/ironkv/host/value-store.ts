@@ -24,6 +24,7 @@ export class ValueStore {
     const { slabBytes, slabValueBytesMax } = this.#sizes;
     if (length > slabValueBytesMax) return new Uint8Array(value);
     if (this.#used + length > slabBytes) {
+      // Not simulated: only a real node limits its slabs.
       if (!mayReplaceSlab(this.#slab)) return new Uint8Array(value);
       this.#slab = new ArrayBuffer(slabBytes);
       this.#used = 0;

@@ -30,6 +30,7 @@ export const processOpen = (s: HostState, { source, message }: Packet<Message<'o
   if (!mayOpen(s)) return { state: s, sends: [] };
   const { sessionsAnnounced } = s.constants.configuration.parameters;
   const count = nextCount(s);
+  // Not simulated: a run is too small to reach this limit.
   if (count >= opensMax) return { state: s, sends: [] };
   const few = count + Math.floor(sessionsAnnounced / 2) >= (s.bounds[index] ?? 0);
   const session = { number: add(count * hostsMax, index), nonce: message.nonce };

@@ -75,6 +75,7 @@ const isInForm = (
   let last: string | undefined;
   for (const { key, value } of pairs) {
     const text = textOfKey(key);
+    // Not simulated: only a faulty peer fails this check.
     if (text.length > keyBytesMax || value.length > valueBytesMax) return false;
     if (last === undefined ? isAbove(lo, text) : !isAbove(text, last)) return false;
     last = text;

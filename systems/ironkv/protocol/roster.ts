@@ -77,6 +77,7 @@ const joined = (s: HostState, { host: address, key }: Message<'member'>): Member
     return isUnderWay(s) ? 'changing' : 'done';
   }
   if (s.constants.configuration.administrators.includes(address)) return 'IS_ADMINISTRATOR';
+  // Not simulated: a run is too small to reach this limit.
   if (hosts.length >= hostsMax) return 'TOO_MANY_HOSTS';
   if (isUnderWay(s)) return 'UNDER_WAY';
   return { version: successor(version), hosts: [...hosts, { address, key, standing: 'member' }] };
@@ -88,6 +89,7 @@ const leaving = (s: HostState, address: EndPoint): MemberVerdict | Roster => {
   if (standing === undefined) return 'UNKNOWN_HOST';
   if (standing !== 'member') return isUnderWay(s) ? 'changing' : 'done';
   if (isUnderWay(s)) return 'UNDER_WAY';
+  // Not simulated: the workload never removes the host that its clients start from.
   if (s.roster.hosts.filter((host) => host.standing === 'member').length < 2) return 'LAST_HOST';
   return withStanding(s.roster, index, 'leaving');
 };
@@ -129,6 +131,7 @@ export const isWrongIntroduction = (
 export const broughtIn = (s: HostState, source: EndPoint, { seqno, body }: Message<'deliver'>): HostState => {
   const { configuration, me } = s.constants;
   if (s.index >= 0 || source === me) return s;
+  // Not simulated: only replicated IronKV takes this path.
   const isGroup = configuration.grouped === true && groupNameOf(source) !== undefined;
   if (!isGroup && configuration.joined?.includes(source) !== true) return s;
   if (seqno !== 1 || body.tag !== 'introduce' || isWrongIntroduction(s, body)) return s;
@@ -189,6 +192,7 @@ export const farewellTo = (s: HostState, { introduced, announced }: Peer): Body 
 
 /** Whether the `farewell` is invalid: no correct host would send it. */
 export const isWrongFarewell = (s: HostState, from: number, map: readonly Claim[]): boolean => {
+  // Not simulated: only a faulty peer fails this check.
   if (standingOf(s, from) !== 'leaving' || map[0]?.lo.length !== 0) return true;
   return map.some(({ lo, host }, i) => {
     const next = map[i + 1];

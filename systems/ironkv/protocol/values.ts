@@ -19,6 +19,7 @@ export const ownCopy = (value: Uint8Array): Uint8Array => {
   const { length } = value;
   if (length > slabValueBytesMax) return new Uint8Array(value);
   if (used + length > slabBytes) {
+    // Not simulated: only a real node limits its slabs.
     if (!mayReplaceSlab(slab)) return new Uint8Array(value);
     slab = new ArrayBuffer(slabBytes);
     used = 0;

@@ -47,6 +47,7 @@ export const versionsDropped = (s: HostState, keys: readonly string[]): Effect |
   return isEnabled ? { state: withoutVersions(s, keys), sends: [] } : undefined;
 };
 
+// Not simulated: a run is too small to reach this limit.
 /** The versions that a node without host code drops. The table may overflow by an eighth, so scans are rare. */
 export const oldVersions = (s: HostState): readonly (readonly string[])[] => {
   const { versions, issued } = watchedIn(s);

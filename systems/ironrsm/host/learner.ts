@@ -52,6 +52,7 @@ export class Learner {
   onBatchSupply({ ballot, opn, batch }: Message<'batchSupply'>): void {
     const slot = this.slots.get(opn);
     if (slot === undefined || slot.batch !== null || !ballotOrd.equals(ballot, this.maxBal)) return;
+    // Not simulated: only a faulty peer fails this check.
     if (!equalBytes(slot.digest, digestOf(batch))) return;
     slot.batch = batch;
     this.#scope.touch('learner.slots', opn);

@@ -37,6 +37,7 @@ export const processBatchSupply = (s: Replica, { ballot, opn, batch }: Message<'
   const l = s.learner;
   const slot = l.slots.get(opn);
   if (slot === undefined || slot.batch !== null || !ballotOrd.equals(ballot, l.maxBal)) return s;
+  // Not simulated: only a faulty peer fails this check.
   if (!equalBytes(slot.digest, digestOf(batch))) return s;
   return withSlot(s, opn, { ...slot, batch });
 };

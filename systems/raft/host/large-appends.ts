@@ -5,6 +5,8 @@
 import { largeMessageBytes } from '../../../src/host/index.js';
 import type { Entry } from '../shared/messages.js';
 
+// Not simulated in this file: no entry of a run is large enough.
+
 /** A generous estimate of the time that a busy server needs to receive, store and apply `bytes`. */
 export const handlingMs = (bytes: number): number => Math.ceil(bytes / 2048);
 

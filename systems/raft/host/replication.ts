@@ -64,6 +64,7 @@ export class Replication {
 
   onAppended(peer: Follower, m: Peered<'appended'>): void {
     const s = this.#server;
+    // Not simulated: only a faulty peer fails this check.
     if (m.match > s.log.last || m.round > s.round) return;
     this.#answered(peer, m.life);
     if (m.match > peer.match) peer.match = m.match;

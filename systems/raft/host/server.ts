@@ -188,6 +188,7 @@ export class Server {
     return this.lastBatch && measuredSince(this.lastBatch, this.now);
   }
 
+  // Not simulated: no entry of a run is large enough.
   /**
    * A client is sending the leader a request of `bytes`. The allowance counts from the leader's last message, so that
    * repeated announcements cannot keep a dead leader in office.

@@ -93,6 +93,7 @@ export class Snapshots {
     if (at.tag === 'head') s.inbound = { ...inbound, at: next, head: [...inbound.head, new Uint8Array(bytes)] };
     else {
       const joined = s.front.pieces.join(inbound.app, bytes);
+      // Not simulated: only a faulty peer fails this check.
       s.inbound = E.isLeft(joined) ? null : { ...inbound, at: next, app: joined.right };
     }
     if (s.inbound !== null) this.#pull(leader, s.inbound);
@@ -106,6 +107,7 @@ export class Snapshots {
     const { index, lastTerm, config, head, app } = s.inbound;
     s.inbound = null;
     if (s.log.matches(index, lastTerm)) return;
+    // Not simulated: only a faulty peer fails this check.
     if (!s.front.install(index, { head: new Uint8Array(Buffer.concat(head)), app })) return;
     s.log.resetTo(index, lastTerm, config);
     s.commit = index;

@@ -114,6 +114,7 @@ export const elected = (c: Context, r: Raft, nowMs: number): Effect | undefined 
     roundSent: false,
     lead: { start, firstRound: round, peers: [], handover: null },
   };
+  // Not simulated: only groups have a first entry with data.
   const data = c.firstEntry?.(r, nowMs) ?? new Uint8Array();
   return silent(appendedByLeader(withAllMembers(c, leader, start), data, null, nowMs));
 };

@@ -94,6 +94,7 @@ export const greeted = (c: Context, r: Raft, source: EndPoint, configIndex: numb
   });
 };
 
+// Not simulated: all nodes of a run are in its cluster configuration, so an introduction adds none.
 export const onIntroduce = (c: Context, r: Raft, { peers }: Peered<'introduce'>): Effect => {
   const added = peers.filter(
     ({ address, key }) =>

@@ -118,6 +118,7 @@ export const onPiece = (c: Context, r: Raft, source: EndPoint, m: Peered<'piece'
   if (inbound?.index !== m.index || inbound.at === null || !isSameCursor(inbound.at, m.at)) return silent(r);
   if (m.at.tag === 'head') return pulling(c, r, source, { ...inbound, at: m.next, head: [...inbound.head, m.bytes] });
   const app = pieces.join(inbound.app, m.bytes);
+  // Not simulated: only a faulty peer fails this check.
   if (E.isLeft(app)) return silent({ ...r, inbound: null });
   return pulling(c, r, source, { ...inbound, at: m.next, app: app.right });
 };

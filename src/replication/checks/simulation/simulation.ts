@@ -224,6 +224,13 @@ const requestsFor = (
   return versions.mixedInto(hasProductionSettings(options) ? withAnyOperation(plain) : plain, keys);
 };
 
+/** Few runs are long enough to shrink to one member and grow again, so some start with one. */
+const mayStartAlone = (engine: SimulatedEngine<ServiceTypes>, wanted: RsmSteering, options: DrawOptions): boolean => {
+  const { tier, seed = 0, forgets } = options;
+  const byDefault = tier === 'light' && seed % 4 === 3 && engine.changes !== false && hasProductionSettings(options);
+  return (wanted.changes === true || byDefault) && forgets !== true;
+};
+
 /** The faults of a light run last a fraction of a second, in which a slow operator would complete no change. */
 const drawOperatorPauseMs = (random: Random, options: DrawOptions): number =>
   options.tier === 'light' && hasProductionSettings(options) ? random.int(2, 40) : random.int(20, 400);
@@ -243,8 +250,7 @@ const drawCluster = (
   const wanted = systemOptionsOf(options) as RsmSteering;
   const scenario = scenarioOf({ ...fixed, ...wanted }, options);
   const hasRedis = scenario === withRedis;
-  // Few runs are long enough to shrink to one member and grow again.
-  const least = wanted.changes === true && options.forgets !== true ? 1 : 3;
+  const least = mayStartAlone(engine, wanted, options) ? 1 : 3;
   const size = options.nodes ?? (scenario === withReaders ? 3 : random.pick([least, 3, 3, 4, 5]));
   const replicas = hostsFrom(0, size);
   const counts =

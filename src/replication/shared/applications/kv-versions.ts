@@ -43,6 +43,7 @@ const trimmed = (watched: Watched, weight: number): Watched => {
   const { issued } = watched;
   const { entries, next } = watched.versions.partFrom(watched.swept, weight * sweptAtOnce);
   let { versions } = watched;
+  // Not simulated: a run is too small to reach this limit.
   for (const [key, version] of entries)
     if (issued - version >= versionsKept && (isFull || versionWeight(key) > 1)) versions = versions.delete(key);
   return { versions, issued, swept: next ?? 0 };
@@ -90,6 +91,7 @@ export const versionsPiece = (
   bytesMax: number,
 ): Piece | undefined => {
   const walk = versions.entriesAfter(after === null ? undefined : textOfKey(after));
+  // Not simulated: only a faulty peer fails this check.
   if (walk === undefined) return undefined;
   const entries: ExpectedVersion[] = [];
   let next: Uint8Array | null = null;
@@ -113,6 +115,7 @@ export const isVersionsPiece = (bytes: Uint8Array): boolean => bytes[0] === piec
 /** As `Application.join`, for the table. */
 export const joinVersions = (watched: Watched, bytes: Uint8Array): E.Either<string, Watched> => {
   const decoded = pieceCodec.decode(bytes.subarray(1));
+  // Not simulated: only a faulty peer fails this check.
   if (E.isLeft(decoded)) return decoded;
   const { issued, swept, entries } = decoded.right;
   const versions = watched.versions.withMutations((draft) => {

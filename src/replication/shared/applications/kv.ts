@@ -355,6 +355,7 @@ const valuesPiece = (
   bytesMax: number,
 ): Piece | undefined => {
   const walk = BytesMap.borrowed(values).entriesAfter(after === null ? undefined : stateKey(after));
+  // Not simulated: only a faulty peer fails this check.
   if (walk === undefined) return undefined;
   const entries: KvEntry[] = [];
   const encoded = (): Uint8Array => pieceCodec.encode({ swept: sweptTo, entries });
@@ -381,6 +382,7 @@ const piece = (state: KvState, after: Uint8Array | null, bytesMax: number): Piec
   const key = after?.subarray(1) ?? null;
   if (kind === cursorKinds.afterValue) {
     const part = valuesPiece(state, key, bytesMax);
+    // Not simulated: only a faulty peer fails this check.
     if (part === undefined) return undefined;
     const next = part.next === null ? Uint8Array.of(cursorKinds.firstVersion) : cursorOf(kind, part.next);
     return { bytes: part.bytes, next };
@@ -398,6 +400,7 @@ const withQuota = ({ values, ends, swept, watched }: KvState, quota: Quota): KvS
 
 const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
   const quota = quotaIn(bytes);
+  // Not simulated: only a faulty peer fails this check.
   if (quota !== undefined) return E.isLeft(quota) ? quota : E.right(withQuota(state, quota.right));
   if (isVersionsPiece(bytes)) {
     const watched = joinVersions(state.watched ?? nothingWatched, bytes);
@@ -406,6 +409,7 @@ const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
       : E.right(stateOf(state.values, state.ends, state.swept, watched.right, state.quota));
   }
   const decoded = pieceCodec.decode(bytes);
+  // Not simulated: only a faulty peer fails this check.
   if (E.isLeft(decoded)) return decoded;
   const { entries, swept: sweptTo } = decoded.right;
   const values = state.values.withMutations((draft) => {

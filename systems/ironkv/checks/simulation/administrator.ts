@@ -126,6 +126,11 @@ export class SimulatedAdministrator implements ClientProgram<KvMessage> {
 
   #senseless(random: Random): Order {
     const { hosts, bounds, bind } = this.#habits;
+    if (this.#io?.productionSettings === true && random.chance(0.3)) {
+      const target = random.pick(hosts);
+      const message = { tag: 'takeBack', seqno: ++this.#seqno, recipient: random.pick([target, bind]) } as const;
+      return { target, message, tries: 0 };
+    }
     const hi = random.chance(0.3) ? null : random.pick(bounds);
     return this.#orderOf(random.pick(hosts), random.pick(bounds), hi, random.pick([...hosts, bind]));
   }

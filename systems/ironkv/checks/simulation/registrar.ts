@@ -39,6 +39,8 @@ const hastyShare = 0.3;
 /** The attempts after which it abandons a change. It never abandons a leaving host, which would then be stuck. */
 const triesMax = 20;
 
+const firstPauseMsMax = 20;
+
 /** Orders rosters by age. The result grows whenever a host joins, starts to leave, or has left. */
 const progressOf = (hosts: readonly HostEntry[]): number =>
   hosts.reduce((sum, { standing }) => sum + 1 + ['member', 'leaving', 'left'].indexOf(standing), 0);
@@ -62,7 +64,9 @@ export class SimulatedRegistrar implements ClientProgram<KvMessage> {
 
   start(io: ClientIo<KvMessage>): void {
     this.#io = io;
-    io.after(io.random.between(0, this.#habits.pauseMsMax), () => this.#look(io));
+    // After a whole pause, a short run would often end before a second change, such as one by a host that has joined.
+    const pauseMsMax = io.productionSettings === true ? firstPauseMsMax : this.#habits.pauseMsMax;
+    io.after(io.random.between(0, pauseMsMax), () => this.#look(io));
   }
 
   /** Starts no new changes, but finishes removing a leaving host. */
