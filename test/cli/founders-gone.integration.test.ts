@@ -44,7 +44,7 @@ const systems = [
   },
 ];
 
-it('a simulated run in which the only first replica is replaced and lost makes progress', async () => {
+it('a simulated run makes progress after the sole initial replica is replaced and lost', async () => {
   const network = 'loss,duplicate,delay,reorder,corrupt,partition,one-way,clog';
   const faults = `${network},pause,crash,skew,jump,stranger,restart,power,disk`;
   const ended = await bench.run(
@@ -67,7 +67,7 @@ it('a simulated run in which the only first replica is replaced and lost makes p
   expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('from 1 members to 3 1') });
 });
 
-it('so does one in which a host of IronKV joins after all first ones have left', async () => {
+it('a simulated run makes progress if an IronKV host joins after all initial hosts have left', async () => {
   // The seed reaches that case with these faults and versions.
   const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1).join();
   const run = ['--nodes', '2', '--seed', '1030', '--faults', faults, '--hold-version', '1', '--simulator-version', '1'];
@@ -76,7 +76,7 @@ it('so does one in which a host of IronKV joins after all first ones have left',
 });
 
 describe.each(systems)('a cluster of $system whose first node has left', ({ system, counter }) => {
-  it('serves a client that knew no other and was idle meanwhile, and by the gateway of the new node', async () => {
+  it("serves an idle client that knew only that node, and serves through the new node's gateway", async () => {
     const [administrator, port] = await bench.ports(2);
     const config = await bench.cluster(1, `system: ${system}\nadministrators: ["127.0.0.1:${administrator}"]\n`);
     const a = await bench.serve(config, 'a');

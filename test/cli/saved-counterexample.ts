@@ -50,7 +50,7 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
       else expect([file.run.steps < 50, file.run.faults.length <= 4]).toEqual([true, true]);
     });
 
-    it('runs again with its planted bug, to the same hash and the same violation', async () => {
+    it('replays with its planted bug, to the same hash and violation', async () => {
       // As from a terminal: a process that needs another one, with the bug.
       const replayed = await bench.start('replay', saved, '--json').ended;
       expect(replayed.code).toBe(1);
@@ -78,7 +78,7 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
       ['has another version', () => text.replace(/"version": \d/, '"version": 7'), /is a version 7 counterexample/],
       ['is damaged', () => text.replace('"faults":', '"fault":'), /is a damaged counterexample: .*run/],
       ['was changed', () => text.replace(/"seed":\d+/, '"seed":4711'), /was changed after it was written/],
-    ])('is refused in one sentence where its file %s', async (_, damaged, sentence) => {
+    ])('is refused in one sentence if its file %s', async (_, damaged, sentence) => {
       const path = bench.file('damaged.json', damaged());
       for (const command of [['replay'], ['trace', 'export', '--format', 'html']]) {
         const { code, stdout, stderr } = await bench.run(...command, path);
