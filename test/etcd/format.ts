@@ -2,6 +2,7 @@
 import { etcd } from '../../src/etcd/store/application.js';
 import { commandKinds } from '../../src/etcd/store/commands.js';
 import { toPlain } from '../../src/protocol/values/plain.js';
+import { managedVersion } from '../../src/replication/shared/requests.js';
 import { LocalStore, sampleCommands } from './local-store.js';
 
 const hex = (bytes: Uint8Array = new Uint8Array()): string => Buffer.from(bytes).toString('hex');
@@ -24,5 +25,19 @@ export const etcdFormat = () => {
       cursor: hex(etcd.piece(state, null, 1)?.next ?? undefined),
       swept: JSON.stringify(toPlain(store.state)),
     },
+  };
+};
+
+/** What protocol version 4 adds: the state after an outage that has extended a lease. */
+export const etcdOutageFormat = () => {
+  const store = new LocalStore();
+  store.install(etcd.upgraded(store.state, managedVersion));
+  for (const command of sampleCommands) store.apply(command);
+  for (const gapMs of [1300, 1301, 60_000]) store.tick(gapMs);
+  return {
+    name: `${etcd.name}-outages`,
+    version: managedVersion,
+    versionIn: 'the protocol version in `upgraded`, src/etcd/store/outages.ts',
+    parts: { state: JSON.stringify(toPlain(store.state)), piece: hex(etcd.piece(store.state, null, 4096)?.bytes) },
   };
 };

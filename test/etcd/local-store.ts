@@ -9,6 +9,9 @@ import type { EtcdState } from '../../src/etcd/store/state.js';
 export class LocalStore {
   state: EtcdState = etcd.initial;
   timeMs = 0;
+  pausedMs = 0;
+  /** The replica that executes the gateway's commands. */
+  leader: LocalStore = this;
   /** Commands that the gateway has sent. */
   requests = 0;
   readonly syncs: (() => void)[] = [];
@@ -20,7 +23,7 @@ export class LocalStore {
       state: () => this.state,
       request: (command, _, done) => {
         this.requests++;
-        this.turns.push(() => done(this.apply(command)));
+        this.turns.push(() => done(this.leader.apply(command)));
       },
     },
     {
@@ -55,6 +58,12 @@ export class LocalStore {
   wait(ms: number): void {
     this.timeMs += ms;
     while (etcd.expiry.hasBacklog(this.state, this.timeMs)) this.install(etcd.expiry.sweep(this.state, this.timeMs));
+  }
+
+  /** Lets time pass, and executes one tick. */
+  tick(ms: number): void {
+    this.timeMs += ms;
+    this.install(etcd.expiry.sweep(this.state, this.timeMs, this.pausedMs));
   }
 
   compact(): void {

@@ -27,7 +27,7 @@ import { limitVersions } from '../../src/transformers/service-limits.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
 import { requestsSchema, sessionsSchema } from '../../systems/ironrsm/shared/messages.js';
-import { etcdFormat } from '../etcd/format.js';
+import { etcdFormat, etcdOutageFormat } from '../etcd/format.js';
 import { sampledFormats } from './file-formats.js';
 import { formsOfFields, inBraces } from './form-of-type.js';
 import { serviceFormat } from './service-format.js';
@@ -199,6 +199,7 @@ export const formatsOfThisBuild = async (): Promise<readonly Format[]> => {
     ...checkerFormats(stored),
     ...sampledFormats(),
     etcdFormat(),
+    etcdOutageFormat(),
     serviceFormat(),
   ];
 };

@@ -12,6 +12,7 @@ import type { Packet } from '../../spec/packet.js';
 import type { ConductJudge } from './conduct.js';
 import type { Random } from './random.js';
 import type { RunNetwork } from './simulated-network.js';
+import type { SimulatedProcess } from './simulated-system.js';
 import type { Steering } from './steering.js';
 import type { Upgrades } from './upgrades.js';
 import type { VirtualTime } from './virtual-time.js';
@@ -45,6 +46,8 @@ export interface NodeParts<T extends HostTypes> {
   readonly agreedVersion?: (() => number) | undefined;
   /** Called when the node starts serving under the bootstrap `birth`. */
   readonly onBegin: (me: EndPoint, birth: Birth) => Check;
+  /** Called when the host begins to run. */
+  readonly onProcess?: (process: SimulatedProcess<T['state']>) => void;
   /** Called when a node that lost its state rejoins in `state`. */
   readonly onReturn: (me: EndPoint, state: T['state']) => void;
   /** The node is about to receive this input from its own runtime. */

@@ -419,6 +419,8 @@ export class SimulatedNode<T extends HostTypes> {
     this.#isRunning = true;
     if (birth !== undefined) this.#report(onBegin(me, birth));
     if (this.#rejoinState !== undefined) onReturn(me, this.#rejoinState);
+    const { judge, judgedSteps } = this.#node;
+    this.#parts.onProcess?.({ host: me, steps: judgedSteps, state: () => judge.state });
     if (handsOver()) this.#handOverLater();
   }
 

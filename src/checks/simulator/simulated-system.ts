@@ -1,6 +1,7 @@
 /** The interface that a system implements for simulation: cluster generation, clients and coverage goals. */
 
 import type * as fc from 'fast-check';
+import type { JudgedSteps } from '../../node/judged-steps.js';
 import type { NetworkSemantics } from '../../protocol/network.js';
 import type { Change } from '../../refinement/cluster/cluster.js';
 import type { SystemProof } from '../../refinement/cluster/proved-module.js';
@@ -100,6 +101,14 @@ export interface Losses<S> {
   lose(host: EndPoint): void;
 }
 
+/** A node's process, as code within that process sees it. */
+export interface SimulatedProcess<S> {
+  readonly host: EndPoint;
+  readonly steps: JudgedSteps;
+  /** The protocol's state after the last step, which may not be durable yet. */
+  state(): S;
+}
+
 /** The cluster that was generated for a seed. */
 export interface SimulatedCluster<T extends HostTypes> {
   readonly constants: T['constants'];
@@ -121,6 +130,8 @@ export interface SimulatedCluster<T extends HostTypes> {
   /** What `clients` record, to be judged for linearizability. */
   readonly history?: ClientHistory<T['message'], T['state']>;
   readonly tally?: Tally<T> | undefined;
+  /** Called when a node's host begins to run, and again after each restart. */
+  onProcess?(process: SimulatedProcess<T['state']>): void;
   /**
    * Judges what clients observed against simulated time, once, at the end of a run of `runMs`. `clockGainMs` bounds the
    * time that the hosts' clocks gained through `skew` and `jump`. It is `Infinity` in a light run.

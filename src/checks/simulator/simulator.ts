@@ -285,6 +285,7 @@ class Run<T extends SystemTypes> {
         crashPoints: this.#crashPoints,
         comparesAll: checks.includes('fullComparison'),
         agreedVersion: this.#upgrades ? undefined : this.#versions?.agreedVersion,
+        onProcess: (process) => cluster.onProcess?.(process),
         onBegin: (host, birth) => this.#lifecycle.births.begins(host, birth),
         onReturn: (host, state) => {
           if (start === 'full') this.#lifecycle.births.forgets(host);

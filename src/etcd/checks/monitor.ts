@@ -7,6 +7,7 @@ import { type EtcdSpec, eventsDue, keysAt, mayCancel, next, type SpecStep, type 
 import { commandKinds, commandReply } from '../store/commands.js';
 import { alarms, type EtcdState } from '../store/state.js';
 import { CallChecker } from './call-checker.js';
+import { LeaseChecker } from './lease-checker.js';
 import { expectedOf, isExpected, mismatchOf } from './model/calls.js';
 import { emptyModel, type Model, usedBytesOf, withBackground } from './model/space.js';
 import { type Origin, origins } from './traced.js';
@@ -42,6 +43,7 @@ export class EtcdMonitor {
   /** The highest revision that any client has seen. */
   seen = 1;
   readonly counts: Record<string, number> = {};
+  readonly #leases = new LeaseChecker((rule, evidence) => this.fail('TTL_WRONG', rule, evidence));
   #verdict: Check = holds;
   #sequence = 0;
   #model = emptyModel;
@@ -57,11 +59,11 @@ export class EtcdMonitor {
     return E.isLeft(this.#verdict);
   }
 
-  count(goal: (typeof etcdGoals)[number]): void {
+  count(goal: (typeof etcdGoals)[number] | 'lease kept after an outage'): void {
     this.counts[goal] = (this.counts[goal] ?? 0) + 1;
   }
 
-  /** A replica has made `state` durable. */
+  /** `state` is durable on a quorum. */
   committed(state: EtcdState, nowMs: number): void {
     if (state.sequence <= this.#sequence) return;
     const origin = origins.get(state);
@@ -74,7 +76,10 @@ export class EtcdMonitor {
     this.committed(origin.before, nowMs);
     this.#sequence = state.sequence;
     const steps = this.#follow(origin, state);
+    const { leases } = this.spec;
     for (const step of steps) this.#take(step, origin.timeMs, nowMs);
+    if (state.outages && this.#leases.stepped(leases, this.spec.leases, origin.timeMs, origin.pausedMs))
+      this.count('lease kept after an outage');
     this.#compare(state, steps);
     this.calls.committed(this.#model, state, origin.executed?.command);
   }

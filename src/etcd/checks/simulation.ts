@@ -1,7 +1,12 @@
 /** Adds a gateway for each replica, and the gateways' clients, to an engine's simulated cluster. */
 import { DrivenClients } from '../../checks/simulator/driven-clients.js';
 import { followedBy } from '../../checks/simulator/progress.js';
-import type { ClientIo, ClientProgram, SimulatedCluster } from '../../checks/simulator/simulated-system.js';
+import type {
+  ClientIo,
+  ClientProgram,
+  SimulatedCluster,
+  SimulatedProcess,
+} from '../../checks/simulator/simulated-system.js';
 import { answersTo } from '../../checks/simulator/simulated-users.js';
 import type { LocalService } from '../../client/local-service.js';
 import { ClientCore } from '../../replication/client/core.js';
@@ -10,12 +15,14 @@ import { measuredVersion } from '../../replication/shared/measured-time.js';
 import { type ServiceMessage, versionOf } from '../../replication/shared/messages.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
-import { Gateway } from '../gateway/gateway.js';
 import { timeoutMs } from '../gateway/replica.js';
-import { type EtcdState, initialState } from '../store/state.js';
+import type { Turns } from '../gateway/scheduler.js';
+import type { EtcdState } from '../store/state.js';
 import { startApiClients } from './api-clients.js';
 import { Caller, Watcher, type World } from './clients.js';
+import { LastingGateways } from './lasting-gateways.js';
 import { EtcdMonitor } from './monitor.js';
+import { NodeGateways } from './node-gateways.js';
 import { speedUp } from './traced.js';
 
 export { etcdGoals } from './monitor.js';
@@ -31,8 +38,9 @@ class Gateways implements ClientProgram<ServiceMessage> {
   readonly #cluster: Cluster;
   /** False in a saved run of the simulator's first version. */
   readonly #usesWholeApi: boolean;
-  readonly #states = new Map<EndPoint, EtcdState>();
-  readonly #onStep = new Map<EndPoint, () => void>();
+  /** The processes that began to run before this client. */
+  readonly #earlyProcesses: SimulatedProcess<ServiceTypes['state']>[] = [];
+  #gateways: NodeGateways | LastingGateways | undefined;
   #driven: DrivenClients<ServiceMessage> | undefined;
   #watchers: readonly Watcher[] = [];
   /** A real cluster reaches this protocol version right after its bootstrap. Some runs hold an earlier one. */
@@ -48,18 +56,14 @@ class Gateways implements ClientProgram<ServiceMessage> {
     const { random, nowMs, after } = io;
     const { hosts } = this.#cluster;
     const request = this.monitor.calls.observing(this.#openSession(io));
-    const gateways = hosts.map(
-      (host) =>
-        new Gateway(
-          { request, state: () => this.#states.get(host) ?? initialState },
-          // The simulator reports a step only once it is durable.
-          { onStep: (listener) => this.#onStep.set(host, listener), afterSync: (callback) => callback() },
-          { soon: (callback) => after(random.int(0, 2), callback), nowMs: () => nowMs() * speedUp },
-        ),
-    );
-    for (const { replica } of gateways) replica.hasCaughtUp = true;
+    const turns: Turns = { soon: (callback) => after(random.int(0, 2), callback), nowMs: () => nowMs() * speedUp };
+    const gateways = this.#usesWholeApi
+      ? new NodeGateways(this.monitor, request, turns)
+      : new LastingGateways(hosts, request, turns);
+    this.#gateways = gateways;
+    for (const process of this.#earlyProcesses.splice(0)) this.started(process);
     const tick = (): void => {
-      for (const { replica } of gateways) replica.tick();
+      gateways.tick();
       after(1000 / speedUp, tick);
     };
     tick();
@@ -68,7 +72,7 @@ class Gateways implements ClientProgram<ServiceMessage> {
       nowMs,
       after,
       monitor: this.monitor,
-      pickGateway: () => gateways[hosts.indexOf(random.pick(this.running ?? hosts))] as Gateway,
+      pickGateway: () => gateways.at(random.pick(this.running ?? hosts)),
       hasLeases: () => this.#measuresTime,
       isHealed: () => this.running !== undefined,
     };
@@ -85,9 +89,13 @@ class Gateways implements ClientProgram<ServiceMessage> {
   stepped(host: EndPoint, { executor: { machine } }: ServiceTypes['state']): void {
     const state = machine.app as EtcdState;
     this.#measuresTime ||= versionOf(machine.membership) >= measuredVersion;
+    this.#gateways?.committed(state, host);
     this.monitor.committed(state, this.#nowMs());
-    this.#states.set(host, state);
-    this.#onStep.get(host)?.();
+  }
+
+  started(process: SimulatedProcess<ServiceTypes['state']>): void {
+    if (this.#gateways === undefined) this.#earlyProcesses.push(process);
+    else if (this.#gateways instanceof NodeGateways) this.#gateways.started(process);
   }
 
   /** What must still happen after the heal. */
@@ -144,6 +152,7 @@ export const withGateways = (cluster: Cluster, usesWholeApi: boolean): Cluster =
       },
       counts: () => ({ ...cluster.tally?.counts(), ...gateways.monitor.counts, ...gateways.monitor.calls.counts }),
     },
+    onProcess: (process) => gateways.started(process),
     judgeTiming: (clockGainMs) => gateways.monitor.judge(clockGainMs),
     progress: (healed) => {
       gateways.running = healed.running;

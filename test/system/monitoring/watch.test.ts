@@ -54,6 +54,16 @@ describe('the log of a node has one line', () => {
     ]);
   });
 
+  it.each([undefined, b])('for a lasting lack of a leader, unknown or silent, if the node needs one: %s', (address) => {
+    const events = (looks: number, needsLeader: boolean) =>
+      told(...Array(looks).fill({ health: { needsLeader, leader: { view: '1', address } }, peers: [peer(false)] }), {
+        health: { needsLeader, leader: { view: '1', address: a } },
+      })
+        .map((line) => String((line as unknown[])[0]))
+        .filter((event) => event.startsWith('leader'));
+    expect([events(20, true), events(40, false), events(40, true)]).toEqual([[], [], ['leaderLost', 'leaderBack']]);
+  });
+
   it.each([peer(false), { ...peer(true), isWaiting: true }])('for a lasting loss of the quorum: %j', (absent) => {
     const health = { members: [a, b], quorum: 2 };
     const events = (looks: number) =>
