@@ -128,3 +128,12 @@ test('a long read takes many turns, and a short one overtakes it', () => {
   expect(store.settle()).toBeGreaterThan(20);
   expect(firstKeys).toEqual(['k7', 'k4999']);
 });
+
+test('a refused watch skips no ID', () => {
+  const client = watching(new LocalStore(), { watchId: '1' });
+  client.ask({ create: { key: 'k' } });
+  client.ask({ create: { key: 'k', rangeEnd: 'a' } });
+  client.ask({ cancel: { watchId: '1' } });
+  client.ask({ create: { key: 'k' } });
+  expect(client.responses.at(-1)).toMatchObject({ created: true, watchId: '1' });
+});
