@@ -1,4 +1,4 @@
-/** What one server has received and sent in its current term. The decision rules count from this, not from its state. */
+/** What one server has received and sent in its current term. The decision rules count from this, not its state. */
 import type { ActionStep, EndPoint, Packet } from '../../../../src/protocol/index.js';
 import type { WithRaft } from '../../protocol/core.js';
 import type { Raft } from '../../protocol/state.js';
