@@ -1,6 +1,7 @@
 /** Each of the simulator's checks of outages finds the bug that it is for. */
 import { afterEach, expect, test, vi } from 'vitest';
 import type { FaultName } from '../../src/checks/simulator/faults/faults.js';
+import type { RunOptions } from '../../src/checks/simulator/run-result.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { loadSystem } from '../../src/cli/systems/systems.js';
 import { grantRequest } from '../../src/etcd/api/messages.js';
@@ -83,16 +84,23 @@ test('the scenario passes without a bug, until another history replaces the reve
 });
 
 test.each(
-  campaignOnly<[Rule, string, number, FaultName[]]>(
-    ['no power loss undoes', 'ironrsm', 1, ['power']],
-    ['a restarted node serves nothing', 'raft', 3, ['restart']],
-    ['after an outage, a client has time', 'raft', 3, ['restart', 'partition']],
+  campaignOnly<[Rule, string, number, FaultName[], Partial<RunOptions>]>(
+    ['no power loss undoes', 'ironrsm', 1, ['power'], {}],
+    ['a restarted node serves nothing', 'raft', 3, ['restart'], {}],
+    ['after an outage, a client has time', 'raft', 3, ['restart', 'partition'], {}],
+    [
+      'a node delivers events or reports',
+      'raft',
+      3,
+      ['crash'],
+      { steps: 2500, strengths: { crash: 1 }, drawChecks: true },
+    ],
   ),
-)('a simulation finds a bug against the rule "%s ..."', async (rule, name, nodes, faults) => {
+)('a simulation finds a bug against the rule "%s ..."', async (rule, name, nodes, faults, options) => {
   const system = await ((await loadSystem(name)) as AnySystem).simulated('etcd');
   bugs[rule]();
   let broken: string | undefined;
   for (let seed = 1; seed <= 40 && broken === undefined; seed++)
-    broken = (await simulate(system, { seed, steps: 400 * nodes, nodes, faults })).found?.rule;
+    broken = (await simulate(system, { seed, steps: 400 * nodes, nodes, faults, ...options })).found?.rule;
   expect(broken).toContain(rule);
 });
