@@ -14,8 +14,8 @@ const layer = (name, from, may, except = '') => ({
   to: { path: '^(src|systems|test|bench)/', pathNot: may.map((place) => `^${place}(/|\\.ts$)`) },
 });
 
-/** The tables of the command line that name systems. */
-const tables = '^src/cli/(systems/|plants/plants\\.ts$|commands/demo\\.ts$|demo/)';
+/** The files that may name a system: the registry, the list of plants and the demo. */
+const tables = '^src/registry/systems\\.ts$|^src/cli/(plants/plants\\.ts$|commands/demo\\.ts$|demo/)';
 
 const judged = ['src/refinement', 'src/host', 'src/network', 'src/protocol', 'src/spec', 'src/text'];
 
@@ -173,8 +173,16 @@ module.exports = {
       ...judged,
     ]),
     {
+      name: 'library-never-imports-the-command-line',
+      comment: 'move code that both need into src/registry, src/server or below',
+      severity: 'error',
+      // The contract suite tests a system through the commands that its operators run.
+      from: { path: '^src/', pathNot: ['^src/cli/', exactly('src/vitest/contract/command.ts')] },
+      to: { path: '^src/cli/' },
+    },
+    {
       name: 'src-names-no-system',
-      comment: "only the command line's tables name systems",
+      comment: 'only the registry, the list of plants and the demo name systems',
       severity: 'error',
       from: { path: '^src/', pathNot: tables },
       to: { path: '^systems/' },
@@ -230,7 +238,7 @@ module.exports = {
       comment: 'a system works without the command line',
       severity: 'error',
       from: { path: '^systems/' },
-      to: { path: '^(src/cli|test|bench)/' },
+      to: { path: '^(src/(cli|registry|server)|test|bench)/' },
     },
     {
       name: 'host-never-imports-what-judges-it',

@@ -7,9 +7,9 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { checkLevelOf } from '../src/cli/commands/serve/flags.js';
 import type { NodeProcess } from '../src/harness/processes/node-process.js';
 import { type NodeReport, ProcessCluster } from '../src/harness/processes/process-cluster.js';
+import { checkLevelOf } from '../src/server/flags.js';
 import { E } from '../src/spec/prelude.js';
 import { Administrator, KvStoreClient } from '../systems/ironkv/index.js';
 

@@ -9,8 +9,8 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { checkLevelOf } from '../src/cli/commands/serve/flags.js';
 import { type NodeReport, ProcessCluster } from '../src/harness/processes/process-cluster.js';
+import { checkLevelOf } from '../src/server/flags.js';
 import { E } from '../src/spec/prelude.js';
 import { Administrator, type ClientOptions, KvStoreClient } from '../systems/ironkv/index.js';
 import {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { parameterDescription } from '../src/cli/output/parameter-descriptions.js';
-import { loadSystem, systemNames } from '../src/cli/systems/systems.js';
+import { loadSystem, systemNames } from '../src/registry/systems.js';
 import { servedDefaultOf } from '../src/spec/constants.js';
 import { E } from '../src/spec/prelude.js';
 import { parseConfig } from '../src/system/cluster-file/cluster-file.js';

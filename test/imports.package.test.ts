@@ -95,7 +95,7 @@ const good = {
   'src/network/io.ts': imports('../spec/value.js'),
   'src/host/loop.ts': `${imports('../network/io.js').replaceAll('x', 'y').replace('const y', 'const z')}`,
   'src/refinement/judge.ts': "export { y } from '../protocol/protocol.js';\nexport { z } from '../host/loop.js';\n",
-  'src/cli/systems/systems.ts': "export * from '../../../systems/a/refinement.js';\n",
+  'src/registry/systems.ts': "export * from '../../systems/a/refinement.js';\n",
   'src/vitest/index.ts': imports('vitest'),
   'systems/a/messages.ts': x,
   'systems/a/protocol.ts': imports('./messages.js'),
@@ -197,6 +197,8 @@ const breaches = [
     imports('../spec.js'),
     'host-never-imports-what-judges-it',
   ],
+  ['connect imports a command', 'src/connect/a.ts', imports('../cli/b.js'), 'library-never-imports-the-command-line'],
+  ['a suite imports a command', 'src/vitest/a.ts', imports('../cli/b.js'), 'library-never-imports-the-command-line'],
   ['a command names a system', 'src/cli/a.ts', imports('../../systems/x/messages.js'), 'src-names-no-system'],
   ['a system imports another', 'systems/x/a.ts', imports('../y/messages.js'), 'systems-import-what-they-declare'],
   ...(

@@ -2,12 +2,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { systemNames } from '../src/cli/systems/systems.js';
+import { systemNames } from '../src/registry/systems.js';
 
 const src = fileURLToPath(new URL('../src/', import.meta.url));
 
 /** The registry and the demo. */
-const mayNameSystems = /^cli\/(systems\/|demo\/|commands\/demo\.ts$)/;
+const mayNameSystems = /^registry\/(systems|model-names|explorations)\.ts$|^cli\/(demo\/|commands\/demo\.ts$)/;
 
 /** The linearizability checker has a model of its own that is called `lock`. */
 const isModelName = (file: string, name: string): boolean =>

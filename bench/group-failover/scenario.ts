@@ -3,12 +3,12 @@
  * One of them restarts from its disk, and the other with an empty one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type LoadedCluster, loadCluster } from '../../src/cli/cluster-config.js';
-import { openMonitor } from '../../src/cli/tool-context.js';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import { ProcessCluster, totalsOf } from '../../src/harness/processes/process-cluster.js';
 import { awaitedLater, judgeHistory, lostIncrements } from '../../src/harness/service.js';
 import { monotonicNowMs } from '../../src/host/real-time.js';
+import { type LoadedCluster, loadCluster } from '../../src/registry/cluster-config.js';
+import { openMonitor } from '../../src/registry/tool-context.js';
 import { groupAddress } from '../../src/spec/groups.js';
 import { E } from '../../src/spec/prelude.js';
 import { GroupAdmin } from '../../src/system/groups/group-admin.js';

@@ -2,14 +2,14 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HistoryVerdict } from '../../src/checks/linearizability/index.js';
-import { loadCluster } from '../../src/cli/cluster-config.js';
-import { contextOf, toolsOf } from '../../src/cli/tool-context.js';
 import { diskOf } from '../../src/harness/bench/disk.js';
 import { scrambledZipfian } from '../../src/harness/bench/zipfian.js';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import { ProcessCluster, totalsOf } from '../../src/harness/processes/process-cluster.js';
 import { RecordedLoad } from '../../src/harness/recorded-load.js';
 import { judgeHistory } from '../../src/harness/service.js';
+import { loadCluster } from '../../src/registry/cluster-config.js';
+import { contextOf, toolsOf } from '../../src/registry/tool-context.js';
 import { E } from '../../src/spec/prelude.js';
 import { withClient } from '../../src/system/tools/answer.js';
 import type { ToolContext } from '../../src/system/tools/context.js';

@@ -1,11 +1,11 @@
 /** One closed-loop load, for a running cluster of Ironkeel or of etcd. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { loadCluster } from '../../src/cli/cluster-config.js';
 import { benchedSystem } from '../../src/cli/commands/bench/run-bench.js';
-import { configuredName } from '../../src/cli/systems/systems.js';
-import { contextOf } from '../../src/cli/tool-context.js';
 import { diskOf } from '../../src/harness/bench/disk.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
+import { loadCluster } from '../../src/registry/cluster-config.js';
+import { configuredName } from '../../src/registry/systems.js';
+import { contextOf } from '../../src/registry/tool-context.js';
 import type { LoadSettings, MeasuredLoad } from '../../src/system/tools/bench.js';
 import { type EtcdServers, loadEtcd } from '../peers/etcd.js';
 import type { Figure } from './table.js';

@@ -3,6 +3,7 @@ import { Command, CommanderError } from 'commander';
 import { packageVersion } from '../harness/package-root.js';
 import { PlantNeeded, runPlanted } from '../harness/processes/planted-process.js';
 import { ImpureStep } from '../protocol/purity/pure.js';
+import { addSystems } from '../registry/systems.js';
 import { ModuleFault } from '../system/modules.js';
 import { exitCodes, UsageError } from '../system/tools/outcome.js';
 import { printable } from '../text/printable.js';
@@ -10,7 +11,6 @@ import { type ProcessEnd, prepareNodeProcess } from './commands/serve/node-proce
 import { environmentNotes, withEnvironmentFlags } from './environment-flags.js';
 import { completeHelp } from './help/help.js';
 import { listenForInterrupts } from './output/interrupt.js';
-import { addSystems } from './systems/systems.js';
 
 type LoadCommand = () => Promise<(program: Command, argv?: readonly string[]) => void | Promise<void>>;
 

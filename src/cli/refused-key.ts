@@ -7,7 +7,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
 import { UsageError } from '../system/tools/outcome.js';
-import type { ClientClusterFlags } from './own-key.js';
+import type { ClientClusterFlags } from './client-flags.js';
 
 const retryMs = 200;
 

@@ -1,16 +1,16 @@
 /** The subcommands that systems bring. A command is looked up in the system of the cluster that `--config` names. */
 import { Argument, type Command, Option } from 'commander';
+import { loadCluster } from '../registry/cluster-config.js';
+import { systemNamed, systemNames } from '../registry/systems.js';
+import { contextOf, toolsOf } from '../registry/tool-context.js';
 import type { System } from '../system/define-system.js';
 import { ModuleFault } from '../system/modules.js';
 import type { CommandContext, CommandFlag, SystemCommand } from '../system/tools/commands.js';
 import { conclude, UsageError, wholeFlag } from '../system/tools/outcome.js';
-import { loadCluster } from './cluster-config.js';
+import { type ClientClusterFlags, keyFlag, loadAsClient } from './client-flags.js';
 import { configPathIn } from './config-flag.js';
 import { setExamples } from './help/help.js';
 import { printLine, printResult } from './output/tool-result.js';
-import { type ClientClusterFlags, keyFlag, loadAsClient } from './own-key.js';
-import { systemNamed, systemNames } from './systems/systems.js';
-import { contextOf, toolsOf } from './tool-context.js';
 
 const reservedFlags: readonly string[] = ['config', 'key', 'json', 'help'];
 

@@ -1,12 +1,12 @@
 /** Runs the operations of `ironkeel client` for a program, on clients that stay open. */
 import { isUtf8 } from 'node:buffer';
-import type { LoadedCluster } from '../cli/cluster-config.js';
-import { chosenOperation, timeoutMsDefault } from '../cli/operations.js';
-import { contextOf } from '../cli/tool-context.js';
 import { badArgument, closedError, timeoutProblem } from '../client/failure.js';
 import { codecOf } from '../network/codec/message-codec.js';
 import type { ActionTypes } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
+import type { LoadedCluster } from '../registry/cluster-config.js';
+import { chosenOperation, timeoutMsDefault } from '../registry/operations.js';
+import { contextOf } from '../registry/tool-context.js';
 import { E } from '../spec/prelude.js';
 import type { TypedSystem } from '../system/define-system.js';
 import type { ToolContext } from '../system/tools/context.js';

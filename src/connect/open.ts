@@ -1,7 +1,8 @@
 /** Opens a connection: loads the configuration, the system and the key as the command line does. */
-import { clusterFrom, configText, type LoadedCluster } from '../cli/cluster-config.js';
-import { operationsOf, serviceOf } from '../cli/operations.js';
+
 import { timeoutProblem } from '../client/failure.js';
+import { clusterFrom, configText, type LoadedCluster } from '../registry/cluster-config.js';
+import { operationsOf, serviceOf } from '../registry/operations.js';
 import { E } from '../spec/prelude.js';
 import { readClusterConfig, withClientKey } from '../system/cluster-file/client-config.js';
 import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';

@@ -1,6 +1,7 @@
 /** The watches of one connection. */
-import type { LoadedCluster } from '../cli/cluster-config.js';
+
 import { badArgument, closedError } from '../client/failure.js';
+import type { LoadedCluster } from '../registry/cluster-config.js';
 import type { WatchPort } from '../replication/client/watch-port.js';
 import { E } from '../spec/prelude.js';
 import { clientSocketFor } from '../system/cluster-file/cluster-file.js';

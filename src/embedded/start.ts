@@ -1,10 +1,10 @@
 /** Runs the node of `ironkeel serve` without taking over the process. */
 
-import type { ServeFlags } from '../cli/commands/serve/flags.js';
-import type { NodeOwner } from '../cli/commands/serve/node-server.js';
-import { prepareNode } from '../cli/commands/serve/prepare.js';
-import { serviceOf } from '../cli/operations.js';
-import { logWriter } from '../cli/output/log.js';
+import { serviceOf } from '../registry/operations.js';
+import type { ServeFlags } from '../server/flags.js';
+import { logWriter } from '../server/log.js';
+import type { NodeOwner } from '../server/node-server.js';
+import { prepareNode } from '../server/prepare.js';
 import { NodeEvents } from '../system/monitoring/events.js';
 import { exitCodes } from '../system/tools/outcome.js';
 import type { EmbeddedOptions, Starter } from './embedded-node.js';

@@ -67,8 +67,8 @@ export interface RefinementSuiteOptions extends Omit<SuiteOptions, 'saveRegressi
 }
 
 const simulatedAt = async <T extends SystemTypes>(path: string): Promise<SimulatedSystem<T>> => {
-  const { system, application } = await (await import('../cli/systems/subject.js')).subjectNamed(path);
-  const loaded = await checkedAlone(await (await import('../cli/systems/systems.js')).systemNamed(system));
+  const { system, application } = await (await import('../registry/subject.js')).subjectNamed(path);
+  const loaded = await checkedAlone(await (await import('../registry/systems.js')).systemNamed(system));
   const typed = loaded as unknown as { simulated(application?: string): Promise<SimulatedSystem<T>> };
   return typed.simulated(application && placeFrom(process.cwd(), application));
 };

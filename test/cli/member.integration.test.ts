@@ -1,7 +1,7 @@
 /** Members of a cluster that runs are added, removed and replaced; what makes no sense is refused in a sentence. */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { loadAsClient } from '../../src/cli/own-key.js';
+import { loadAsClient } from '../../src/cli/client-flags.js';
 import { serviceOffice } from '../../src/replication/client/office.js';
 import { E } from '../../src/spec/prelude.js';
 import { Bench, type Ended, lastJson, type Running } from './command-line.js';

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { violationWords } from '../../src/cli/output/violation-words.js';
 import { RsmClient } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
+import { violationWords } from '../../src/system/monitoring/violation-words.js';
 import {
   InitViolation,
   type RefusedStep,

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { systemNamed, systemNames } from '../../src/cli/systems/systems.js';
+import { systemNamed, systemNames } from '../../src/registry/systems.js';
 import { capabilityNames } from '../../src/system/capabilities.js';
 import { systemOf } from '../../src/system/define-system.js';
 import { lock } from '../../systems/lock/system.js';

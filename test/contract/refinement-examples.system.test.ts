@@ -2,8 +2,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { systemNamed } from '../../src/cli/systems/systems.js';
 import { stack } from '../../src/index.js';
+import { systemNamed } from '../../src/registry/systems.js';
 import { lock } from '../../systems/lock/system.js';
 import { replicated } from '../../systems/raft/index.js';
 import { cellsWith, votingWith } from '../layers/cells.js';

@@ -1,5 +1,5 @@
 /** Every registered system passes the refinement suite. */
-import { systemNamed, systemNames } from '../../src/cli/systems/systems.js';
+import { systemNamed, systemNames } from '../../src/registry/systems.js';
 import type { RefinementSuiteOptions } from '../../src/vitest/index.js';
 import { sizedSuite } from './refinement.js';
 

@@ -8,9 +8,9 @@ import { allFaultNames, selectFaults } from '../../src/checks/simulator/faults/f
 import { safeFaults } from '../../src/checks/simulator/faults/faults-of-network.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { checksLine } from '../../src/cli/commands/simulate/coverage-lines.js';
-import { systemNamed } from '../../src/cli/systems/systems.js';
 import type { ProtocolRun } from '../../src/refinement/cluster/proved-module.js';
 import type { HostTypes } from '../../src/refinement/system-types.js';
+import { systemNamed } from '../../src/registry/systems.js';
 import { E, O } from '../../src/spec/prelude.js';
 import { systemOf, type TypesOf } from '../../src/system/define-system.js';
 import { type ModuleRun, majoritiesOf, provedModule, tlaService } from '../../src/tla/index.js';

@@ -6,7 +6,7 @@ import type { AnySystem, SentMessage } from '../../bench/fixtures/expected.js';
 import { counterexampleVersion } from '../../src/checks/counterexamples/counterexample.js';
 import { checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
 import { saveRegression } from '../../src/checks/suite/regressions.js';
-import { systemNamed, systemNames } from '../../src/cli/systems/systems.js';
+import { systemNamed, systemNames } from '../../src/registry/systems.js';
 import type { Identity } from '../../src/storage/identity.js';
 import { applications } from '../../systems/ironrsm/index.js';
 import { jsonIn, unpackedFixtures } from './fixtures.js';

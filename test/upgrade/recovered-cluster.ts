@@ -3,8 +3,8 @@
  * sockets of a simulated network, on which any address is free.
  */
 import { SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
-import { type LoadedCluster, loadCluster, nodeIn } from '../../src/cli/cluster-config.js';
-import { asNode } from '../../src/cli/secret-key.js';
+import { type LoadedCluster, loadCluster, nodeIn } from '../../src/registry/cluster-config.js';
+import { asNode } from '../../src/registry/secret-key.js';
 import { clientSocketFor } from '../../src/system/cluster-file/cluster-file.js';
 import type { ServedNode } from '../../src/system/serve.js';
 import { must } from './fixtures.js';

@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { outcomeOf } from '../../bench/fixtures/expected.js';
 import { readRegressions } from '../../src/checks/suite/regressions.js';
-import { systemNamed } from '../../src/cli/systems/systems.js';
+import { systemNamed } from '../../src/registry/systems.js';
 import { sized } from '../campaign-size.js';
 import { rowsOf, unpackedFixtures } from './fixtures.js';
 

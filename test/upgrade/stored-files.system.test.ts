@@ -6,8 +6,6 @@ import { type AnySystem, digestOfSteps, type SentMessage } from '../../bench/fix
 import { birthCodec } from '../../src/birth/messages.js';
 import { readSeeds } from '../../src/campaign/plants/seeds.js';
 import { readRegressions } from '../../src/checks/suite/regressions.js';
-import { loadCluster } from '../../src/cli/cluster-config.js';
-import { systemNamed } from '../../src/cli/systems/systems.js';
 import {
   codecOf,
   E,
@@ -21,6 +19,8 @@ import {
 import type { Codec } from '../../src/network/codec/codec.js';
 import { clusterIdOf, readFrame } from '../../src/network/frame.js';
 import { readNodeTrace } from '../../src/refinement/host/node-trace.js';
+import { loadCluster } from '../../src/registry/cluster-config.js';
+import { systemNamed } from '../../src/registry/systems.js';
 import { choicesOf } from '../../src/spec/constants.js';
 import { decoderFor } from '../../src/system/earlier-files.js';
 import { readLife } from '../../src/system/life-file.js';

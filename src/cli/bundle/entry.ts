@@ -1,11 +1,11 @@
 /** The root module of the bundle: the command line, and the test of whether a command may run from the bundle. */
 import { statSync } from 'node:fs';
+import { isBuiltIn } from '../../registry/systems.js';
 import { E } from '../../spec/prelude.js';
 import { isSpecPath, readConfig } from '../../system/cluster-file/cluster-file.js';
 import { isModulePath } from '../../system/modules.js';
 import { parseYaml } from '../../text/yaml.js';
 import { configPathIn } from '../config-flag.js';
-import { isBuiltIn } from '../systems/systems.js';
 
 export { main } from '../main.js';
 export { onStarted } from './started.js';

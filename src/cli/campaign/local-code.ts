@@ -7,8 +7,8 @@ import type { LocalNames } from '../../campaign/kind.js';
 import type { Campaign } from '../../campaign/records.js';
 import type { WorkerCode } from '../../campaign/worker-code.js';
 import { packageRoot } from '../../harness/package-root.js';
+import { moduleOf, systemNames } from '../../registry/systems.js';
 import { UsageError } from '../../system/tools/outcome.js';
-import { moduleOf, systemNames } from '../systems/systems.js';
 
 /** Mutants need the TypeScript compiler, so their code is only in a source checkout. */
 export const mutantsScript: string = join(packageRoot, 'scripts/mutants/judge.mjs');

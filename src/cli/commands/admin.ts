@@ -4,7 +4,7 @@ import { E } from '../../spec/prelude.js';
 import type { ClusterConfig } from '../../system/cluster-file/cluster-file.js';
 import type { MemberChange, MemberOffice, MembersTold } from '../../system/member-office.js';
 import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
-import { type ClientClusterFlags, keyFlag } from '../own-key.js';
+import { type ClientClusterFlags, keyFlag } from '../client-flags.js';
 import { assertClientKey } from '../refused-key.js';
 
 /** The flags of every admin subcommand. */

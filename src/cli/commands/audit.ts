@@ -11,14 +11,14 @@ import {
 } from '../../checks/audit/index.js';
 import { headersOf } from '../../checks/audit/journals.js';
 import { monotonicNowMs } from '../../host/real-time.js';
+import { systemHelp, systemOf } from '../../registry/systems.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { mayHaveChanged, whyNotAudited } from '../../system/earlier-files.js';
+import { violationWords } from '../../system/monitoring/violation-words.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { ProgressLine } from '../output/progress.js';
-import { violationWords } from '../output/violation-words.js';
-import { systemHelp, systemOf } from '../systems/systems.js';
 import { auditHistory, type HistoryAnswer } from './audit/history.js';
 
 interface AuditFlags {

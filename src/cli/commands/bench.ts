@@ -3,15 +3,15 @@
 import type { Command } from 'commander';
 import { requestTimeoutMs } from '../../harness/bench/closed-loop.js';
 import { recordBytes, recordsDefault, workloadOf } from '../../harness/bench/workload.js';
+import { benchSubjects, loadSystem } from '../../registry/systems.js';
 import { valueBytesMax } from '../../replication/shared/applications/kv-commands.js';
+import { checkLevelOf } from '../../server/flags.js';
+import { runHelp, runnerOf } from '../../server/run-flag.js';
 import type { LoadFlag, LoadSettings } from '../../system/tools/bench.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { printLine } from '../output/tool-result.js';
-import { benchSubjects, loadSystem } from '../systems/systems.js';
 import { registerCompare } from './bench/compare.js';
 import { type BenchedSystem, benchedSystem, runBenchmark } from './bench/run-bench.js';
-import { runHelp, runnerOf } from './run-flag.js';
-import { checkLevelOf } from './serve/flags.js';
 
 interface BenchFlags {
   readonly system?: string;

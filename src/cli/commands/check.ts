@@ -1,11 +1,11 @@
 /** `ironkeel check`: a few seconds of model checking and simulation, with the verdict first. */
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
+import { moduleOf, systemArgumentHelp } from '../../registry/systems.js';
 import { isModulePath, placeFrom } from '../../system/modules.js';
 import { conclude, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { printableLines } from '../../text/printable.js';
 import { withJunit } from '../output/junit.js';
-import { moduleOf, systemArgumentHelp } from '../systems/systems.js';
 import type { CheckOptions } from './check/phases.js';
 
 interface CheckFlags extends CheckOptions {

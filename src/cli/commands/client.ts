@@ -1,12 +1,12 @@
 /** `ironkeel client`: one request to a cluster. The operations are those of the cluster's system. */
 import type { Command } from 'commander';
+import type { LoadedCluster } from '../../registry/cluster-config.js';
+import { chosenOperation, operationsOf, serviceOf, timeoutMsDefault } from '../../registry/operations.js';
+import { contextOf } from '../../registry/tool-context.js';
 import { bytesOf, type ToolResult } from '../../system/tools/answer.js';
 import { conclude, UsageError, wholeFlag } from '../../system/tools/outcome.js';
-import type { LoadedCluster } from '../cluster-config.js';
-import { chosenOperation, operationsOf, serviceOf, timeoutMsDefault } from '../operations.js';
+import { type ClientClusterFlags, keyFlag, loadAsClient } from '../client-flags.js';
 import { printResult } from '../output/tool-result.js';
-import { type ClientClusterFlags, keyFlag, loadAsClient } from '../own-key.js';
-import { contextOf } from '../tool-context.js';
 
 interface ClientFlags extends ClientClusterFlags {
   readonly timeout?: number;

@@ -4,9 +4,9 @@ import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { isSystemError } from '../../host/disk.js';
 import { refusalWords } from '../../host/folder.js';
+import { configBeside, readDeployment, withSpecErrors } from '../../registry/deployed.js';
 import { isSpecPath } from '../../system/cluster-file/cluster-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
-import { configBeside, readDeployment, withSpecErrors } from '../systems/deployed.js';
 
 interface CompileFlags {
   readonly out: string;

@@ -1,11 +1,11 @@
 /** `ironkeel config parameters`: the settings that a system takes under `parameters`. */
 
 import type { Command } from 'commander';
+import { systemArgumentHelp, systemNamed } from '../../registry/systems.js';
 import { choicesOf, servedDefaultOf } from '../../spec/constants.js';
 import { conclude, exitCodes } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
 import { parameterDescription } from '../output/parameter-descriptions.js';
-import { systemArgumentHelp, systemNamed } from '../systems/systems.js';
 
 const listParameters = async (system: string, { json = false }: { readonly json?: boolean }): Promise<void> => {
   const parameters = Object.entries((await systemNamed(system)).parameters).map(([name, parameter]) => {

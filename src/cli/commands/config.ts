@@ -2,13 +2,13 @@
 
 import type { Command } from 'commander';
 import type { Assumption } from '../../mpcal/assumptions/assumptions.js';
+import { clusterFrom, configText } from '../../registry/cluster-config.js';
+import { reviewOf } from '../../registry/deployed.js';
 import { groupWarnings } from '../../system/cluster-file/groups.js';
 import { pastedSecrets } from '../../system/cluster-file/pasted-secrets.js';
 import { nodeKeyFile, readersOf } from '../../system/key-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { printable } from '../../text/printable.js';
-import { clusterFrom, configText } from '../cluster-config.js';
-import { reviewOf } from '../systems/deployed.js';
 import { registerConfigParameters } from './config-parameters.js';
 
 interface ConfigFlags {

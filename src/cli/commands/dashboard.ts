@@ -1,10 +1,10 @@
 /** `ironkeel dashboard`: a live, read-only page for any cluster. */
 import type { Command } from 'commander';
+import { openMonitor } from '../../registry/tool-context.js';
 import { exitCodes } from '../../system/tools/outcome.js';
+import { type ClientClusterFlags, keyFlag, loadAsClient } from '../client-flags.js';
 import { Feed } from '../dashboard/feed.js';
 import { dashboardRoutes } from '../dashboard/routes.js';
-import { type ClientClusterFlags, keyFlag, loadAsClient } from '../own-key.js';
-import { openMonitor } from '../tool-context.js';
 import { interrupted, listen, type WebFlags, withWebFlags } from '../web-port.js';
 
 const dashboard = async (flags: ClientClusterFlags & WebFlags): Promise<void> => {

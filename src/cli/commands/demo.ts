@@ -15,9 +15,9 @@ import { folderProblem } from '../../host/folder.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { DemoLoad } from '../../replication/tools/demo-load.js';
 import { findLeader } from '../../replication/tools/leader.js';
+import { violationWords } from '../../system/monitoring/violation-words.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { demoPlant, type StruckBug, strikeBug } from '../demo/bug.js';
-import { violationWords } from '../output/violation-words.js';
 import { type WebFlags, withWebFlags } from '../web-port.js';
 
 interface DemoFlags extends WebFlags {

@@ -12,6 +12,14 @@ import {
 import { stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { networkNames } from '../../protocol/network.js';
+import {
+  explorationNamed,
+  fullModelName,
+  loadExplorations,
+  type ModelRequest,
+  modelNamed,
+  modelsCalled,
+} from '../../registry/explorations.js';
 import type { ExplorationEntry, ModelNumber } from '../../system/exploration-entry.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
@@ -20,14 +28,6 @@ import { goalLabel, modelLabel } from '../output/labels.js';
 import { ProgressLine } from '../output/progress.js';
 import type { Showing } from '../output/traces/model-lines.js';
 import { explorationPlantNamed } from '../plants/plants.js';
-import {
-  explorationNamed,
-  fullModelName,
-  loadExplorations,
-  type ModelRequest,
-  modelNamed,
-  modelsCalled,
-} from '../systems/explorations.js';
 import { type ExploreFlags, optionsOf, stopWords, workersFlag } from './explore/flags.js';
 import { runInduction } from './explore/induction.js';
 import { runRandom } from './explore/random.js';
@@ -188,7 +188,7 @@ const run = async (
     const { size, hosts } = request;
     say(`exploring ${hosts ? 'host code of ' : ''}${name} of size ${size}`);
     if (flags.workers === 1) return await explore(model, options);
-    const module = new URL('../systems/explorations.js', import.meta.url).href;
+    const module = new URL('../../registry/explorations.js', import.meta.url).href;
     // With the full name, each thread loads only one system.
     const args = [await fullModelName(name), JSON.stringify(request)];
     return await exploreInParallel({ module, name: 'modelNamed', args }, flags.workers, options);

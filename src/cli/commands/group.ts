@@ -2,6 +2,8 @@
 
 import type { Command } from 'commander';
 import { monotonicNowMs } from '../../host/real-time.js';
+import { nodeIn } from '../../registry/cluster-config.js';
+import { contextOf, openMonitor, toolsOf } from '../../registry/tool-context.js';
 import { groupNameOf } from '../../spec/groups.js';
 import { E } from '../../spec/prelude.js';
 import { askConditions } from '../../system/ask-conditions.js';
@@ -10,9 +12,7 @@ import { GroupAdmin, hasMember } from '../../system/groups/group-admin.js';
 import { formGroup } from '../../system/groups/new-group.js';
 import type { MemberChange } from '../../system/member-office.js';
 import { conclude, UsageError } from '../../system/tools/outcome.js';
-import { nodeIn } from '../cluster-config.js';
 import { assertAdministratorKey } from '../refused-key.js';
-import { contextOf, openMonitor, toolsOf } from '../tool-context.js';
 import {
   type AdminFlags,
   answerTimeoutMs,

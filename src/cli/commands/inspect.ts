@@ -5,11 +5,11 @@ import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
 import { isSystemError } from '../../host/disk.js';
 import { privateFileMode } from '../../host/folder.js';
+import { systemHelp, systemNames, systemOf } from '../../registry/systems.js';
 import { E } from '../../spec/prelude.js';
 import { exportLines, inspectFile } from '../../system/inspect/inspect.js';
 import type { InspectedFile, InspectedRecord } from '../../system/inspect/inspected-file.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
-import { systemHelp, systemNames, systemOf } from '../systems/systems.js';
 import { headerLines, recordLines } from './inspect/listing.js';
 
 interface InspectFlags {

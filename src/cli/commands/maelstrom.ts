@@ -1,19 +1,19 @@
 /** `ironkeel maelstrom`: runs one node under Maelstrom, which exchanges JSON with it over stdin and stdout. */
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
+import type { LoadedCluster } from '../../registry/cluster-config.js';
+import { systemNamed } from '../../registry/systems.js';
+import { contextOf, toolsOf } from '../../registry/tool-context.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { parseConfig } from '../../system/cluster-file/cluster-file.js';
 import type { System } from '../../system/define-system.js';
+import { violationWords } from '../../system/monitoring/violation-words.js';
 import type { ServeOptions } from '../../system/serve.js';
 import { UsageError } from '../../system/tools/outcome.js';
 import type { StoreTool } from '../../system/tools/store.js';
-import type { LoadedCluster } from '../cluster-config.js';
 import { addressAt, type MaelstromMessage, MaelstromNetwork } from '../maelstrom/network.js';
 import { answerTo, type TextStore } from '../maelstrom/store.js';
-import { violationWords } from '../output/violation-words.js';
-import { systemNamed } from '../systems/systems.js';
-import { contextOf, toolsOf } from '../tool-context.js';
 
 /** Shorter than Maelstrom's own request timeout. */
 const timeoutMs = 4_000;

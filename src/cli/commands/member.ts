@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander';
 import { baseVersion } from '../../refinement/versions.js';
+import type { LoadedCluster } from '../../registry/cluster-config.js';
 import { type EndPoint, isIpv4EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { surveyNodes } from '../../system/ask-conditions.js';
@@ -11,8 +12,7 @@ import { groupOffice } from '../../system/groups/group-office.js';
 import { type MemberChange, type Objection, objectionTo } from '../../system/member-office.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
-import type { LoadedCluster } from '../cluster-config.js';
-import { loadAsClient } from '../own-key.js';
+import { loadAsClient } from '../client-flags.js';
 import { assertAdministratorKey, assertClientKey } from '../refused-key.js';
 import {
   type AdminFlags,

@@ -1,11 +1,11 @@
 /** `ironkeel parameter`: lists and changes the cluster-wide parameters of a running cluster. */
 
 import type { Command } from 'commander';
+import type { LoadedCluster } from '../../registry/cluster-config.js';
 import { parameterMistakes } from '../../spec/constants.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
-import type { LoadedCluster } from '../cluster-config.js';
-import { loadAsClient } from '../own-key.js';
+import { loadAsClient } from '../client-flags.js';
 import { assertAdministratorKey } from '../refused-key.js';
 import {
   type AdminFlags,

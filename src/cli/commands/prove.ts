@@ -4,12 +4,12 @@ import { basename, join, relative } from 'node:path';
 import type { Command } from 'commander';
 import { isSystemError } from '../../host/disk.js';
 import { refusalWords } from '../../host/folder.js';
+import { systemNamed } from '../../registry/systems.js';
 import { isSpecPath } from '../../system/cluster-file/cluster-file.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { printableLines } from '../../text/printable.js';
 import type { TlaObligation, TlaProofOptions, TlaProofResult } from '../../tla/prove/api.js';
 import { ProgressLine } from '../output/progress.js';
-import { systemNamed } from '../systems/systems.js';
 
 const claimFlags = ['invariant', 'spec', 'safety', 'refines', 'liveness', 'assume'] as const;
 

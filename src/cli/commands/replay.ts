@@ -6,13 +6,13 @@ import { currentSimulatorVersion } from '../../checks/simulator/simulator-versio
 import { checkName } from '../../refinement/check-kind.js';
 import { isNodeTrace, type NodeTrace, readNodeTrace } from '../../refinement/host/node-trace.js';
 import { isSameRule } from '../../refinement/renamed-rules.js';
+import { moduleOf, systemHelp, systemNames, systemOf } from '../../registry/systems.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { mayHaveChanged, whyNotJudged } from '../../system/earlier-files.js';
+import { violationWords } from '../../system/monitoring/violation-words.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { shortNames } from '../output/traces/short-names.js';
-import { violationWords } from '../output/violation-words.js';
-import { moduleOf, systemHelp, systemNames, systemOf } from '../systems/systems.js';
 import { NotExecutable, openCounterexample, readJson } from './counterexamples/counterexample-file.js';
 import { tierFlag } from './simulate/tier-flag.js';
 import { isEndless, traceOf } from './simulate/violation-report.js';

@@ -2,13 +2,13 @@
 import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { normalScenario, ScenarioFault } from '../../checks/scenarios/script.js';
+import { systemArgumentHelp, systemNamed } from '../../registry/systems.js';
 import { fromFile } from '../../system/tools/input-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { encodeText } from '../../text/decode.js';
 import { readTextFile } from '../../text/file.js';
 import { fileKinds } from '../../text/limits.js';
 import { printable } from '../../text/printable.js';
-import { systemArgumentHelp, systemNamed } from '../systems/systems.js';
 
 interface ScenarioFlags {
   readonly update: boolean | undefined;

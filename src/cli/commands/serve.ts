@@ -4,21 +4,21 @@ import type { Command } from 'commander';
 import { Parent } from '../../harness/processes/parent.js';
 import { reportsResourceFault } from '../../host/folder.js';
 import { runInMemory } from '../../protocol/purity/pure.js';
+import { respTimeoutMsDefault, type ServeFlags } from '../../server/flags.js';
+import type { NodeOwner } from '../../server/node-server.js';
+import { prepareNode } from '../../server/prepare.js';
+import { nodeEvents, startLog } from '../../server/process-log.js';
+import { runHelp } from '../../server/run-flag.js';
 import { memoryBudget } from '../../system/memory-limit.js';
 import { type LogLevel, logLevels } from '../../system/monitoring/events.js';
 import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { reportStarted } from '../bundle/started.js';
 import { onInterrupt } from '../output/interrupt.js';
-import { runHelp } from './run-flag.js';
-import { tuneEngine } from './serve/engine.js';
-import { respTimeoutMsDefault, type ServeFlags } from './serve/flags.js';
 import { collectGarbageNear } from './serve/garbage.js';
 import { maxMemoryOption } from './serve/max-memory.js';
 import { onTerminate } from './serve/node-process.js';
-import type { NodeOwner } from './serve/node-server.js';
-import { prepareNode } from './serve/prepare.js';
-import { nodeEvents, startLog } from './serve/process-log.js';
 import { reloadOnHangUp } from './serve/reload.js';
+import { tuneEngine } from './serve/v8-flags.js';
 
 const logLevelOf = (text: string): LogLevel => {
   const level = logLevels.find((known) => known === text);

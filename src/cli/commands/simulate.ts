@@ -14,21 +14,21 @@ import type { Claims } from '../../checks/simulator/simulated-system.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { checkName } from '../../refinement/check-kind.js';
+import { subjectNamed } from '../../registry/subject.js';
+import { simulationNamed, systemArgumentHelp, systemNamed } from '../../registry/systems.js';
+import { runHelp, runnerOf } from '../../server/run-flag.js';
+import { violationWords } from '../../system/monitoring/violation-words.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { cacheDirectory } from '../cache-directory.js';
 import { withJunit } from '../output/junit.js';
 import { goalLabel } from '../output/labels.js';
-import { violationWords } from '../output/violation-words.js';
 import { plantNamed, steeringOf } from '../plants/plants.js';
-import { subjectNamed } from '../systems/subject.js';
-import { simulationNamed, systemArgumentHelp, systemNamed } from '../systems/systems.js';
 import {
   makeCounterexample,
   type Saved,
   saveCounterexample,
   shrinkSecondsDefault,
 } from './counterexamples/save-counterexample.js';
-import { runHelp, runnerOf } from './run-flag.js';
 import { checksLine, coverageLines, scopeLines } from './simulate/coverage-lines.js';
 import { type CoverageScope, coverageScope } from './simulate/coverage-scope.js';
 import { faultOptionsFor } from './simulate/fault-flags.js';

@@ -1,15 +1,15 @@
 /** `ironkeel snapshot`: backs up a node or a cluster, and restores a new one (docs/guides/backup-and-restore.md). */
 import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
+import { dataDirOf, loadCluster, nodeIn } from '../../registry/cluster-config.js';
+import { systemHelp, systemNames, systemOf } from '../../registry/systems.js';
 import { E } from '../../spec/prelude.js';
 import type { Placement } from '../../storage/snapshot-parts.js';
 import type { System } from '../../system/define-system.js';
 import type { RestoreReport, SnapshotFile, Snapshots } from '../../system/snapshots/snapshots.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
-import { dataDirOf, loadCluster, nodeIn } from '../cluster-config.js';
-import { keyFlag, loadAsClient } from '../own-key.js';
+import { keyFlag, loadAsClient } from '../client-flags.js';
 import { assertClientKey } from '../refused-key.js';
-import { systemHelp, systemNames, systemOf } from '../systems/systems.js';
 import { maxMemoryOption } from './serve/max-memory.js';
 
 interface Flags {

@@ -1,15 +1,15 @@
 /** `ironkeel status`: shows the status of every node in a cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
+import type { LoadedCluster } from '../../registry/cluster-config.js';
+import { contextOf, openMonitor, toolsOf } from '../../registry/tool-context.js';
 import { E } from '../../spec/prelude.js';
 import { askConditions } from '../../system/ask-conditions.js';
 import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js';
 import type { ClusterView, NodeView } from '../../system/monitoring/cluster-view.js';
 import type { ClusterStatus } from '../../system/tools/cluster-status.js';
 import { conclude, exitCodes, wholeFlag } from '../../system/tools/outcome.js';
-import type { LoadedCluster } from '../cluster-config.js';
-import { keyFlag, loadAsClient } from '../own-key.js';
-import { contextOf, openMonitor, toolsOf } from '../tool-context.js';
+import { keyFlag, loadAsClient } from '../client-flags.js';
 import { groupTable } from './status/group-table.js';
 import { type NodeRow, nodeTable } from './status/node-table.js';
 import { serviceWords } from './status/service-words.js';

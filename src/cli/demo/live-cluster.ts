@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeProcess } from '../../harness/processes/node-process.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../harness/processes/process-cluster.js';
+import { openMonitor } from '../../registry/tool-context.js';
 import { portOf } from '../../spec/endpoint.js';
 import type { ClusterView } from '../../system/monitoring/cluster-view.js';
+import { loadAsClient } from '../client-flags.js';
 import { Feed } from '../dashboard/feed.js';
 import type { ActionResult, ClusterPanel, Control } from '../dashboard/model.js';
-import { loadAsClient } from '../own-key.js';
-import { openMonitor } from '../tool-context.js';
 import type { Partition } from './partition-hook.js';
 import { type LoadClient, SteadyLoad } from './steady-load.js';
 

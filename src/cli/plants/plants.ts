@@ -10,11 +10,11 @@ import { birthPlants } from '../../birth/checks/plants.js';
 import type { LocatedPlant } from '../../campaign/plants/located-plant.js';
 import type { ExplorationPlant, Hunt, Patch, Plant } from '../../checks/plants/plant.js';
 import { packageRoot } from '../../harness/package-root.js';
+import { splitModelName, unpinned } from '../../registry/model-names.js';
+import { moduleOf } from '../../registry/systems.js';
 import { E } from '../../spec/prelude.js';
 import { importModule, isDeployed } from '../../system/modules.js';
 import { UsageError } from '../../system/tools/outcome.js';
-import { splitModelName, unpinned } from '../systems/model-names.js';
-import { moduleOf } from '../systems/systems.js';
 
 /** The exports of a system's plants file. */
 interface PlantsOfSystem {
@@ -137,7 +137,7 @@ export const steeringOf = async (system: string, id: string | null | undefined):
   return (await locatedPlants(system))?.find(({ plant }) => plant.id === id)?.bug.hunt;
 };
 
-const registry = new URL('../systems/systems.js', import.meta.url).href;
+const registry = new URL('../../registry/systems.js', import.meta.url).href;
 
 const seedsName = 'plant-seeds.json';
 

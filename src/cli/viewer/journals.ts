@@ -6,13 +6,13 @@ import { headersOf } from '../../checks/audit/journals.js';
 import type { JournalHeader } from '../../host/journal/index.js';
 import { JournalReader, readJournalStart } from '../../host/journal/reader.js';
 import { actionIn } from '../../refinement/host/action-text.js';
+import { systemOf } from '../../registry/systems.js';
 import { E } from '../../spec/prelude.js';
 import type { System } from '../../system/define-system.js';
 import { ModuleFault } from '../../system/modules.js';
 import { UsageError } from '../../system/tools/outcome.js';
 import { LastSteps } from '../../web/trace/last-steps.js';
 import { counted, type Trace, violationView } from '../../web/trace/trace.js';
-import { systemOf } from '../systems/systems.js';
 import { messagesOf, recordStep } from './records.js';
 
 export interface JournalOptions {

@@ -1,7 +1,7 @@
 /** The system that the contract tests, with the settings and the workload of its cluster. */
 import { expect } from 'vitest';
-import { serviceNamed, subjectNamed } from '../../cli/systems/subject.js';
-import { configuredName, systemNamed } from '../../cli/systems/systems.js';
+import { serviceNamed, subjectNamed } from '../../registry/subject.js';
+import { configuredName, systemNamed } from '../../registry/systems.js';
 import { wordsOf } from '../../system/ask-words.js';
 import type { Capability } from '../../system/capabilities.js';
 import type { System } from '../../system/define-system.js';

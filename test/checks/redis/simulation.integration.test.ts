@@ -5,8 +5,8 @@ import { OutcomeLedger } from '../../../src/checks/key-value/outcome-ledger.js';
 import { withoutLiveness } from '../../../src/checks/simulator/canary/optional-checks.js';
 import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
 import { type RunOptions, type RunResult, simulate } from '../../../src/checks/simulator/simulator.js';
-import { loadSystem } from '../../../src/cli/systems/systems.js';
 import { GatewaySessions } from '../../../src/client/gateway-sessions.js';
+import { loadSystem } from '../../../src/registry/systems.js';
 import { campaignOnly, sized } from '../../campaign-size.js';
 import type { AnySystem } from '../../upgrade/behavior.js';
 

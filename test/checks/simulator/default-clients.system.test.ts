@@ -6,8 +6,8 @@ import { type RunOptions, simulate } from '../../../src/checks/simulator/simulat
 import { Workload } from '../../../src/checks/simulator/users/workload.js';
 import { scopeLines } from '../../../src/cli/commands/simulate/coverage-lines.js';
 import { exitCodeOf } from '../../../src/cli/commands/simulate.js';
-import { violationWords } from '../../../src/cli/output/violation-words.js';
 import { E, endPoint, type System, violated } from '../../../src/index.js';
+import { violationWords } from '../../../src/system/monitoring/violation-words.js';
 import { vard } from '../../../systems/vard/system.js';
 import { liveUnder, readingLocally, redirecting, registerClients, registerWith } from '../sample-services.js';
 import { counterSystem } from './counter.js';

@@ -11,7 +11,7 @@ import { drawLightCluster, isLightFault } from '../../../src/checks/simulator/li
 import { onceEach } from '../../../src/checks/simulator/progress.js';
 import { Random } from '../../../src/checks/simulator/random.js';
 import { type RunOptions, simulate } from '../../../src/checks/simulator/simulator.js';
-import { simulationNamed, systemNames } from '../../../src/cli/systems/systems.js';
+import { simulationNamed, systemNames } from '../../../src/registry/systems.js';
 import { E } from '../../../src/spec/prelude.js';
 import { lockServ } from '../../../systems/lockserv/system.js';
 import { primaryBackup } from '../../../systems/primary-backup/system.js';

@@ -1,8 +1,8 @@
 /** The report of a stall. */
 import { expect, it } from 'vitest';
 import { executionLines } from '../../../src/cli/output/traces/execution-lines.js';
-import { evidenceLines } from '../../../src/cli/output/violation-words.js';
 import { E } from '../../../src/index.js';
+import { evidenceLines } from '../../../src/system/monitoring/violation-words.js';
 import { registerWith } from '../../checks/sample-services.js';
 
 it('a stall shows the steps that caused it, although only timers and retries follow them', async () => {

@@ -1,14 +1,14 @@
 /** The settings of V8 in a node, each in a process of its own. */
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { growthPercentOf } from '../../../src/cli/commands/serve/engine.js';
+import { growthPercentOf } from '../../../src/cli/commands/serve/v8-flags.js';
 import { Bench, lastJson } from '../command-line.js';
 
 const isNode20 = process.versions.node.startsWith('20.');
 
 const megabyte = 1024 * 1024;
 
-const engine = new URL('../../../dist/src/cli/commands/serve/engine.js', import.meta.url).href;
+const engine = new URL('../../../dist/src/cli/commands/serve/v8-flags.js', import.meta.url).href;
 
 // The tag of cached code is a digest of the options of V8 that differ from their defaults, but for those on threads.
 const script = `

@@ -1,6 +1,6 @@
 /** What a node logs when its start takes more than a second. */
 import { afterEach, expect, it, vi } from 'vitest';
-import { TakingPart } from '../../../src/cli/commands/serve/taking-part.js';
+import { TakingPart } from '../../../src/server/join-progress.js';
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
 
 afterEach(() => {

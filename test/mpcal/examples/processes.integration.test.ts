@@ -1,8 +1,6 @@
 /** The examples as real processes. */
 import { tmpdir } from 'node:os';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { loadCluster } from '../../../src/cli/cluster-config.js';
-import { contextOf } from '../../../src/cli/tool-context.js';
 import { AskingClient } from '../../../src/client/asking-client.js';
 import type { NodeProcess } from '../../../src/harness/processes/node-process.js';
 import {
@@ -13,6 +11,8 @@ import {
 import { clientWords } from '../../../src/mpcal/clients.js';
 import { nodeSchema } from '../../../src/mpcal/shared/messages.js';
 import { codecOf } from '../../../src/network/codec/message-codec.js';
+import { loadCluster } from '../../../src/registry/cluster-config.js';
+import { contextOf } from '../../../src/registry/tool-context.js';
 import { E } from '../../../src/spec/prelude.js';
 import { withClient } from '../../../src/system/tools/answer.js';
 import { sized } from '../../campaign-size.js';

@@ -9,15 +9,15 @@ import { runOnceOrTwice } from '../../../checks/simulator/campaign/run.js';
 import { runSelfTests } from '../../../checks/simulator/campaign/self-test-cache.js';
 import { CampaignSums } from '../../../checks/simulator/campaign/sums.js';
 import type { RunOptions, RunResult } from '../../../checks/simulator/run-result.js';
+import { simulationNamed } from '../../../registry/systems.js';
+import { runnerOf } from '../../../server/run-flag.js';
 import { E } from '../../../spec/prelude.js';
 import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
 import { cacheDirectory } from '../../cache-directory.js';
 import { makeCounterexample, shrinkSecondsDefault } from '../../commands/counterexamples/save-counterexample.js';
-import { runnerOf } from '../../commands/run-flag.js';
 import { seedFlags } from '../../commands/simulate/flags.js';
 import { exitCodeOf, planSimulation, replayCommand, type SimulateFlags, tell } from '../../commands/simulate.js';
 import { plantNamed, steeringOf } from '../../plants/plants.js';
-import { simulationNamed } from '../../systems/systems.js';
 import { digestsOf, localName } from '../local-code.js';
 
 interface Settings extends Mix {

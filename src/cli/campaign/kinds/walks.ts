@@ -3,14 +3,14 @@
 import type { Kind, LocalNames, Outcome, Plan, Report, Tally } from '../../../campaign/kind.js';
 import { type FoundViolation, ModelFault, randomWalks, traceItf, type Walked } from '../../../checks/explorer/index.js';
 import { jointScope, type SearchScope } from '../../../checks/explorer/scope.js';
+import { explorationNamed, fullModelName, type ModelRequest } from '../../../registry/explorations.js';
+import { splitModelName } from '../../../registry/model-names.js';
+import { moduleOf, systemNamed } from '../../../registry/systems.js';
 import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
 import { scopeLines } from '../../commands/explore/scope-lines.js';
 import { tellViolations } from '../../commands/explore/traces.js';
 import { again, type ModelFlags, modelOf, requestOf } from '../../commands/explore.js';
 import { explorationPlantNamed } from '../../plants/plants.js';
-import { explorationNamed, fullModelName, type ModelRequest } from '../../systems/explorations.js';
-import { splitModelName } from '../../systems/model-names.js';
-import { moduleOf, systemNamed } from '../../systems/systems.js';
 import { digestsOf, localName } from '../local-code.js';
 
 /** The flags of `campaign submit walks`. */

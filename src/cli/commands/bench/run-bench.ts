@@ -4,6 +4,9 @@ import { measured } from '../../../harness/bench/measure.js';
 import { nodesGiveWay } from '../../../harness/bench/open-loop.js';
 import { storeBench } from '../../../harness/bench/store-bench.js';
 import { ProcessCluster } from '../../../harness/processes/process-cluster.js';
+import { loadCluster } from '../../../registry/cluster-config.js';
+import { configuredName, systemNamed } from '../../../registry/systems.js';
+import { contextOf, toolsOf } from '../../../registry/tool-context.js';
 import { E } from '../../../spec/prelude.js';
 import { parseConfig } from '../../../system/cluster-file/cluster-file.js';
 import type { Runner, System } from '../../../system/define-system.js';
@@ -11,9 +14,6 @@ import type { CheckLevel } from '../../../system/serve.js';
 import type { BenchTool, LoadFlag, LoadSettings } from '../../../system/tools/bench.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import type { StoreTool } from '../../../system/tools/store.js';
-import { loadCluster } from '../../cluster-config.js';
-import { configuredName, systemNamed } from '../../systems/systems.js';
-import { contextOf, toolsOf } from '../../tool-context.js';
 
 /** A system that can be measured. */
 export interface BenchedSystem {

@@ -7,10 +7,10 @@ import { type Campaign, campaignFormat, isCampaignName } from '../../../campaign
 import type { ServerFlags } from '../../../campaign/server-settings.js';
 import { stepMsMaxDefault } from '../../../checks/simulator/ends-within.js';
 import { networkNames } from '../../../protocol/network.js';
+import { systemArgumentHelp } from '../../../registry/systems.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../../system/tools/outcome.js';
 import type { MutantSettings } from '../../campaign/kinds/mutants.js';
 import type { WalkFlags } from '../../campaign/kinds/walks.js';
-import { systemArgumentHelp } from '../../systems/systems.js';
 import type { PlantsFlags } from '../plants.js';
 import { registerSimulate, type SimulateFlags } from '../simulate.js';
 

@@ -7,9 +7,9 @@ import {
   randomWalks,
 } from '../../../checks/explorer/index.js';
 import type { ExplorationEntry } from '../../../system/exploration-entry.js';
+import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import { modelLines, type Showing } from '../../output/traces/model-lines.js';
 import { shortNames } from '../../output/traces/short-names.js';
-import { evidenceLines, violationHeadline } from '../../output/violation-words.js';
 import { plainTrace } from '../explore/traces.js';
 import { again, modelOf, requestOf } from '../explore.js';
 import { counted, type Finding, listed, type Phase, workClock } from './phase.js';

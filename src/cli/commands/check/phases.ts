@@ -1,11 +1,11 @@
 /** Decides which phases of `ironkeel check` apply to its argument, and shares the time between them. */
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
+import { configBeside, readDeployment } from '../../../registry/deployed.js';
+import { serviceNamed, subjectNamed } from '../../../registry/subject.js';
+import { simulationNamed, systemNamed } from '../../../registry/systems.js';
 import { isSpecPath } from '../../../system/cluster-file/cluster-file.js';
 import { isDeployed } from '../../../system/modules.js';
-import { configBeside, readDeployment } from '../../systems/deployed.js';
-import { serviceNamed, subjectNamed } from '../../systems/subject.js';
-import { simulationNamed, systemNamed } from '../../systems/systems.js';
 import { modelPhase, randomPhase } from './model-phase.js';
 import { type Phase, workClock } from './phase.js';
 import { servicePhase } from './service-phase.js';

@@ -1,9 +1,9 @@
 /** The first phase of `ironkeel check` for an application: its service runs by itself, on generated requests. */
 import { E } from '../../../spec/prelude.js';
+import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import type { AnyService } from '../../../system/service/api.js';
 import { definitionOf } from '../../../system/service/definition.js';
 import { noFailureRule, trialOf } from '../../../system/service/trial.js';
-import { evidenceLines, violationHeadline } from '../../output/violation-words.js';
 import { counted, listed, type Phase } from './phase.js';
 
 /** Reports a bug in the service's own logic with the few requests that cause it. `replay` repeats the check. */

@@ -3,8 +3,8 @@ import { CampaignFailure, type CampaignResult } from '../../../checks/simulator/
 import { earlierFailure, timedCampaign } from '../../../checks/simulator/campaign/timed.js';
 import { type AnyFaultName, allFaultNames, selectedFaults } from '../../../checks/simulator/faults/faults.js';
 import { E } from '../../../spec/prelude.js';
+import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import { ProgressLine } from '../../output/progress.js';
-import { evidenceLines, violationHeadline } from '../../output/violation-words.js';
 import { makeCounterexample } from '../counterexamples/save-counterexample.js';
 import {
   counterexampleReport,

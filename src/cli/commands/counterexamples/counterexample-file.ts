@@ -5,13 +5,13 @@ import { type Counterexample, readCounterexample } from '../../../checks/counter
 import type { Counterexamples } from '../../../checks/counterexamples/counterexamples.js';
 import { PlantNeeded } from '../../../harness/processes/planted-process.js';
 import { checkedAlone } from '../../../layers/checked-alone.js';
+import { systemOf } from '../../../registry/systems.js';
 import { E } from '../../../spec/prelude.js';
 import { isModulePath } from '../../../system/modules.js';
 import { fromFile } from '../../../system/tools/input-file.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import { readJsonFile } from '../../../text/json.js';
 import { plantNamed, steeringOf } from '../../plants/plants.js';
-import { systemOf } from '../../systems/systems.js';
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? String(error);
 

@@ -4,10 +4,10 @@ import { writeCounterexample } from '../../../checks/counterexamples/counterexam
 import type { Counterexamples, Made } from '../../../checks/counterexamples/counterexamples.js';
 import type { RunOptions } from '../../../checks/simulator/simulator.js';
 import { checkedAlone } from '../../../layers/checked-alone.js';
+import { moduleOf, systemNamed } from '../../../registry/systems.js';
 import { E } from '../../../spec/prelude.js';
 import { placeFrom } from '../../../system/modules.js';
 import { steeringOf } from '../../plants/plants.js';
-import { moduleOf, systemNamed } from '../../systems/systems.js';
 import { writeText } from './counterexample-file.js';
 
 /** Shrinking is limited by CPU time, so that other load on the machine does not cut it short. */

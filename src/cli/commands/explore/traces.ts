@@ -9,10 +9,10 @@ import {
   traceItf,
   traceTest,
 } from '../../../checks/explorer/index.js';
+import { importOf } from '../../../registry/explorations.js';
+import { violationWords } from '../../../system/monitoring/violation-words.js';
 import { modelLines, type Showing } from '../../output/traces/model-lines.js';
 import { shortNames } from '../../output/traces/short-names.js';
-import { violationWords } from '../../output/violation-words.js';
-import { importOf } from '../../systems/explorations.js';
 
 const say = (line: string): void => {
   process.stdout.write(`${line}\n`);

@@ -2,10 +2,10 @@
 import type { Codec } from '../../../network/codec/codec.js';
 import type { GroupMessage } from '../../../network/codec/group-schema.js';
 import type { ClusterNode } from '../../../refinement/definition.js';
+import type { LoadedCluster } from '../../../registry/cluster-config.js';
 import { groupsOf, type NodeGroup } from '../../../spec/groups.js';
 import { UsageError } from '../../../system/tools/outcome.js';
-import type { LoadedCluster } from '../../cluster-config.js';
-import { type ClientClusterFlags, loadAsClient } from '../../own-key.js';
+import { type ClientClusterFlags, loadAsClient } from '../../client-flags.js';
 
 /** A cluster, and the codec of its groups' admin commands. */
 export interface GroupedCluster extends LoadedCluster {

@@ -1,10 +1,11 @@
 /** What `ironkeel member` needs in a cluster with groups, where each group has its own members. */
+
+import type { LoadedCluster } from '../../../registry/cluster-config.js';
 import { groupsOf } from '../../../spec/groups.js';
 import { E } from '../../../spec/prelude.js';
 import { groupOffice } from '../../../system/groups/group-office.js';
 import type { MemberOffice, MembersTold } from '../../../system/member-office.js';
 import { UsageError } from '../../../system/tools/outcome.js';
-import type { LoadedCluster } from '../../cluster-config.js';
 
 const answerTimeoutMs = 1000;
 

@@ -3,10 +3,10 @@
  * command's modules and the cluster configuration are loaded, so it imports little.
  */
 import { parseArgs } from 'node:util';
+import { boundOutputs, nodeEvents, startLog } from '../../../server/process-log.js';
 import type { Log } from '../../../system/monitoring/events.js';
 import { exitCodes } from '../../../system/tools/outcome.js';
 import { environmentValue } from '../../environment-flags.js';
-import { boundOutputs, nodeEvents, startLog } from './process-log.js';
 
 /** How long an exiting node waits for the readers of its output. */
 const flushMsMax = 1_000;

@@ -1,11 +1,11 @@
 /** SIGHUP makes a node reload its TLS files, and the keys and administrators in its cluster configuration. */
 import { isDeepStrictEqual } from 'node:util';
+import { loadCluster, nodeIn } from '../../../registry/cluster-config.js';
+import { reloadCertificates } from '../../../server/certificates.js';
 import { E } from '../../../spec/prelude.js';
 import type { ClusterConfig } from '../../../system/cluster-file/cluster-file.js';
 import type { Log } from '../../../system/monitoring/events.js';
 import type { ServedNode } from '../../../system/serve.js';
-import { loadCluster, nodeIn } from '../../cluster-config.js';
-import { reloadCertificates } from './certificates.js';
 import { onHangUp } from './node-process.js';
 
 interface ReloadFlags {

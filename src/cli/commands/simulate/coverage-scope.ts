@@ -2,10 +2,10 @@
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { moduleOf } from '../../../registry/systems.js';
 import { ownFolder } from '../../../system/modules/hooks.js';
 import { isDeployed, isModulePath } from '../../../system/modules.js';
 import { UsageError } from '../../../system/tools/outcome.js';
-import { moduleOf } from '../../systems/systems.js';
 
 /** The files of a report. */
 export interface CoverageScope {

@@ -9,11 +9,11 @@ import type { Plant } from '../../../checks/plants/plant.js';
 import type { History } from '../../../harness/history.js';
 import type { NodeProcess } from '../../../harness/processes/node-process.js';
 import { ProcessCluster } from '../../../harness/processes/process-cluster.js';
+import { loadCluster } from '../../../registry/cluster-config.js';
+import { configuredName, systemNamed } from '../../../registry/systems.js';
+import { contextOf, toolsOf } from '../../../registry/tool-context.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import type { RunningService, ServiceTool } from '../../../system/tools/service.js';
-import { loadCluster } from '../../cluster-config.js';
-import { configuredName, systemNamed } from '../../systems/systems.js';
-import { contextOf, toolsOf } from '../../tool-context.js';
 
 /** The result for one plant. */
 export interface EverywhereRow {

@@ -1,8 +1,9 @@
 /** The model checking of `ironkeel check` for a TLA+ or PlusCal spec, with the `.cfg` file beside it. */
+
+import { withSpecErrors } from '../../../../registry/deployed.js';
 import { UsageError } from '../../../../system/tools/outcome.js';
 import { PreparedSpec } from '../../../../tla/model/check.js';
 import { headlineOf, traceLines } from '../../../../tla/model/report.js';
-import { withSpecErrors } from '../../../systems/deployed.js';
 import { violationJson } from '../../explore/tla/output.js';
 import { preparedWithin } from '../../explore/tla/run.js';
 import { searchPhase } from '../model-phase.js';

@@ -1,8 +1,9 @@
 /** `ironkeel explore FILE.tla --weaken CLUSTER.yaml`: chooses the macros to replace. */
+
+import { configText } from '../../../../registry/cluster-config.js';
+import { reviewOf } from '../../../../registry/deployed.js';
 import { UsageError } from '../../../../system/tools/outcome.js';
 import type { Weakenings } from '../../../../tla/pluscal/program/weaken.js';
-import { configText } from '../../../cluster-config.js';
-import { reviewOf } from '../../../systems/deployed.js';
 import type { ExploreFlags } from '../flags.js';
 import { say } from './output.js';
 

@@ -3,30 +3,30 @@
  * Other code under src/ should reach the systems through this directory.
  */
 import { isAbsolute } from 'node:path';
-import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
-import type { Steering } from '../../checks/simulator/steering.js';
-import { checkedAlone } from '../../layers/checked-alone.js';
-import { E } from '../../spec/prelude.js';
-import type { Runner, System } from '../../system/define-system.js';
-import { type Exports, importModule, isDeployed, isModulePath, packageFile, placeFrom } from '../../system/modules.js';
-import { isService } from '../../system/service/api.js';
-import { UsageError } from '../../system/tools/outcome.js';
+import type { Simulation } from '../checks/simulator/campaign/simulation.js';
+import type { Steering } from '../checks/simulator/steering.js';
+import { checkedAlone } from '../layers/checked-alone.js';
+import { E } from '../spec/prelude.js';
+import type { Runner, System } from '../system/define-system.js';
+import { type Exports, importModule, isDeployed, isModulePath, packageFile, placeFrom } from '../system/modules.js';
+import { isService } from '../system/service/api.js';
+import { UsageError } from '../system/tools/outcome.js';
 
 const own: Readonly<Record<string, () => Promise<System>>> = {
-  ironrsm: async () => (await import('../../../systems/ironrsm/system.js')).ironrsm,
-  ironkv: async () => (await import('../../../systems/ironkv/system.js')).ironkv,
-  'ironkv-replicated': async () => (await import('../../../systems/ironkv/replicated/system.js')).ironkvReplicated,
-  lock: async () => (await import('../../../systems/lock/system.js')).lock,
-  lockserv: async () => (await import('../../../systems/lockserv/system.js')).lockServ,
-  'lockserv-seqnum': async () => (await import('../../../systems/lockserv/system.js')).lockServSeqNum,
-  'lockserv-reliable': async () => (await import('../../../systems/lockserv/system.js')).lockServReliable,
-  'primary-backup': async () => (await import('../../../systems/primary-backup/system.js')).primaryBackup,
-  raft: async () => (await import('../../../systems/raft/system.js')).raftSystem,
-  vard: async () => (await import('../../../systems/vard/system.js')).vard,
-  wormpaxos: async () => (await import('../../../systems/wormpaxos/system.js')).wormpaxos,
-  wormspace: async () => (await import('../../../systems/wormspace/system.js')).wormspace,
-  wormlog: async () => (await import('../../../systems/wormlog/system.js')).wormlog,
-  wormtx: async () => (await import('../../../systems/wormtx/system.js')).wormtx,
+  ironrsm: async () => (await import('../../systems/ironrsm/system.js')).ironrsm,
+  ironkv: async () => (await import('../../systems/ironkv/system.js')).ironkv,
+  'ironkv-replicated': async () => (await import('../../systems/ironkv/replicated/system.js')).ironkvReplicated,
+  lock: async () => (await import('../../systems/lock/system.js')).lock,
+  lockserv: async () => (await import('../../systems/lockserv/system.js')).lockServ,
+  'lockserv-seqnum': async () => (await import('../../systems/lockserv/system.js')).lockServSeqNum,
+  'lockserv-reliable': async () => (await import('../../systems/lockserv/system.js')).lockServReliable,
+  'primary-backup': async () => (await import('../../systems/primary-backup/system.js')).primaryBackup,
+  raft: async () => (await import('../../systems/raft/system.js')).raftSystem,
+  vard: async () => (await import('../../systems/vard/system.js')).vard,
+  wormpaxos: async () => (await import('../../systems/wormpaxos/system.js')).wormpaxos,
+  wormspace: async () => (await import('../../systems/wormspace/system.js')).wormspace,
+  wormlog: async () => (await import('../../systems/wormlog/system.js')).wormlog,
+  wormtx: async () => (await import('../../systems/wormtx/system.js')).wormtx,
 };
 
 /** The engine that runs a service unless the user names another. */
@@ -119,7 +119,7 @@ const adviceFor = (exports: Exports): string => {
 export const systemIn = async (module: string): Promise<System> => {
   if (isDeployed(module)) return (await import('./deployed.js')).deployedSystemIn(module);
   // The module will import the package. Its hooks double the time of every import, so this one comes before them.
-  await import('../../index.js');
+  await import('../index.js');
   return exportOf(module, isSystem, 'system', adviceFor);
 };
 

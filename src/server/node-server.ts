@@ -1,18 +1,21 @@
 /** Runs a node with its ports and its log, for `ironkeel serve` and for programs that embed a node. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { EtcdPort } from '../../../etcd/server/port.js';
-import type { RespGateway, RespPort } from '../../../gateway/server.js';
-import { packageVersion } from '../../../harness/package-root.js';
-import { systemDisk } from '../../../host/disk.js';
-import { folderProblem, privateFileMode, reportsResourceFault } from '../../../host/folder.js';
-import type { Violation } from '../../../spec/check.js';
-import { E } from '../../../spec/prelude.js';
-import { hasIdentity } from '../../../storage/identity.js';
-import { groupWarnings } from '../../../system/cluster-file/groups.js';
-import type { Runner } from '../../../system/define-system.js';
-import type { Log, NodeEvents } from '../../../system/monitoring/events.js';
-import { NodeObserver } from '../../../system/monitoring/node-observer.js';
+import type { EtcdPort } from '../etcd/server/port.js';
+import type { RespGateway, RespPort } from '../gateway/server.js';
+import { packageVersion } from '../harness/package-root.js';
+import { systemDisk } from '../host/disk.js';
+import { folderProblem, privateFileMode, reportsResourceFault } from '../host/folder.js';
+import { dataDirOf, type LoadedCluster, nodeIn } from '../registry/cluster-config.js';
+import { asNode } from '../registry/secret-key.js';
+import type { Violation } from '../spec/check.js';
+import { E } from '../spec/prelude.js';
+import { hasIdentity } from '../storage/identity.js';
+import { groupWarnings } from '../system/cluster-file/groups.js';
+import type { Runner } from '../system/define-system.js';
+import type { Log, NodeEvents } from '../system/monitoring/events.js';
+import { NodeObserver } from '../system/monitoring/node-observer.js';
+import { violationWords } from '../system/monitoring/violation-words.js';
 import {
   type CheckLevel,
   InitViolation,
@@ -21,20 +24,17 @@ import {
   type ServedNode,
   type ServeOptions,
   type TakenPart,
-} from '../../../system/serve.js';
-import { type ExitCode, exitCodes, UsageError } from '../../../system/tools/outcome.js';
-import { dataDirOf, type LoadedCluster, nodeIn } from '../../cluster-config.js';
-import { violationWords } from '../../output/violation-words.js';
-import { asNode } from '../../secret-key.js';
+} from '../system/serve.js';
+import { type ExitCode, exitCodes, UsageError } from '../system/tools/outcome.js';
 import { connectionBudget, processDescriptors } from './connection-budget.js';
 import { drained } from './drain.js';
 import { openEtcdPort, versionMinOf } from './etcd-port.js';
 import { respTimeoutMsDefault, type ServeFlags } from './flags.js';
 import { openGatewayPort } from './gateway-port.js';
 import { assertDistinctAddresses, logNameEvents } from './host-names.js';
+import { TakingPart, withPlaces } from './join-progress.js';
 import { openMetricsPort } from './metrics-flag.js';
 import type { MetricsPort } from './metrics-port.js';
-import { TakingPart, withPlaces } from './taking-part.js';
 import { trustedNetwork } from './trust.js';
 
 type ClusterNode = LoadedCluster['config']['nodes'][number];

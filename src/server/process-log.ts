@@ -1,7 +1,7 @@
 /** The log and the output streams of a process that runs only one node. */
-import { type LogLevel, NodeEvents } from '../../../system/monitoring/events.js';
-import { BoundedOutput } from '../../output/bounded-output.js';
-import { logWriter } from '../../output/log.js';
+import { type LogLevel, NodeEvents } from '../system/monitoring/events.js';
+import { BoundedOutput } from './bounded-output.js';
+import { logWriter } from './log.js';
 
 let outputs: readonly BoundedOutput[] = [];
 let endLog: (() => void) | undefined;

@@ -1,9 +1,9 @@
 /** Loads the cluster configuration and the secret key of a command that connects to a cluster. */
 import type { NameOptions } from '../network/names/options.js';
 import type { ClientKeys } from '../network/sealed/key-ring.js';
+import { type LoadedCluster, loadCluster } from '../registry/cluster-config.js';
+import { keyIn, noKeys, withKeys } from '../registry/secret-key.js';
 import { UsageError } from '../system/tools/outcome.js';
-import { type LoadedCluster, loadCluster } from './cluster-config.js';
-import { keyIn, noKeys, withKeys } from './secret-key.js';
 
 /** The `--key` flag of every command that connects to a cluster. */
 export const keyFlag = ['--key <file>', 'secret key of this client, if the cluster uses keys'] as const;

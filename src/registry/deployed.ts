@@ -1,16 +1,16 @@
 /** Loads Modular PlusCal specs as systems. The compiler is loaded only when one is named. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { DeploymentReview } from '../../mpcal/assumptions/review.js';
-import { E } from '../../spec/prelude.js';
-import { isSpecPath, readConfig, systemIn } from '../../system/cluster-file/cluster-file.js';
-import type { System } from '../../system/define-system.js';
-import { UsageError } from '../../system/tools/outcome.js';
-import { TextError } from '../../text/text-error.js';
+import type { DeploymentReview } from '../mpcal/assumptions/review.js';
+import { E } from '../spec/prelude.js';
+import { isSpecPath, readConfig, systemIn } from '../system/cluster-file/cluster-file.js';
+import type { System } from '../system/define-system.js';
+import { UsageError } from '../system/tools/outcome.js';
+import { TextError } from '../text/text-error.js';
 
 /** Runs `load`, and turns a mistake in a spec, or in the configuration at `path`, into a `UsageError`. */
 export const withSpecErrors = async <T>(path: string, load: () => Promise<T>): Promise<T> => {
-  const { TlaError } = await import('../../tla/syntax/source.js');
+  const { TlaError } = await import('../tla/syntax/source.js');
   try {
     return await load();
   } catch (error) {
@@ -21,7 +21,7 @@ export const withSpecErrors = async <T>(path: string, load: () => Promise<T>): P
 
 /** The system of the cluster configuration at `path`, whose contents are `text`. Throws a `UsageError`. */
 export const deployedSystemOf = (path: string, text: string): Promise<System> =>
-  withSpecErrors(path, async () => (await import('../../mpcal/system.js')).deployedSystem(path, text));
+  withSpecErrors(path, async () => (await import('../mpcal/system.js')).deployedSystem(path, text));
 
 /** The contents of the configuration at `path`, and the absolute path of the spec that it names, if any. */
 export const readDeployment = (path: string): { readonly text: string; readonly spec: string | undefined } => {
@@ -35,7 +35,7 @@ export const readDeployment = (path: string): { readonly text: string; readonly 
 export const reviewOf = async (path: string, text: string): Promise<DeploymentReview | undefined> => {
   if (!isSpecPath(systemIn(text) ?? '')) return undefined;
   return withSpecErrors(path, async () =>
-    (await import('../../mpcal/assumptions/review.js')).reviewDeployment(path, text),
+    (await import('../mpcal/assumptions/review.js')).reviewDeployment(path, text),
   );
 };
 

@@ -1,7 +1,7 @@
 /** A violation in words. */
 import type { Violation } from '../../spec/check.js';
-import { evidenceParts } from '../../system/monitoring/evidence-words.js';
 import { thrownAt } from '../../text/thrown-at.js';
+import { evidenceParts } from './evidence-words.js';
 
 const pictureOf = ({ evidence }: Violation): readonly string[] =>
   Array.isArray(evidence.picture) ? evidence.picture.map(String) : [];

@@ -3,16 +3,16 @@
  * rejected (src/birth/README.md).
  */
 import { dirname, join } from 'node:path';
-import { monotonicNowMs } from '../../../host/real-time.js';
-import { wireVersion } from '../../../network/frame.js';
-import type { EndPoint } from '../../../spec/endpoint.js';
-import { groupsOf } from '../../../spec/groups.js';
-import { snapshotTerm } from '../../../storage/identity.js';
-import type { ClusterConfig } from '../../../system/cluster-file/cluster-file.js';
-import type { System } from '../../../system/define-system.js';
-import { type LifeRecord, leaveLife, readLife, removeLife } from '../../../system/life-file.js';
-import type { Log } from '../../../system/monitoring/events.js';
-import type { ServeOptions, TakenPart } from '../../../system/serve.js';
+import { monotonicNowMs } from '../host/real-time.js';
+import { wireVersion } from '../network/frame.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { groupsOf } from '../spec/groups.js';
+import { snapshotTerm } from '../storage/identity.js';
+import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
+import type { System } from '../system/define-system.js';
+import { type LifeRecord, leaveLife, readLife, removeLife } from '../system/life-file.js';
+import type { Log } from '../system/monitoring/events.js';
+import type { ServeOptions, TakenPart } from '../system/serve.js';
 
 type Waiting = Parameters<ServeOptions['onWaiting']>[0];
 type Refusal = Parameters<ServeOptions['onExcluded']>[0];

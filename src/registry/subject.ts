@@ -3,12 +3,12 @@
  */
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
-import { E } from '../../spec/prelude.js';
-import { systemIn } from '../../system/cluster-file/cluster-file.js';
-import { type Exports, importModule, isDeployed, isModulePath } from '../../system/modules.js';
-import { type AnyService, isService } from '../../system/service/api.js';
-import { UsageError } from '../../system/tools/outcome.js';
-import { configText, loadCluster } from '../cluster-config.js';
+import { E } from '../spec/prelude.js';
+import { systemIn } from '../system/cluster-file/cluster-file.js';
+import { type Exports, importModule, isDeployed, isModulePath } from '../system/modules.js';
+import { type AnyService, isService } from '../system/service/api.js';
+import { UsageError } from '../system/tools/outcome.js';
+import { configText, loadCluster } from './cluster-config.js';
 import { isBuiltIn, isSystem, moduleOf, serviceEngine } from './systems.js';
 
 /** A system and its application, as the command line names them. */
@@ -23,7 +23,7 @@ const exportsOf = async (name: string): Promise<Exports> => {
   if (module === undefined) return {};
   const [file = '', exported] = module.split('#');
   // The module hooks slow down every import, so the package loads before them.
-  await import('../../index.js');
+  await import('../index.js');
   const loaded = await importModule(file);
   if (E.isLeft(loaded)) throw new UsageError(`${loaded.left}.`);
   return exported === undefined ? loaded.right : { default: loaded.right[exported] };

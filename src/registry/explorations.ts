@@ -1,12 +1,12 @@
 /** The models available to `ironkeel explore`: those of the systems, of bootstrap, and of classic algorithms. */
-import type { ActionValue, ModelImport, StateModel } from '../../checks/explorer/index.js';
-import { type NetworkName, networks } from '../../protocol/network.js';
-import { ruleIncludes } from '../../refinement/renamed-rules.js';
-import { E } from '../../spec/prelude.js';
-import type { System } from '../../system/define-system.js';
-import { type ExplorationEntry, entry } from '../../system/exploration-entry.js';
-import { importModule, isModulePath } from '../../system/modules.js';
-import { UsageError } from '../../system/tools/outcome.js';
+import type { ActionValue, ModelImport, StateModel } from '../checks/explorer/index.js';
+import { type NetworkName, networks } from '../protocol/network.js';
+import { ruleIncludes } from '../refinement/renamed-rules.js';
+import { E } from '../spec/prelude.js';
+import type { System } from '../system/define-system.js';
+import { type ExplorationEntry, entry } from '../system/exploration-entry.js';
+import { importModule, isModulePath } from '../system/modules.js';
+import { UsageError } from '../system/tools/outcome.js';
 import { splitModelName, unpinned } from './model-names.js';
 import { exportOf, isSystem, loadSystem, moduleOf, systemNames } from './systems.js';
 
@@ -14,17 +14,17 @@ const others: Readonly<Record<string, ExplorationEntry>> = {
   birth: entry({
     size: { what: 'cluster members', min: 2, max: 5, default: 3 },
     bound: { what: 'state losses', min: 0, max: 5, default: 2 },
-    make: async (size, bound) => (await import('../../birth/checks/model.js')).birthModel(size, bound),
+    make: async (size, bound) => (await import('../birth/checks/model.js')).birthModel(size, bound),
   }),
   'two-phase-commit': entry({
     size: { what: 'resource managers', min: 1, max: 12, default: 3 },
     bound: undefined,
-    make: async (size) => (await import('../../checks/explorer/models/two-phase-commit.js')).twoPhaseCommit(size),
+    make: async (size) => (await import('../checks/explorer/models/two-phase-commit.js')).twoPhaseCommit(size),
   }),
   paxos: entry({
     size: { what: 'acceptors', min: 1, max: 7, default: 3 },
     bound: { what: 'ballots', min: 1, max: 6, default: 2 },
-    make: async (size, bound) => (await import('../../checks/explorer/models/paxos.js')).paxos(size, bound),
+    make: async (size, bound) => (await import('../checks/explorer/models/paxos.js')).paxos(size, bound),
   }),
 };
 

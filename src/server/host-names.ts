@@ -2,20 +2,20 @@
  * What `serve` does about host names: it logs their changes, checks a new cluster's, and resolves those of its flags.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { GatewayAddress } from '../../../gateway/address.js';
-import { systemDisk } from '../../../host/disk.js';
-import { lookupPauseMs } from '../../../network/names/named-host.js';
-import type { NameEvent } from '../../../network/names/options.js';
-import { addressesOf } from '../../../network/names/resolver.js';
-import { bindSocket } from '../../../network/sockets.js';
-import { type ClusterNode, foundersOf } from '../../../refinement/definition.js';
-import { isHostName } from '../../../spec/endpoint.js';
-import { E } from '../../../spec/prelude.js';
-import { hasIdentity } from '../../../storage/identity.js';
-import type { ClusterConfig } from '../../../system/cluster-file/cluster-file.js';
-import { addressConflict } from '../../../system/cluster-file/conflicts.js';
-import type { Log } from '../../../system/monitoring/events.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import type { GatewayAddress } from '../gateway/address.js';
+import { systemDisk } from '../host/disk.js';
+import { lookupPauseMs } from '../network/names/named-host.js';
+import type { NameEvent } from '../network/names/options.js';
+import { addressesOf } from '../network/names/resolver.js';
+import { bindSocket } from '../network/sockets.js';
+import { type ClusterNode, foundersOf } from '../refinement/definition.js';
+import { isHostName } from '../spec/endpoint.js';
+import { E } from '../spec/prelude.js';
+import { hasIdentity } from '../storage/identity.js';
+import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
+import { addressConflict } from '../system/cluster-file/conflicts.js';
+import type { Log } from '../system/monitoring/events.js';
+import { UsageError } from '../system/tools/outcome.js';
 
 export const logNameEvents =
   (log: Log) =>

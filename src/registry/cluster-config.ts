@@ -11,8 +11,8 @@ import {
 } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
 import { UsageError } from '../system/tools/outcome.js';
-import { deployedSystemOf } from './systems/deployed.js';
-import { loadSystem, moduleOf, systemNames } from './systems/systems.js';
+import { deployedSystemOf } from './deployed.js';
+import { loadSystem, moduleOf, systemNames } from './systems.js';
 
 /** A cluster, and the system that it runs. */
 export interface LoadedCluster {

@@ -1,12 +1,12 @@
 /** `serve --etcd`: checks the flags, and opens the port. */
 
-import type { EtcdPort } from '../../../etcd/server/port.js';
-import { type GatewayAddress, gatewayAddressOf } from '../../../gateway/address.js';
-import { ClientMemory } from '../../../gateway/memory/client-memory.js';
-import { measuredVersion } from '../../../replication/shared/measured-time.js';
-import { addressOf, type EndPoint } from '../../../spec/endpoint.js';
-import { memoryBudget } from '../../../system/memory-limit.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import type { EtcdPort } from '../etcd/server/port.js';
+import { type GatewayAddress, gatewayAddressOf } from '../gateway/address.js';
+import { ClientMemory } from '../gateway/memory/client-memory.js';
+import { measuredVersion } from '../replication/shared/measured-time.js';
+import { addressOf, type EndPoint } from '../spec/endpoint.js';
+import { memoryBudget } from '../system/memory-limit.js';
+import { UsageError } from '../system/tools/outcome.js';
 import { connectionBudget } from './connection-budget.js';
 import { checkClientUrls, retentionOf } from './etcd-settings.js';
 import {
@@ -79,7 +79,7 @@ export const openEtcdPort = async (
   const written = etcdAddress(flags.etcd);
   const address = await listenAddress(written, '--etcd', log);
   const host = ['0.0.0.0', '::'].includes(written.host) ? addressOf(me) : written.host;
-  const { EtcdPort } = await import('../../../etcd/server/port.js');
+  const { EtcdPort } = await import('../etcd/server/port.js');
   const budget = memoryBudget();
   // An HTTP/2 session takes several times the memory of a Redis connection.
   const connectionsMax = Math.min(connectionBudget(descriptors).gateway, Math.floor(budget.connections / 2));

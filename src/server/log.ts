@@ -1,5 +1,5 @@
 /** The log of a node: one JSON object on a line for each event. */
-import { type LogLevel, logLevels, type NodeEvent } from '../../system/monitoring/events.js';
+import { type LogLevel, logLevels, type NodeEvent } from '../system/monitoring/events.js';
 
 /** Writes the events of the node `node` that are at least as severe as `minimum`. `write` takes whole lines. */
 export const logWriter =

@@ -1,7 +1,7 @@
 /** Keeps the TLS ports of this process in step with their files. */
-import type { Renewed, TlsRenewal } from '../../../gateway/tls-renewal.js';
-import { E } from '../../../spec/prelude.js';
-import type { Log } from '../../../system/monitoring/events.js';
+import type { Renewed, TlsRenewal } from '../gateway/tls-renewal.js';
+import { E } from '../spec/prelude.js';
+import type { Log } from '../system/monitoring/events.js';
 
 /** The files are polled, because a file watcher misses the swapped symbolic links of Kubernetes and certbot. */
 const pollMs = 1_000;

@@ -1,14 +1,14 @@
 /** Validates a node's flags and cluster configuration before the node starts. */
 import { resolve } from 'node:path';
-import { type ExitCode, UsageError } from '../../../system/tools/outcome.js';
-import { clusterFrom, configText, type LoadedCluster } from '../../cluster-config.js';
-import { reviewOf } from '../../systems/deployed.js';
-import { runnerOf } from '../run-flag.js';
+import { clusterFrom, configText, type LoadedCluster } from '../registry/cluster-config.js';
+import { reviewOf } from '../registry/deployed.js';
+import { type ExitCode, UsageError } from '../system/tools/outcome.js';
 import { checkEtcdFlags } from './etcd-port.js';
 import { checkLevelOf, type ServeFlags } from './flags.js';
 import { checkGatewayFlags } from './gateway-port.js';
 import { metricsAddress } from './metrics-flag.js';
 import { type NodeOwner, NodeServer } from './node-server.js';
+import { runnerOf } from './run-flag.js';
 
 const clusterToServe = async (path: string, isInMemory: boolean): Promise<LoadedCluster> => {
   const text = configText(path);
