@@ -22,12 +22,13 @@ const judged = ['src/refinement', 'src/host', 'src/network', 'src/protocol', 'sr
 /** `src/system` and everything that it may import. */
 const belowTools = [
   'src/system',
-  'src/birth',
+  'src/bootstrap',
   'src/checks',
   'src/client',
-  'src/gateway',
+  'src/redis',
   'src/key-value',
   'src/node',
+  'src/ports',
   'src/storage',
   ...judged,
 ];
@@ -62,8 +63,8 @@ module.exports = {
     layer('protocol-knows-spec', 'src/protocol', ['src/protocol', 'src/spec']),
     layer('network-knows-spec', 'src/network', ['src/network', 'src/spec']),
     layer('host-knows-network-and-spec', 'src/host', ['src/host', 'src/network', 'src/spec']),
-    layer('storage-stands-on-the-judge', 'src/storage', ['src/storage', 'src/birth', ...judged]),
-    layer('node-stands-on-storage', 'src/node', ['src/node', 'src/storage', 'src/birth', ...judged]),
+    layer('storage-stands-on-the-judge', 'src/storage', ['src/storage', 'src/bootstrap', ...judged]),
+    layer('node-stands-on-storage', 'src/node', ['src/node', 'src/storage', 'src/bootstrap', ...judged]),
     layer('client-knows-host-network-and-spec', 'src/client', ['src/client', 'src/host', 'src/network', 'src/spec']),
     layer('refinement-knows-what-it-judges', 'src/refinement', judged),
     layer('linearizability-stands-alone', 'src/checks/linearizability', [
@@ -83,7 +84,7 @@ module.exports = {
     layer('plants-know-the-judges', 'src/checks/plants', ['src/checks/plants', 'src/checks/simulator', ...judged]),
     layer('simulator-knows-the-judges', 'src/checks/simulator', [
       'src/checks/simulator',
-      'src/birth',
+      'src/bootstrap',
       'src/checks/linearizability',
       'src/client',
       'src/node',
@@ -95,7 +96,7 @@ module.exports = {
         `src/checks/${room}`,
         ...(room === 'counterexamples' ? ['src/web'] : []),
         'src/checks/simulator',
-        'src/birth',
+        'src/bootstrap',
         'src/checks/linearizability',
         ...judged,
       ]),
@@ -106,9 +107,9 @@ module.exports = {
       'src/checks/simulator',
       ...judged,
     ]),
-    layer('birth-stands-on-the-judge', 'src/birth', ['src/birth', ...judged], 'src/birth/checks'),
-    layer('checks-of-birth-know-the-explorer', 'src/birth/checks', [
-      'src/birth',
+    layer('bootstrap-stands-on-the-judge', 'src/bootstrap', ['src/bootstrap', ...judged], 'src/bootstrap/checks'),
+    layer('checks-of-bootstrap-know-the-explorer', 'src/bootstrap/checks', [
+      'src/bootstrap',
       'src/checks/explorer',
       'src/checks/plants',
       ...judged,
@@ -117,8 +118,10 @@ module.exports = {
       ...['src/key-value', 'src/checks/linearizability', 'src/network', 'src/spec'],
     ]),
     layer('web-knows-the-judges', 'src/web', ['src/web', 'src/harness/package-root', ...judged]),
-    layer('gateway-knows-its-language', 'src/gateway', [
-      'src/gateway',
+    layer('ports-know-no-protocol', 'src/ports', ['src/ports', 'src/network/event-loop', 'src/spec']),
+    layer('redis-stands-on-key-value', 'src/redis', [
+      'src/ports',
+      'src/redis',
       'src/key-value',
       'src/network/event-loop',
       'src/spec',

@@ -19,7 +19,7 @@ import type { Seeds } from './checks/simulator/campaign/plan.js';
 import type { SimulatedSystem } from './checks/simulator/simulated-system.js';
 import type { ClientEffects } from './client/session-port.js';
 import { commonDigest, type JournalIdentity } from './host/journal/format.js';
-import { firstConfiguration } from './network/membership.js';
+import { firstConfiguration } from './network/incarnation-filter.js';
 import type { ActionTypes } from './refinement/definition.js';
 import type { SystemTypes } from './refinement/system-types.js';
 import type { TypedSystem } from './system/define-system.js';

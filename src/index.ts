@@ -4,7 +4,7 @@
  * `ironkeel/tools`, `ironkeel/vitest` and the systems, such as `ironkeel/systems/lock`, are separate.
  */
 export * from './checks/index.js';
-export type { Healed, Progress } from './checks/simulator/progress.js';
+export type { Healed, Progress } from './checks/simulator/checkers/progress.js';
 export * from './client/index.js';
 export { CallError } from './connect/call-error.js';
 export { connect } from './connect/connect.js';
@@ -21,14 +21,7 @@ export {
 } from './deprecated.js';
 export type { EmbeddedNode } from './embedded/embedded-node.js';
 export { serve } from './embedded/serve.js';
-export type {
-  KeysFound as KeyPage,
-  RespStore,
-  StoreFailure as RespFailure,
-  StoreSession as RespSession,
-  StoreSettlement as RespResult,
-  StoreSettlements as RespTransactionResult,
-} from './gateway/store.js';
+export { type HostParts, type LocalDoor, type NodeParts, RunningNode, startNode } from './host/bare-node.js';
 export * from './host/index.js';
 export {
   commonDigest,
@@ -55,7 +48,6 @@ export {
   type StepJudge,
   type Understudy,
 } from './host/main-loop.js';
-export { type HostParts, type LocalDoor, type NodeParts, RunningNode, startNode } from './host/node.js';
 export { monotonicNowMs, realTime, realTimeFrom } from './host/real-time.js';
 export { PhasedStepIo, type StepIoParts } from './host/step/phased-step-io.js';
 export * from './key-value/index.js';
@@ -74,12 +66,12 @@ export {
   newCounters,
   type SealDrop,
 } from './network/counters.js';
+export type { ClientKeys, KeyRing, PublicKey } from './network/encryption/key-ring.js';
+export type { KeyPair } from './network/encryption/noise.js';
+export type { KeyNews, TransportKeys } from './network/encryption/sealing.js';
 export { type Datum, decodedBytesOf, Inbox } from './network/inbox.js';
 export type { NameEvent, NameOptions } from './network/names/options.js';
 export type { Resolver } from './network/names/resolver.js';
-export type { ClientKeys, KeyRing, PublicKey } from './network/sealed/key-ring.js';
-export type { KeyPair } from './network/sealed/noise.js';
-export type { KeyNews, TransportKeys } from './network/sealed/sealing.js';
 export {
   bundleMessagesDefault,
   openTransport,
@@ -91,6 +83,14 @@ export {
 export { wireName } from './network/wire-name.js';
 export type { HostGuard } from './node/host-guard.js';
 export * from './protocol/index.js';
+export type {
+  KeysFound as KeyPage,
+  RespStore,
+  StoreFailure as RespFailure,
+  StoreSession as RespSession,
+  StoreSettlement as RespResult,
+  StoreSettlements as RespTransactionResult,
+} from './redis/store.js';
 export * from './refinement/index.js';
 export type {
   Beginning as RestoredState,
@@ -98,8 +98,20 @@ export type {
   SnapshotParts,
 } from './storage/snapshot-parts.js';
 export { restoredBy } from './storage/snapshot-parts.js';
-export { type AskArguments, askedOf, wordsOf } from './system/ask-words.js';
-export type { ClientParts, Told as AskResult } from './system/asked-system.js';
+export type { ModelNumber } from './system/checks/exploration-entry.js';
+export { type ExplorationEntry, entry, hosts } from './system/checks/exploration-entry.js';
+export type { ExploredHosts, ExploredProtocol, Models, ProtocolModel } from './system/checks/models.js';
+export type { ShortExploration } from './system/checks/short-exploration.js';
+export type { ShortSimulation } from './system/checks/short-simulation.js';
+export { type AskArguments, askedOf, wordsOf } from './system/clients/ask-words.js';
+export type { ClientParts, Told as AskResult } from './system/clients/asked-system.js';
+export type {
+  ChangeEnd as MembershipChangeResult,
+  MemberChange as MembershipChange,
+  MemberOffice as MembershipAdmin,
+  MembersTold as MembershipView,
+} from './system/clients/membership-admin.js';
+export type { StatusFields, StatusWords as StatusMessages } from './system/clients/status.js';
 export { readClusterConfig } from './system/cluster-file/client-config.js';
 export {
   type ClusterConfig,
@@ -119,25 +131,13 @@ export {
   type TypesOf,
 } from './system/define-system.js';
 export type { MessageDecoder, StoredMessages } from './system/earlier-files.js';
-export type { ModelNumber } from './system/exploration-entry.js';
-export { type ExplorationEntry, entry, hosts } from './system/exploration-entry.js';
 export { exportLines, inspectFile } from './system/inspect/inspect.js';
 export type { InspectedFile, InspectedKind, InspectedRecord, SystemLookup } from './system/inspect/inspected-file.js';
 export { readKeyFile } from './system/key-file.js';
-export type {
-  ChangeEnd as MembershipChangeResult,
-  MemberChange as MembershipChange,
-  MemberOffice as MembershipAdmin,
-  MembersTold as MembershipView,
-} from './system/member-office.js';
 export { membersOf, rolesOf } from './system/members.js';
-export type { ExploredHosts, ExploredProtocol, Models, ProtocolModel } from './system/models.js';
 export { ModuleFault } from './system/modules.js';
-export type { GatewayParts, RespStoreParts } from './system/serve.js';
+export type { GatewayParts, RespStoreParts } from './system/serve/serve.js';
 export type { ServiceApi, ServiceContext } from './system/service/api.js';
 export { service } from './system/service/service.js';
-export type { ShortExploration } from './system/short-exploration.js';
-export type { ShortSimulation } from './system/short-simulation.js';
-export type { StatusFields, StatusWords as StatusMessages } from './system/status.js';
 export type { SystemTools } from './system/tools/tools.js';
 export type { SeqNumTypes } from './transformers/seq-num.js';

@@ -138,12 +138,12 @@ const breaches = [
       ['suite', 'suite-stands-on-the-simulator', '../../cli/b.js'],
     ] as const
   ).map(([room, rule, to]) => [`${room} looks up`, `src/checks/${room}/a.ts`, imports(to), rule] as const),
-  ['birth imports a command', 'src/birth/a.ts', imports('../cli/b.js'), 'birth-stands-on-the-judge'],
+  ['bootstrap imports a command', 'src/bootstrap/a.ts', imports('../cli/b.js'), 'bootstrap-stands-on-the-judge'],
   [
-    'a check of birth imports a command',
-    'src/birth/checks/a.ts',
+    'a check of bootstrap imports a command',
+    'src/bootstrap/checks/a.ts',
     imports('../../cli/b.js'),
-    'checks-of-birth-know-the-explorer',
+    'checks-of-bootstrap-know-the-explorer',
   ],
   ['the TLA+ compiler imports a command', 'src/tla/a.ts', imports('../cli/b.js'), 'tla-stands-on-the-model-checker'],
   ['a command always loads the TLA+ compiler', 'src/cli/tla.ts', imports('../tla/b.js'), 'tla-loads-on-use'],
@@ -155,7 +155,8 @@ const breaches = [
     'host-knows-no-judge',
   ],
   ['the web server imports a command', 'src/web/a.ts', imports('../cli/b.js'), 'web-knows-the-judges'],
-  ['the gateway imports a judge', 'src/gateway/a.ts', imports('../refinement/b.js'), 'gateway-knows-its-language'],
+  ['the gateway imports a judge', 'src/redis/a.ts', imports('../refinement/b.js'), 'redis-stands-on-key-value'],
+  ['shared port code imports the Redis gateway', 'src/ports/a.ts', imports('../redis/a.js'), 'ports-know-no-protocol'],
   [
     'the language of stores imports a host',
     'src/key-value/a.ts',

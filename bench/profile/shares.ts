@@ -21,7 +21,7 @@ const owners: readonly (readonly [part: string, files: RegExp])[] = [
   ['host code', new RegExp(layerFiles('host'))],
   ['records', /^src\/(host\/journal|storage)\//],
   ['network', /^src\/network\/(?!codec\/)/],
-  ['gateway', /^src\/(gateway|client|etcd\/(gateway|server))\/|^(src\/replication|systems\/[^/]+)\/client\//],
+  ['gateway', /^src\/(redis|ports|client|etcd\/(gateway|server))\/|^(src\/replication|systems\/[^/]+)\/client\//],
 ];
 
 /** What has no caller in JavaScript, and what has none of `owners`. */

@@ -1,7 +1,7 @@
 /** A closed loop of IronRSM clients. */
 
 import { ClosedLoop } from '../../src/harness/bench/closed-loop.js';
-import type { ClientKeys } from '../../src/network/sealed/key-ring.js';
+import type { ClientKeys } from '../../src/network/encryption/key-ring.js';
 import * as rsm from '../../src/replication/client/client.js';
 import { defaultServiceParameters } from '../../src/replication/shared/configuration.js';
 import type { LoadRequests } from '../../src/replication/tools/bench.js';

@@ -5,7 +5,7 @@ import { diskOf } from '../../src/harness/bench/disk.js';
 import { packageRoot } from '../../src/harness/package-root.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { findLeader } from '../../src/replication/tools/leader.js';
-import type { CheckLevel } from '../../src/system/serve.js';
+import type { CheckLevel } from '../../src/system/serve/serve.js';
 import { EtcdCluster, type EtcdServers } from '../peers/etcd.js';
 import { etcdFailover, ironkeelFailover } from './failover.js';
 import { etcdFigure, type Load, usingCluster, usingEngine } from './loads.js';

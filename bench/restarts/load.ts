@@ -1,6 +1,6 @@
 /** Increments of one counter under way while replicas come and go, and what is wrong with their answers. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClientKeys } from '../../src/network/sealed/key-ring.js';
+import type { ClientKeys } from '../../src/network/encryption/key-ring.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';

@@ -40,7 +40,7 @@ const alive = watch();
 
 const begin = async (told) => {
   setup = told;
-  (await import(hrefOf('src/checks/simulator/engine.js'))).tuneEngineForSimulation();
+  (await import(hrefOf('src/checks/simulator/v8-flags.js'))).tuneEngineForSimulation();
   register('./hooks.mjs', { parentURL: import.meta.url, data: told.mutants });
 };
 

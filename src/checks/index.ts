@@ -174,7 +174,6 @@ export {
   type PlantKind,
 } from './plants/plant.js';
 export { arbitraryOf, codePoints } from './simulator/arbitrary.js';
-export { type AskingUsers, type AskingWords, askingUsers, checkedBy } from './simulator/asking-users.js';
 export {
   CampaignFailure,
   type CampaignOptions,
@@ -187,10 +186,11 @@ export {
   seedsOf,
   simulationOf,
 } from './simulator/campaign/campaign.js';
-export type { Conduct, PassedStep } from './simulator/conduct.js';
-export type { DecisionRule, Decisions, TemporaryMode } from './simulator/decisions.js';
-export type { Detours, Fork, Leg } from './simulator/detours.js';
-export { type DrivenClient, DrivenClients } from './simulator/driven-clients.js';
+export type { Conduct, PassedStep } from './simulator/checkers/conduct.js';
+export type { DecisionRule, Decisions, TemporaryMode } from './simulator/checkers/decisions.js';
+export type { Healed, Progress } from './simulator/checkers/progress.js';
+export { onceEach } from './simulator/checkers/progress.js';
+export type { Detours, Fork, Leg } from './simulator/differential/detours.js';
 export type { CheckExceptions } from './simulator/exceptions.js';
 export type { FaultSteering } from './simulator/faults/faults.js';
 export {
@@ -204,10 +204,8 @@ export {
   selectFaults,
 } from './simulator/faults/faults.js';
 export type { Trigger } from './simulator/faults/triggers.js';
-export type { Healed, Progress } from './simulator/progress.js';
-export { onceEach } from './simulator/progress.js';
+export { type SimulatedDatagram, SimulatedNetwork } from './simulator/machine/simulated-network.js';
 export type { Random } from './simulator/random.js';
-export { type SimulatedDatagram, SimulatedNetwork } from './simulator/simulated-network.js';
 export type {
   Claims,
   ClientHistory,
@@ -221,15 +219,6 @@ export type {
   SimulatedSystem,
   Tally,
 } from './simulator/simulated-system.js';
-export {
-  answersTo,
-  type Ending,
-  type Resting,
-  SimulatedUsers,
-  type UsedClient,
-  type UserHabits,
-  type UsersParts,
-} from './simulator/simulated-users.js';
 export { type Found, OutOfTime, type RunOptions, type RunResult, simulate } from './simulator/simulator.js';
 export { hasProductionSettings } from './simulator/simulator-version.js';
 export {
@@ -249,4 +238,15 @@ export {
   systemOptionsOf,
   type WithSystemOptions,
 } from './simulator/system-options.js';
+export { type AskingUsers, type AskingWords, askingUsers, checkedBy } from './simulator/users/asking-users.js';
+export { type DrivenClient, DrivenClients } from './simulator/users/driven-clients.js';
 export { serviceUsers } from './simulator/users/service-users.js';
+export {
+  answersTo,
+  type Ending,
+  type Resting,
+  SimulatedUsers,
+  type UsedClient,
+  type UserHabits,
+  type UsersParts,
+} from './simulator/users/simulated-users.js';

@@ -1,6 +1,7 @@
 /** Loads the cluster configuration and the secret key of a command that connects to a cluster. */
+
+import type { ClientKeys } from '../network/encryption/key-ring.js';
 import type { NameOptions } from '../network/names/options.js';
-import type { ClientKeys } from '../network/sealed/key-ring.js';
 import { type LoadedCluster, loadCluster } from '../registry/cluster-config.js';
 import { keyIn, noKeys, withKeys } from '../registry/secret-key.js';
 import { UsageError } from '../system/tools/outcome.js';

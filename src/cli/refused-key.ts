@@ -1,8 +1,8 @@
 /** Finds out whether a cluster refuses this program's key. Without it, an admin command would wait for its timeout. */
-import { drawNumber } from '../birth/draw.js';
-import { birthCodec } from '../birth/messages.js';
+import { drawNumber } from '../bootstrap/draw.js';
+import { birthCodec } from '../bootstrap/messages.js';
 import { openClientSocket } from '../client/session-port.js';
-import type { KeyNews } from '../network/sealed/sealing.js';
+import type { KeyNews } from '../network/encryption/sealing.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';

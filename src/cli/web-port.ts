@@ -1,6 +1,6 @@
 /** The flags and the life cycle that the commands with a web page share. */
 import type { Command } from 'commander';
-import { type GatewayAddress, gatewayAddressOf } from '../gateway/address.js';
+import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
 import { joinAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { UsageError } from '../system/tools/outcome.js';

@@ -3,15 +3,15 @@
  * connection, whose messages enter the inbox like any other packet, and other nodes through the gateway's socket.
  */
 
-import type { LocalDoor } from '../host/node.js';
+import type { LocalDoor } from '../host/bare-node.js';
 import type { Codec } from '../network/codec/codec.js';
 import { eventLoop, loopNowMs } from '../network/event-loop.js';
 import type { Transport } from '../network/transport.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
+import { UnderWay } from './pending-requests.js';
 import type { ClientEffects, ClientMachine } from './session-port.js';
 import { type Naming, type Seat, SharedSocket } from './shared-socket.js';
-import { UnderWay } from './under-way.js';
 
 /** Opens an in-process connection to a node (`RunningNode.openDoor`). */
 export type OpenDoor<M> = (client: EndPoint, listener: (messages: readonly Uint8Array[]) => void) => LocalDoor<M>;

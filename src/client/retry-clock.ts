@@ -1,6 +1,6 @@
 /** Retry timing: exponential backoff with jitter, adapted to recent latency. */
 
-import { Pace } from './pace.js';
+import { Pace } from './congestion-control.js';
 
 /** A client's retry settings. */
 export interface RetryOptions {

@@ -2,17 +2,17 @@
 import type * as dgram from 'node:dgram';
 import { monotonicNowMs } from '../host/real-time.js';
 import type { Codec } from '../network/codec/codec.js';
+import { type ClientKeys, keysOfClient } from '../network/encryption/key-ring.js';
+import { loadNoise } from '../network/encryption/noise.js';
 import { wireVersion } from '../network/frame.js';
 import type { NameOptions } from '../network/names/options.js';
-import { type ClientKeys, keysOfClient } from '../network/sealed/key-ring.js';
-import { loadNoise } from '../network/sealed/noise.js';
 import { bundleMessagesDefault, openTransport, type Transport, type TransportOptions } from '../network/transport.js';
 import { wireName } from '../network/wire-name.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import { lookMsDefault } from './lookout.js';
-import { otherWireWords, withCause } from './other-wire.js';
+import { lookMsDefault } from './member-discovery.js';
 import { type Seat, SharedSocket } from './shared-socket.js';
+import { otherWireWords, withCause } from './timeout-hints.js';
 
 /** Options for a client's socket. */
 export interface ClientSocketOptions {

@@ -1,6 +1,6 @@
 /** Adds a timer and per-request callbacks to a port. The application-facing clients are built on it. */
 import { monotonicNowMs } from '../host/real-time.js';
-import { UnderWay } from './under-way.js';
+import { UnderWay } from './pending-requests.js';
 
 /** `setTimeout` replaces a longer delay with 1 ms. */
 const timerMsMax = 2 ** 31 - 1;

@@ -4,7 +4,7 @@ import { AskingClient } from '../client/asking-client.js';
 import { badArgument, closedError } from '../client/failure.js';
 import type { Codec } from '../network/codec/codec.js';
 import { E } from '../spec/prelude.js';
-import { type ClientParts, liveFirst } from '../system/asked-system.js';
+import { type ClientParts, liveFirst } from '../system/clients/asked-system.js';
 import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
 import type { RequestFailure } from '../system/tools/answer.js';
 

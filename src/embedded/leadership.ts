@@ -2,7 +2,7 @@
 import type { LocalService } from '../client/local-service.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import type { ServedNode } from '../system/serve.js';
+import type { ServedNode } from '../system/serve/serve.js';
 
 type Listener = (isLeader: boolean) => void;
 

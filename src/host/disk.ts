@@ -14,7 +14,7 @@ import {
   statSync,
   writeSync,
 } from 'node:fs';
-import { makeFolder, privateFileMode, syncFolder } from './folder.js';
+import { makeFolder, privateFileMode, syncFolder } from './directories.js';
 
 /** File system operations. Any call may throw an OS error. Open files are descriptors, as in `node:fs`. */
 export interface Disk {

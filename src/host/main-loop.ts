@@ -4,8 +4,8 @@
  */
 
 import type { Violation } from '../spec/check.js';
+import { stackOf } from '../spec/error-stack.js';
 import { E } from '../spec/prelude.js';
-import { stackOf } from '../spec/stack.js';
 import { afterOthers, type Host, StopNode } from './host.js';
 import type { Journal } from './journal/journal.js';
 import { PhaseError, type StepRecord } from './step/step-io.js';

@@ -1,8 +1,9 @@
 /** Whether a library's configuration is that of its cluster. With fewer servers in it, it would count wrong quorums. */
-import { AsideLane } from '../birth/aside-lane.js';
-import { digestOfTerms } from '../birth/constants.js';
-import { drawNumber } from '../birth/draw.js';
-import { birthCodec, type Term } from '../birth/messages.js';
+
+import { digestOfTerms } from '../bootstrap/constants.js';
+import { AsideLane } from '../bootstrap/control-channel.js';
+import { drawNumber } from '../bootstrap/draw.js';
+import { birthCodec, type Term } from '../bootstrap/messages.js';
 import { askAll } from '../client/ask-all.js';
 import { openClientSocket } from '../client/session-port.js';
 import { equalBytes } from '../spec/bytes.js';

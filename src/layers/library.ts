@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { openClientSocket } from '../client/session-port.js';
-import { type LocalDoor, RunningNode } from '../host/node.js';
+import { type LocalDoor, RunningNode } from '../host/bare-node.js';
 import type { Codec } from '../network/codec/codec.js';
 import type { Transport } from '../network/transport.js';
 import type { ActionTypes, SystemDefinition } from '../refinement/definition.js';
@@ -15,7 +15,7 @@ import { libraryCaller } from '../spec/library.js';
 import { E } from '../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
 import type { TypedSystem } from '../system/define-system.js';
-import { termsOf } from '../system/terms.js';
+import { termsOf } from '../system/serve/cluster-settings.js';
 import { clusterAgrees } from './agreement.js';
 
 /** What a program tells `openLibrary`. */

@@ -1,12 +1,12 @@
 /** The clients of a compiled system: their messages, and how their histories are checked. */
 import { type Call, type CallModel, type ModelName, modelNames, type Result } from '../checks/linearizability/index.js';
 import { uncheckedModel } from '../checks/linearizability/models/unchecked.js';
-import { checkedBy } from '../checks/simulator/asking-users.js';
+import { checkedBy } from '../checks/simulator/users/asking-users.js';
 import type { ClientWords } from '../client/asking.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { O } from '../spec/prelude.js';
-import { wordsOf } from '../system/ask-words.js';
-import type { ClientParts } from '../system/asked-system.js';
+import { wordsOf } from '../system/clients/ask-words.js';
+import type { ClientParts } from '../system/clients/asked-system.js';
 import { requestArgumentsIn } from './deployment/client-section.js';
 import type { ClusterLayout } from './deployment/cluster-layout.js';
 import type { Entry } from './deployment/entry.js';

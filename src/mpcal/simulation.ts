@@ -1,6 +1,6 @@
 /** The simulation of a compiled system, from the `simulation` part of its deployment section. */
 
-import { followedBy, type Healed, type Progress } from '../checks/simulator/progress.js';
+import { followedBy, type Healed, type Progress } from '../checks/simulator/checkers/progress.js';
 import { drawNodes } from '../checks/simulator/simulated-system.js';
 import { serviceUsers } from '../checks/simulator/users/service-users.js';
 import { networks } from '../protocol/network.js';

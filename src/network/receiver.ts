@@ -23,8 +23,8 @@ import {
   wireVersion,
 } from './frame.js';
 import { decodedBytesOf, type Inbox } from './inbox.js';
+import type { Membership } from './incarnation-filter.js';
 import { Reassembler, type ReassemblyLimits } from './large-messages/reassembly.js';
-import type { Membership } from './membership.js';
 import { envelopeBytes } from './names/envelope.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import type { TransportTime } from './transport-time.js';

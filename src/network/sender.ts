@@ -19,8 +19,8 @@ import {
 } from './frame.js';
 import { chunkAt, chunkableBytesMax } from './large-messages/chunk.js';
 import type { Sent } from './large-messages/flight.js';
-import type { Lane, PacingLimits } from './large-messages/lane.js';
 import { Outgoing } from './large-messages/outgoing.js';
+import type { Lane, PacingLimits } from './large-messages/peer-queue.js';
 import { SendOrder } from './large-messages/send-order.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import type { TransportTime } from './transport-time.js';

@@ -7,7 +7,7 @@ import type { HostTypes } from '../refinement/system-types.js';
 import { versionField } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import type { KeptNode } from '../storage/kept-node.js';
+import type { KeptNode } from '../storage/durable-node.js';
 import { restoredFrom } from '../storage/origin.js';
 import { journalIdentity, type NamedCluster } from './node-journal.js';
 

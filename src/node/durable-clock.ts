@@ -1,6 +1,7 @@
 /** The clock of a node that has a data directory (docs/clocks.md). */
+
+import { refusalWords } from '../host/directories.js';
 import { type Disk, isSystemError } from '../host/disk.js';
-import { refusalWords } from '../host/folder.js';
 import type { LoopTime, ReleaseGate } from '../host/main-loop.js';
 import { E } from '../spec/prelude.js';
 import { resumeClock, type StoredClock } from '../storage/node-clock.js';

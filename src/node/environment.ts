@@ -1,14 +1,14 @@
 /** Everything that differs between a real node and a simulated one (docs/adr/0051-one-node.md). */
 
-import type { Birth } from '../birth/messages.js';
-import type { OwnProgress } from '../birth/witness.js';
+import type { Birth } from '../bootstrap/messages.js';
+import type { OwnProgress } from '../bootstrap/rollback-witness.js';
 import type { JournalHeader } from '../host/journal/index.js';
 import type { LoopParts, LoopTime } from '../host/main-loop.js';
 import type { Transport } from '../network/transport.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { Packet } from '../spec/packet.js';
 import type { E } from '../spec/prelude.js';
-import type { KeptNode, KeptParts } from '../storage/kept-node.js';
+import type { KeptNode, KeptParts } from '../storage/durable-node.js';
 import type { Replay } from '../storage/replay.js';
 import type { GuardParts } from '../storage/storage-guard.js';
 import type { StorageProblem } from '../storage/storage-problem.js';

@@ -1,6 +1,6 @@
 /** The events that a node reports to the program that runs it. */
-import type { Refusal } from '../birth/host.js';
-import type { Waiting } from '../birth/participation.js';
+import type { Refusal } from '../bootstrap/host.js';
+import type { Waiting } from '../bootstrap/participation.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { SetAside } from '../storage/storage-guard.js';

@@ -1,6 +1,6 @@
 /** The identity in the headers of a node's WAL and of its audit journal. */
 import type { JournalIdentity } from '../host/journal/index.js';
-import { firstConfiguration } from '../network/membership.js';
+import { firstConfiguration } from '../network/incarnation-filter.js';
 import { type ClusterDescription, writtenNode } from '../refinement/definition.js';
 import type { EndPoint } from '../spec/endpoint.js';
 

@@ -1,5 +1,5 @@
 /** Connects the agreement on protocol versions to a node: its transport, its data directory and its protocol. */
-import { VersionAgreement } from '../birth/version-agreement.js';
+import { VersionAgreement } from '../bootstrap/version-agreement.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { HostTypes } from '../refinement/system-types.js';

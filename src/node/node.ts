@@ -3,18 +3,18 @@
  * `ironkeel serve` and the simulator both run this class, each on its own `Environment`.
  */
 
-import { type Birth, type Term, type Understudy, violationMax } from '../birth/messages.js';
-import type { Newcomer } from '../birth/newcomer.js';
-import type { Participation } from '../birth/participation.js';
-import { type Peer, PeerWatch } from '../birth/peer-watch.js';
-import { type RollbackEvidence, Witness } from '../birth/witness.js';
-import { DooredTransport, type DoorListener, type LocalDoor } from '../host/doors.js';
+import type { Newcomer } from '../bootstrap/joining-node.js';
+import { type Birth, type Term, type Understudy, violationMax } from '../bootstrap/messages.js';
+import type { Participation } from '../bootstrap/participation.js';
+import { type Peer, PeerWatch } from '../bootstrap/peer-watch.js';
+import { type RollbackEvidence, Witness } from '../bootstrap/rollback-witness.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import { Journal } from '../host/journal/journal.js';
+import { DooredTransport, type DoorListener, type LocalDoor } from '../host/local-connections.js';
 import { type LoopParts, type LoopTime, MainLoop } from '../host/main-loop.js';
 import { PhasedStepIo } from '../host/step/phased-step-io.js';
 import type { StepRecord } from '../host/step/step-io.js';
-import type { Standing } from '../network/membership.js';
+import type { Standing } from '../network/incarnation-filter.js';
 import { type ClusterDescription, letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
 import type { NodeHealth } from '../refinement/health.js';
 import type { RunningService } from '../refinement/running-service.js';
@@ -25,7 +25,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 import { E } from '../spec/prelude.js';
 import { versionSource } from '../spec/version-source.js';
-import type { KeptNode } from '../storage/kept-node.js';
+import type { KeptNode } from '../storage/durable-node.js';
 import { restoredFrom } from '../storage/origin.js';
 import type { AuditJournal } from './audit-journal.js';
 import { DurableClock } from './durable-clock.js';

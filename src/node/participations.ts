@@ -1,9 +1,9 @@
 /** Chooses how a node enters its cluster: through the bootstrap protocol, or by asking a running member. */
-import type { AsideTransport } from '../birth/aside-lane.js';
-import type { Refusal } from '../birth/host.js';
-import type { Birth, Term } from '../birth/messages.js';
-import { Newcomer } from '../birth/newcomer.js';
-import { Participation, type Waiting } from '../birth/participation.js';
+import type { AsideTransport } from '../bootstrap/control-channel.js';
+import type { Refusal } from '../bootstrap/host.js';
+import { Newcomer } from '../bootstrap/joining-node.js';
+import type { Birth, Term } from '../bootstrap/messages.js';
+import { Participation, type Waiting } from '../bootstrap/participation.js';
 import type { LoopTime } from '../host/main-loop.js';
 import { type ClusterNode, foundersOf } from '../refinement/definition.js';
 import type { HostTypes } from '../refinement/system-types.js';

@@ -1,9 +1,9 @@
 /** Reads a node's data directory, checks it against the peers, and replaces it if it has lost data. */
-import type { RollbackEvidence, Witness } from '../birth/witness.js';
+import type { RollbackEvidence, Witness } from '../bootstrap/rollback-witness.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import { KeptNode, type KeptParts } from '../storage/kept-node.js';
+import { KeptNode, type KeptParts } from '../storage/durable-node.js';
 import { NodeStore } from '../storage/node-store.js';
 import { currentReplay, type Replay } from '../storage/replay.js';
 import { type SetAside, StorageGuard } from '../storage/storage-guard.js';

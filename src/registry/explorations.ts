@@ -3,8 +3,8 @@ import type { ActionValue, ModelImport, StateModel } from '../checks/explorer/in
 import { type NetworkName, networks } from '../protocol/network.js';
 import { ruleIncludes } from '../refinement/renamed-rules.js';
 import { E } from '../spec/prelude.js';
+import { type ExplorationEntry, entry } from '../system/checks/exploration-entry.js';
 import type { System } from '../system/define-system.js';
-import { type ExplorationEntry, entry } from '../system/exploration-entry.js';
 import { importModule, isModulePath } from '../system/modules.js';
 import { UsageError } from '../system/tools/outcome.js';
 import { splitModelName, unpinned } from './model-names.js';
@@ -14,7 +14,7 @@ const others: Readonly<Record<string, ExplorationEntry>> = {
   birth: entry({
     size: { what: 'cluster members', min: 2, max: 5, default: 3 },
     bound: { what: 'state losses', min: 0, max: 5, default: 2 },
-    make: async (size, bound) => (await import('../birth/checks/model.js')).birthModel(size, bound),
+    make: async (size, bound) => (await import('../bootstrap/checks/model.js')).birthModel(size, bound),
   }),
   'two-phase-commit': entry({
     size: { what: 'resource managers', min: 1, max: 12, default: 3 },

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { Result } from '../checks/linearizability/index.js';
 import { E } from '../spec/prelude.js';
-import { askedOf, askForms } from '../system/ask-words.js';
+import { askedOf, askForms } from '../system/clients/ask-words.js';
 import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
 import { importModule, isModulePath } from '../system/modules.js';

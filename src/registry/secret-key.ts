@@ -1,5 +1,5 @@
 /** Adds this process's secret key to a loaded cluster configuration. */
-import type { ClientKeys } from '../network/sealed/key-ring.js';
+import type { ClientKeys } from '../network/encryption/key-ring.js';
 import { E } from '../spec/prelude.js';
 import { nodeKeyFile, readKeyFile } from '../system/key-file.js';
 import { UsageError } from '../system/tools/outcome.js';

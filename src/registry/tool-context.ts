@@ -1,7 +1,7 @@
 /** Builds the context for a system's tools. */
 
 import { E } from '../spec/prelude.js';
-import type { Condition } from '../system/ask-conditions.js';
+import type { Condition } from '../system/clients/ask-conditions.js';
 import { clientSocketFor } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
 import type { ClusterMonitor, MonitorOptions } from '../system/monitoring/cluster-monitor.js';
@@ -15,7 +15,7 @@ export const toolsOf = async (system: System): Promise<SystemTools> => (await sy
 
 /** The status of nodes whose system has no `status` part: whether each has joined the cluster. */
 const askWhoTakesPart: NonNullable<System['status']> = async (config, timeoutMs) => {
-  const { askConditions } = await import('../system/ask-conditions.js');
+  const { askConditions } = await import('../system/clients/ask-conditions.js');
   return E.map((conditions: readonly (Condition | undefined)[]) =>
     conditions.map((condition) => ((condition?.birth ?? 0) === 0 ? undefined : { takesPart: true })),
   )(await askConditions(config, timeoutMs));

@@ -2,8 +2,8 @@
 export { applications } from './applications.js';
 export { serviceAudit } from './checks/audit.js';
 export { servicePlain } from './checks/plain-constants.js';
+export { openAdministrator } from './client/admin-client.js';
 export { RsmClient, type RsmClientOptions } from './client/client.js';
-export { openAdministrator } from './client/office.js';
 export type { ClientError } from './client/outcome.js';
 export { askStatus, type ReplicaStatus } from './client/status.js';
 export {

@@ -8,7 +8,7 @@ import type { EngineTypes, ServiceTypes } from './refinement/types.js';
 import { replyAdmission } from './reply-admission.js';
 import { kv } from './shared/applications/kv.js';
 import { ballotSpan, configurationOf, serviceWireName } from './shared/messages.js';
-import { said } from './shared/said.js';
+import { said } from './shared/scenario-requests.js';
 import { watchedOn } from './watched.js';
 
 type SharedPart =
@@ -84,7 +84,7 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
           ? undefined
           : `the application ${application} has no Redis gateway: --resp requires the application kv`,
     },
-    members: async () => (await import('./client/office.js')).serviceOffice,
+    members: async () => (await import('./client/admin-client.js')).serviceOffice,
     simulationOptions: {
       changes: { type: 'boolean', description: 'add, remove and replace members throughout; by default in some runs' },
       handOvers: handOversOption,

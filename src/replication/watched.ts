@@ -1,5 +1,5 @@
 /** What watches read on a replica. */
-import type { RespStoreParts } from '../system/serve.js';
+import type { RespStoreParts } from '../system/serve/serve.js';
 import type { Watched } from '../system/watch/watch-server.js';
 import type { ServiceRoles } from './host/service-host.js';
 import type { ServiceTypes } from './refinement/types.js';

@@ -1,5 +1,5 @@
 /** Keeps the TLS ports of this process in step with their files. */
-import type { Renewed, TlsRenewal } from '../gateway/tls-renewal.js';
+import type { Renewed, TlsRenewal } from '../ports/tls-renewal.js';
 import { E } from '../spec/prelude.js';
 import type { Log } from '../system/monitoring/events.js';
 

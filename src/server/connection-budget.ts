@@ -3,7 +3,7 @@
  * last descriptor, and the node would stop when it fails to open its next WAL file.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { connectionsMaxDefault } from '../gateway/connection-limit.js';
+import { connectionsMaxDefault } from '../redis/connection-limit.js';
 
 /** Descriptors kept for the WAL, checkpoints, journals, UDP sockets and the modules that load during startup. */
 const reserveMax = 128;

@@ -1,11 +1,11 @@
 /** `serve --etcd`: checks the flags, and opens the port. */
 
 import type { EtcdPort } from '../etcd/server/port.js';
-import { type GatewayAddress, gatewayAddressOf } from '../gateway/address.js';
-import { ClientMemory } from '../gateway/memory/client-memory.js';
+import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
+import { ClientMemory } from '../ports/memory/client-memory.js';
 import { measuredVersion } from '../replication/shared/measured-time.js';
 import { addressOf, type EndPoint } from '../spec/endpoint.js';
-import { memoryBudget } from '../system/memory-limit.js';
+import { memoryBudget } from '../system/serve/memory-limit.js';
 import { UsageError } from '../system/tools/outcome.js';
 import { connectionBudget } from './connection-budget.js';
 import { checkClientUrls, retentionOf } from './etcd-settings.js';

@@ -1,5 +1,5 @@
 /** The settings of a served node. `serve()` translates its options into these flags. */
-import type { CheckLevel } from '../system/serve.js';
+import type { CheckLevel } from '../system/serve/serve.js';
 import { UsageError } from '../system/tools/outcome.js';
 import type { EtcdFlags } from './etcd-port.js';
 import type { GatewayFlags } from './gateway-port.js';

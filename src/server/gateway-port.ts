@@ -1,17 +1,17 @@
 /** `serve --resp`: checks the gateway's flags, and opens its port. */
 
-import { type GatewayAddress, gatewayAddressOf } from '../gateway/address.js';
-import type { RespPort } from '../gateway/server.js';
-import type { Handshake, TlsProtocol } from '../gateway/tls.js';
 import { packageVersion } from '../harness/package-root.js';
 import { monotonicNowMs } from '../host/real-time.js';
+import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
+import type { Handshake, TlsProtocol } from '../ports/tls.js';
+import type { RespPort } from '../redis/server.js';
 import type { LoadedCluster } from '../registry/cluster-config.js';
 import { isLoopback } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { Runner } from '../system/define-system.js';
-import { memoryBudget } from '../system/memory-limit.js';
 import { byteWords } from '../system/monitoring/byte-words.js';
 import type { Log } from '../system/monitoring/events.js';
+import { memoryBudget } from '../system/serve/memory-limit.js';
 import { readFormerNames } from '../system/snapshots/former-names.js';
 import { UsageError } from '../system/tools/outcome.js';
 import { followCertificate } from './certificates.js';
@@ -104,7 +104,7 @@ export const handshakeOf = async (
   log: Log,
 ): Promise<Handshake | undefined> => {
   if (cert === undefined || key === undefined) return undefined;
-  const { gatewayTls } = await import('../gateway/tls.js');
+  const { gatewayTls } = await import('../ports/tls.js');
   const files = {
     certificate: { flag: `${port.flag}-cert`, path: cert },
     key: { flag: `${port.flag}-key`, path: key },
@@ -141,8 +141,8 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
     const message = `closed the connection of ${address}, which sent an HTTP request to the Redis port`;
     log('warn', 'http', { message, address });
   });
-  const { RespPort } = await import('../gateway/server.js');
-  const { limitsWithin } = await import('../gateway/memory/limits.js');
+  const { RespPort } = await import('../redis/server.js');
+  const { limitsWithin } = await import('../redis/memory/limits.js');
   const limits = limitsWithin(budget.clientBytes);
   const { cluster, users } = config;
   const formerNames = parts.dataDir === undefined ? [] : readFormerNames(parts.dataDir);

@@ -2,12 +2,12 @@
  * What `serve` does about host names: it logs their changes, checks a new cluster's, and resolves those of its flags.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { GatewayAddress } from '../gateway/address.js';
 import { systemDisk } from '../host/disk.js';
 import { lookupPauseMs } from '../network/names/named-host.js';
 import type { NameEvent } from '../network/names/options.js';
 import { addressesOf } from '../network/names/resolver.js';
 import { bindSocket } from '../network/sockets.js';
+import type { GatewayAddress } from '../ports/address.js';
 import { type ClusterNode, foundersOf } from '../refinement/definition.js';
 import { isHostName } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';

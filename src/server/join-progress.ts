@@ -1,6 +1,6 @@
 /**
  * Log and error messages about joining a cluster: missing peers, mismatched settings, and the reasons why a node is
- * rejected (src/birth/README.md).
+ * rejected (src/bootstrap/README.md).
  */
 import { dirname, join } from 'node:path';
 import { monotonicNowMs } from '../host/real-time.js';
@@ -10,9 +10,9 @@ import { groupsOf } from '../spec/groups.js';
 import { snapshotTerm } from '../storage/identity.js';
 import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
-import { type LifeRecord, leaveLife, readLife, removeLife } from '../system/life-file.js';
 import type { Log } from '../system/monitoring/events.js';
-import type { ServeOptions, TakenPart } from '../system/serve.js';
+import { type LifeRecord, leaveLife, readLife, removeLife } from '../system/serve/incarnation-file.js';
+import type { ServeOptions, TakenPart } from '../system/serve/serve.js';
 
 type Waiting = Parameters<ServeOptions['onWaiting']>[0];
 type Refusal = Parameters<ServeOptions['onExcluded']>[0];

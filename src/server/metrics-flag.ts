@@ -1,5 +1,5 @@
 /** `serve --metrics`: opens the port for health checks and metrics. */
-import { type GatewayAddress, gatewayAddressOf } from '../gateway/address.js';
+import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
 import { E } from '../spec/prelude.js';
 import type { Log } from '../system/monitoring/events.js';
 import { UsageError } from '../system/tools/outcome.js';

@@ -1,7 +1,7 @@
 /** The read-only HTTP server for `/livez`, `/readyz` and `/metrics`. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import type { GatewayAddress } from '../gateway/address.js';
+import type { GatewayAddress } from '../ports/address.js';
 import { joinAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 

@@ -1,13 +1,13 @@
 /** A node's Prometheus metrics, read from its current state at each scrape. */
 import { readdirSync } from 'node:fs';
 import { Counter, Gauge, type Metric, Registry } from 'prom-client';
-import type { GatewayCounts } from '../gateway/server.js';
 import { isSystemError } from '../host/disk.js';
 import { type Durations, durationBounds } from '../host/durations.js';
+import type { GatewayCounts } from '../redis/server.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { setAsideAmong } from '../storage/set-aside.js';
 import type { NodeObserver } from '../system/monitoring/node-observer.js';
-import type { NodeStats, ObservedNode } from '../system/serve.js';
+import type { NodeStats, ObservedNode } from '../system/serve/serve.js';
 import { droppedOutputLines } from './process-log.js';
 
 /** The sources of a node's metrics. */

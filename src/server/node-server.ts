@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EtcdPort } from '../etcd/server/port.js';
-import type { RespGateway, RespPort } from '../gateway/server.js';
 import { packageVersion } from '../harness/package-root.js';
+import { folderProblem, privateFileMode, reportsResourceFault } from '../host/directories.js';
 import { systemDisk } from '../host/disk.js';
-import { folderProblem, privateFileMode, reportsResourceFault } from '../host/folder.js';
+import type { RespGateway, RespPort } from '../redis/server.js';
 import { dataDirOf, type LoadedCluster, nodeIn } from '../registry/cluster-config.js';
 import { asNode } from '../registry/secret-key.js';
 import type { Violation } from '../spec/check.js';
@@ -24,7 +24,7 @@ import {
   type ServedNode,
   type ServeOptions,
   type TakenPart,
-} from '../system/serve.js';
+} from '../system/serve/serve.js';
 import { type ExitCode, exitCodes, UsageError } from '../system/tools/outcome.js';
 import { connectionBudget, processDescriptors } from './connection-budget.js';
 import { drained } from './drain.js';

@@ -6,7 +6,7 @@ import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { type Disk, isSystemError } from '../host/disk.js';
 import { identityFileName } from './identity.js';
-import { placeOfFile } from './node-records.js';
+import { placeOfFile } from './wal-recovery.js';
 
 const checkPeriodMs = 500;
 

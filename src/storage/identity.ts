@@ -1,10 +1,10 @@
 /** `node.json`, which identifies the owner of a data directory. A node reads it before its WAL and checkpoints. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { differingTerms } from '../birth/constants.js';
-import type { Birth, Term } from '../birth/messages.js';
+import { differingTerms } from '../bootstrap/constants.js';
+import type { Birth, Term } from '../bootstrap/messages.js';
+import { refusalWords, withoutLostAndFound } from '../host/directories.js';
 import { type Disk, readUpTo, writeAll } from '../host/disk.js';
-import { refusalWords, withoutLostAndFound } from '../host/folder.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import { baseVersion } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';

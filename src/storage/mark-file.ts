@@ -4,9 +4,9 @@
  * an old or torn mark only means less evidence.
  */
 import { crc32 } from 'node:zlib';
-import type { ProgressMark } from '../birth/witness.js';
+import type { ProgressMark } from '../bootstrap/rollback-witness.js';
+import { refusalWords } from '../host/directories.js';
 import { type Disk, isSystemError, readUpTo, writeAll } from '../host/disk.js';
-import { refusalWords } from '../host/folder.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import type { LoopTime } from '../host/main-loop.js';
 

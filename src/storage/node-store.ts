@@ -3,15 +3,16 @@
  * (docs/adr/0014-wal-recovery.md). On restart, the node replays those steps through its protocol.
  */
 import { join } from 'node:path';
-import type { Birth, Term } from '../birth/messages.js';
-import type { WalPosition } from '../birth/witness.js';
+import type { Birth, Term } from '../bootstrap/messages.js';
+import type { WalPosition } from '../bootstrap/rollback-witness.js';
+import { refusalWords } from '../host/directories.js';
 import type { Disk } from '../host/disk.js';
-import { refusalWords } from '../host/folder.js';
 import { type JournalHeader, JournalWriteError, type JournalWriter } from '../host/journal/index.js';
 import type { StepRecord } from '../host/step/step-io.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { reverted, versionField, writtenVersion } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
+import { isStateDue, recordBytesDefault, smallStateBytesMax } from './checkpoint-policy.js';
 import {
   type Identity,
   openIdentity,
@@ -21,6 +22,9 @@ import {
   writeIdentity,
 } from './identity.js';
 import type { StoredClock } from './node-clock.js';
+import type { Replay } from './replay.js';
+import { SnapshotWriter, writeSnapshot } from './state-file.js';
+import type { StorageProblem } from './storage-problem.js';
 import {
   type FollowedParts,
   headerIn,
@@ -32,11 +36,7 @@ import {
   recoveredFrom,
   type StateHead,
   stateFile,
-} from './node-records.js';
-import type { Replay } from './replay.js';
-import { SnapshotWriter, writeSnapshot } from './snapshot.js';
-import { isStateDue, recordBytesDefault, smallStateBytesMax } from './state-due.js';
-import type { StorageProblem } from './storage-problem.js';
+} from './wal-recovery.js';
 
 /** The dependencies of a store. */
 export interface StoreParts<T extends HostTypes> extends FollowedParts<T> {

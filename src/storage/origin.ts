@@ -7,8 +7,8 @@ import type { HostTypes } from '../refinement/system-types.js';
 import { baseVersion, currentVersion, migrated, versionProblem } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
 import { type Identity, snapshotTerm } from './identity.js';
-import type { FollowedParts, StateHead } from './node-records.js';
-import { readSnapshot } from './snapshot.js';
+import { readSnapshot } from './state-file.js';
+import type { FollowedParts, StateHead } from './wal-recovery.js';
 
 /** A copy of the first checkpoint of a restored node. */
 export const originFile = 'origin';

@@ -3,7 +3,7 @@
  * restored after an outage in which its peers restarted too.
  */
 import { join } from 'node:path';
-import type { ProgressMark, WitnessMemory } from '../birth/witness.js';
+import type { ProgressMark, WitnessMemory } from '../bootstrap/rollback-witness.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import { MarkFile, type MarkFileParts, readMarks, slotsMax } from './mark-file.js';
 

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import type { Disk } from '../host/disk.js';
 import type { E } from '../spec/prelude.js';
 import { type Identity, identityFiles, readIdentity, writeIdentity } from './identity.js';
-import { placeOfFile } from './node-records.js';
+import { placeOfFile } from './wal-recovery.js';
 
 /** Holds the anchor of the node's clock. */
 export const clockFileName = 'clock.json';

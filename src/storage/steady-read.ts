@@ -1,7 +1,7 @@
 /** Reads the data directory of a node that may be running. It takes no lock, so a reader never blocks the node. */
 import type { Disk } from '../host/disk.js';
 import { E } from '../spec/prelude.js';
-import { statePlace } from './node-records.js';
+import { statePlace } from './wal-recovery.js';
 
 /** Checkpoints are infrequent, so few readers need more than one retry. */
 const triesMax = 20;

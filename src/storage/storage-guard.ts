@@ -5,13 +5,14 @@
  * finds damage, they call `setAside` and start over.
  */
 import { join } from 'node:path';
-import { isAhead, type OwnProgress, type ProgressMark, type WalPosition } from '../birth/witness.js';
+import { isAhead, type OwnProgress, type ProgressMark, type WalPosition } from '../bootstrap/rollback-witness.js';
+import { refusalWords } from '../host/directories.js';
 import { isSystemError } from '../host/disk.js';
-import { refusalWords } from '../host/folder.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import { wireVersion } from '../network/frame.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
+import { KeptNode, type KeptParts } from './durable-node.js';
 import {
   type Identity,
   identityDamage,
@@ -23,15 +24,14 @@ import {
   withVersions,
   writeIdentity,
 } from './identity.js';
-import { KeptNode, type KeptParts } from './kept-node.js';
 import { MarkFile, type MarkFileParts, readMarks } from './mark-file.js';
-import { pinProblem } from './node-records.js';
 import { NodeStore } from './node-store.js';
 import { readOrigin } from './origin.js';
 import { PeerMarks } from './peer-marks.js';
 import type { Replay } from './replay.js';
 import { beginSetAside, finishSetAside, highWaterFile, pendingIdentity, rolledBackFile } from './set-aside.js';
 import { type Damage, damaged, messageOf, type StorageProblem } from './storage-problem.js';
+import { pinProblem } from './wal-recovery.js';
 
 /** Describes files that were set aside, and the reason. */
 export interface SetAside {

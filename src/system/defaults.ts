@@ -12,6 +12,8 @@ import { holds } from '../spec/check.js';
 import { defaultsIn } from '../spec/constants.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { O } from '../spec/prelude.js';
+import { nodesOf } from './checks/short-exploration.js';
+import type { ShortSimulation } from './checks/short-simulation.js';
 import { type Bundle, type SystemParts, systemOf, type TypedSystem } from './define-system.js';
 import { assertFields, partNames } from './known-fields.js';
 import { membersOf } from './members.js';
@@ -22,8 +24,6 @@ import { type Carrier, clientsOf, plainCarrier, type SendTo, serviceInvariants }
 import { assertNeedsNoEngine, type Definition, definitionOf } from './service/definition.js';
 import { defaultExplorations } from './service/exploration.js';
 import { exampleLines } from './service/workload.js';
-import { nodesOf } from './short-exploration.js';
-import type { ShortSimulation } from './short-simulation.js';
 
 type Networks = readonly (NetworkName | NetworkSemantics)[];
 

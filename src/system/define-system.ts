@@ -47,23 +47,29 @@ import {
 } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
 import type { SnapshotParts } from '../storage/snapshot-parts.js';
-import { type AskArguments, isAsk } from './ask-words.js';
-import { askOnceOf, type ClientParts, type Told } from './asked-system.js';
 import { type Capabilities, capabilitiesOf } from './capabilities.js';
+import type { ExplorationEntry } from './checks/exploration-entry.js';
+import { withNetworks } from './checks/explored-networks.js';
+import type { ExploredHosts, ExploredProtocol, Models } from './checks/models.js';
+import { withOwnProofs } from './checks/own-proofs.js';
+import { type ShortExploration, shortExploration } from './checks/short-exploration.js';
+import type { ShortSimulation } from './checks/short-simulation.js';
+import { type AskArguments, isAsk } from './clients/ask-words.js';
+import { askOnceOf, type ClientParts, type Told } from './clients/asked-system.js';
+import type { MemberOffice } from './clients/membership-admin.js';
+import { askStatus, type StatusFields, type StatusWords } from './clients/status.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { type MessageDecoder, refusingEarlier, type StoredMessages, whyNotJudged } from './earlier-files.js';
-import type { ExplorationEntry } from './exploration-entry.js';
-import { withNetworks } from './explored-networks.js';
-import type { MemberOffice } from './member-office.js';
-import type { ExploredHosts, ExploredProtocol, Models } from './models.js';
 import { ModuleFault, whyOf } from './modules.js';
-import { withOwnProofs } from './own-proofs.js';
-import { type GatewayParts, type RespStoreParts, type ServedNode, type ServeOptions, serveNode } from './serve.js';
+import {
+  type GatewayParts,
+  type RespStoreParts,
+  type ServedNode,
+  type ServeOptions,
+  serveNode,
+} from './serve/serve.js';
 import type { AnyService } from './service/api.js';
-import { type ShortExploration, shortExploration } from './short-exploration.js';
-import type { ShortSimulation } from './short-simulation.js';
 import type { Snapshots } from './snapshots/snapshots.js';
-import { askStatus, type StatusFields, type StatusWords } from './status.js';
 import type { SystemTools } from './tools/tools.js';
 
 /** Whether a node runs the host code, or runs the protocol directly. */
@@ -469,7 +475,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   }
 
   async scenario(text: string): Promise<string> {
-    const { tellScenario } = await import('../checks/scenarios/teller.js');
+    const { tellScenario } = await import('../checks/scenarios/runner.js');
     const { plain = this.parts.plain, ...system } = await this.simulated();
     const { clients, said } = this.parts;
     return tellScenario<T>(
@@ -556,7 +562,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   async simulated(application?: string): Promise<SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'>> {
     const { arbitraryOf } = await import('../checks/simulator/arbitrary.js');
     const { exceptionsMistake } = await import('../checks/simulator/exceptions.js');
-    const { shortGoals, shortSimulation } = await import('./short-simulation.js');
+    const { shortGoals, shortSimulation } = await import('./checks/short-simulation.js');
     const { protocol, schema, simulation, asks = [], clients, roles, libraries } = this.parts;
     const model = clusterModelOf(this.parts);
     const actions = protocol.names.filter((name) => name !== ignoring);
@@ -597,7 +603,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     // A user's application is only ever given pieces of its own states, so it need not survive altered ones.
     if (!this.hosted || application !== undefined || simulated.exceptions?.differentialTests !== undefined)
       return simulated;
-    const { defaultDetours } = await import('../checks/simulator/default-detours.js');
+    const { defaultDetours } = await import('../checks/simulator/differential/default-tests.js');
     return { ...simulated, detours: simulated.detours ?? defaultDetours(simulated.definition) };
   }
 }

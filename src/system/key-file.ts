@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type KeyPair, keyPairOf, loadNoise } from '../network/sealed/noise.js';
+import { type KeyPair, keyPairOf, loadNoise } from '../network/encryption/noise.js';
 import { E } from '../spec/prelude.js';
 import { readTextFile } from '../text/file.js';
 import { fileKinds } from '../text/limits.js';

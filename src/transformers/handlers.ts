@@ -1,7 +1,7 @@
 /** `handlers`: a system from event handlers, as in Verdi (Wilcox et al., PLDI 2015, section 2). */
 
 import type { Call, CallModel, ModelName, Result } from '../checks/linearizability/index.js';
-import { checkedBy } from '../checks/simulator/asking-users.js';
+import { checkedBy } from '../checks/simulator/users/asking-users.js';
 import { bootSchema } from '../network/codec/boot-schema.js';
 import { joinSchemas, tagsOf } from '../network/codec/join.js';
 import { type Schema, schema } from '../network/codec/schema.js';
@@ -10,8 +10,9 @@ import type { ClusterModel, Evidence, Tagged } from '../refinement/cluster/clust
 import type { UserCode } from '../refinement/user-code.js';
 import { defaultsIn, type Members, type ParameterTable } from '../spec/constants.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import { type AskArguments, wordsOf } from '../system/ask-words.js';
-import type { ClientParts } from '../system/asked-system.js';
+import type { ShortSimulation } from '../system/checks/short-simulation.js';
+import { type AskArguments, wordsOf } from '../system/clients/ask-words.js';
+import type { ClientParts } from '../system/clients/asked-system.js';
 import { type Promises, withDefaults } from '../system/defaults.js';
 import { type Bundle, type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
 import { assertFields } from '../system/known-fields.js';
@@ -20,7 +21,6 @@ import type { Predicates } from '../system/predicates.js';
 import type { AnyService } from '../system/service/api.js';
 import type { Carrier } from '../system/service/clients.js';
 import { definitionOf, languageOf } from '../system/service/definition.js';
-import type { ShortSimulation } from '../system/short-simulation.js';
 import { handlerInstance } from './handlers/instance.js';
 import { inputGuard, limitParts, type TryInput } from './handlers/limits.js';
 import {

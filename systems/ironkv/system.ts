@@ -1,13 +1,14 @@
 /** IronKV's system definition, from which the command line, the checks and the tests are built. */
+
+import { entry, hosts } from '../../src/system/checks/exploration-entry.js';
 import { defineSystem } from '../../src/system/define-system.js';
-import { entry, hosts } from '../../src/system/exploration-entry.js';
 import { plainIronkv } from './checks/plain-constants.js';
 import { ironkvCluster } from './refinement/cluster.js';
 import { ironkvNodes } from './refinement/nodes.js';
 import { ironkvSnapshots } from './refinement/snapshots.js';
 import { parameterTable } from './shared/configuration.js';
 import { kvSchema } from './shared/messages.js';
-import { said } from './shared/said.js';
+import { said } from './shared/scenario-requests.js';
 
 /** A sharded hash table whose key ranges can move between hosts. */
 export const ironkv = defineSystem({
@@ -25,7 +26,7 @@ export const ironkv = defineSystem({
   proofs: async () => (await import('./proof/link.js')).proofs,
   gateway: { open: async (parts) => (await import('./client/resp-store.js')).kvRespStore(parts) },
   snapshots: ironkvSnapshots,
-  members: async () => (await import('./client/office.js')).ironkvOffice,
+  members: async () => (await import('./client/admin-client.js')).ironkvOffice,
   simulation: async () => (await import('./checks/simulation/simulation.js')).ironkvSimulation,
   plain: plainIronkv,
   said,

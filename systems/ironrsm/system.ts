@@ -2,8 +2,8 @@
 
 import { rsmLoading } from '../../src/replication/host/first-quorum.js';
 import { serviceParts } from '../../src/replication/system.js';
+import { entry, hosts } from '../../src/system/checks/exploration-entry.js';
 import { defineSystem } from '../../src/system/define-system.js';
-import { entry, hosts } from '../../src/system/exploration-entry.js';
 import { plainIronrsm } from './checks/plain-constants.js';
 import { ironrsmNodes } from './nodes.js';
 import { ironrsmCluster } from './refinement/cluster.js';

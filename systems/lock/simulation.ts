@@ -1,5 +1,5 @@
 /** Simulates small rings. The lock circulates by itself, while a client polls the nodes' status from the start. */
-import { type Healed, onceEach, type Progress } from '../../src/checks/simulator/progress.js';
+import { type Healed, onceEach, type Progress } from '../../src/checks/simulator/checkers/progress.js';
 import type { Random } from '../../src/checks/simulator/random.js';
 import {
   type ClientIo,

@@ -1,6 +1,7 @@
 /** The lock's system definition, which the CLI, the checks and the tests use. */
+
+import { entry, hosts } from '../../src/system/checks/exploration-entry.js';
 import { defineSystem } from '../../src/system/define-system.js';
-import { entry, hosts } from '../../src/system/exploration-entry.js';
 import { membersOf } from '../../src/system/members.js';
 import { parameterTable } from './configuration.js';
 import { lockCluster } from './invariants.js';

@@ -1,12 +1,12 @@
 /** LockServ as one value, and the same behind each of two transformers. */
 import { leadsTo, noDeadlock, sometimes } from '../../src/checks/explorer/index.js';
-import { onceEach } from '../../src/checks/simulator/progress.js';
+import { onceEach } from '../../src/checks/simulator/checkers/progress.js';
 import type { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { networks } from '../../src/protocol/network.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
+import { shortExploration } from '../../src/system/checks/short-exploration.js';
 import { defineSystem } from '../../src/system/define-system.js';
 import { membersOf } from '../../src/system/members.js';
-import { shortExploration } from '../../src/system/short-exploration.js';
 import { reliable } from '../../src/transformers/reliable.js';
 import { seqNum } from '../../src/transformers/seq-num.js';
 import { lockServCluster } from './invariants.js';

@@ -1,4 +1,4 @@
-/** `replicated(system)`: runs each host of a system as the state machine of a Raft group (groups/README.md). */
+/** `replicated(system)`: runs each host of a system as the state machine of a Raft group (GROUPS.md). */
 
 import { type ActionModel, type ActionValue, type Claims, handOversOption } from '../../src/checks/index.js';
 import {

@@ -29,6 +29,6 @@ it.each(lists)('%s re-exports no internal file whole', (path) => {
 });
 
 it('finds an internal file that is re-exported whole', () => {
-  const text = "export * from '../spec/index.js';\nexport * from './node.js';\n";
-  expect(internalStars('src/host/index.ts', text)).toEqual(['src/host/node.ts']);
+  const text = "export * from '../spec/index.js';\nexport * from './bare-node.js';\n";
+  expect(internalStars('src/host/index.ts', text)).toEqual(['src/host/bare-node.ts']);
 });

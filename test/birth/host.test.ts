@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { digestOfTerms } from '../../src/birth/constants.js';
-import type { Birth, BirthMessage, Message } from '../../src/birth/messages.js';
+import { digestOfTerms } from '../../src/bootstrap/constants.js';
+import type { Birth, BirthMessage, Message } from '../../src/bootstrap/messages.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import {
   askPeriodMs,

@@ -1,8 +1,8 @@
 /** Members of one cluster in one process, on a clock and a network that the test moves by hand. */
 import { expect } from 'vitest';
-import { type BirthAction, BirthHost } from '../../src/birth/host.js';
-import { type BirthMessage, birthCodec, type Term } from '../../src/birth/messages.js';
-import { type BirthTypes, birthRefinement } from '../../src/birth/refinement.js';
+import { type BirthAction, BirthHost } from '../../src/bootstrap/host.js';
+import { type BirthMessage, birthCodec, type Term } from '../../src/bootstrap/messages.js';
+import { type BirthTypes, birthRefinement } from '../../src/bootstrap/refinement.js';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import { Inbox } from '../../src/network/inbox.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';

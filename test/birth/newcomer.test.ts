@@ -1,9 +1,9 @@
 /** A replica that remembers its birth looks round before it goes on in it. */
 import { expect, test } from 'vitest';
-import { digestOfTerms } from '../../src/birth/constants.js';
-import { type BirthMessage, birthCodec } from '../../src/birth/messages.js';
-import { Newcomer } from '../../src/birth/newcomer.js';
-import { VirtualTime } from '../../src/checks/simulator/virtual-time.js';
+import { digestOfTerms } from '../../src/bootstrap/constants.js';
+import { Newcomer } from '../../src/bootstrap/joining-node.js';
+import { type BirthMessage, birthCodec } from '../../src/bootstrap/messages.js';
+import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
 import { newCounters } from '../../src/network/counters.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { AsideTransport } from '../../src/birth/aside-lane.js';
-import { type BirthMessage, birthCodec } from '../../src/birth/messages.js';
-import { PeerWatch } from '../../src/birth/peer-watch.js';
+import type { AsideTransport } from '../../src/bootstrap/control-channel.js';
+import { type BirthMessage, birthCodec } from '../../src/bootstrap/messages.js';
+import { PeerWatch } from '../../src/bootstrap/peer-watch.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { birthCodec } from '../../src/birth/messages.js';
-import { type AgreedVersions, advertisementCodec, VersionAgreement } from '../../src/birth/version-agreement.js';
+import { birthCodec } from '../../src/bootstrap/messages.js';
+import { type AgreedVersions, advertisementCodec, VersionAgreement } from '../../src/bootstrap/version-agreement.js';
 import { Random } from '../../src/checks/simulator/random.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';

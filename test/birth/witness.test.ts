@@ -1,8 +1,13 @@
 /** Witnesses on a network in memory, whose time passes by hand. */
 import { describe, expect, it } from 'vitest';
-import { birthCodec } from '../../src/birth/messages.js';
-import { advertisementCodec } from '../../src/birth/version-agreement.js';
-import { type ProgressMark, type RollbackEvidence, type WalPosition, Witness } from '../../src/birth/witness.js';
+import { birthCodec } from '../../src/bootstrap/messages.js';
+import {
+  type ProgressMark,
+  type RollbackEvidence,
+  type WalPosition,
+  Witness,
+} from '../../src/bootstrap/rollback-witness.js';
+import { advertisementCodec } from '../../src/bootstrap/version-agreement.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 

@@ -2,7 +2,7 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { placeOfFile } from '../../src/storage/node-records.js';
+import { placeOfFile } from '../../src/storage/wal-recovery.js';
 import type { Running } from './command-line.js';
 import { end } from './durable-clusters.js';
 import { compose, deploy, kubernetes } from './example-deployment.js';

@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { folderProblem, makeFolder } from '../../src/host/folder.js';
+import { folderProblem, makeFolder } from '../../src/host/directories.js';
 import { Bench } from './command-line.js';
 
 let bench: Bench;

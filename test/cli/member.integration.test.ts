@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadAsClient } from '../../src/cli/client-flags.js';
-import { serviceOffice } from '../../src/replication/client/office.js';
+import { serviceOffice } from '../../src/replication/client/admin-client.js';
 import { E } from '../../src/spec/prelude.js';
 import { Bench, type Ended, lastJson, type Running } from './command-line.js';
 

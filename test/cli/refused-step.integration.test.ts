@@ -10,7 +10,7 @@ import {
   type ServedNode,
   type ServeOptions,
   serveNode,
-} from '../../src/system/serve.js';
+} from '../../src/system/serve/serve.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/refinement/host.js';
 import { Bench } from './command-line.js';
 

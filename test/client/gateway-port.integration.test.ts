@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { RespPort } from '../../src/gateway/server.js';
+import { RespPort } from '../../src/redis/server.js';
 import { E } from '../../src/spec/prelude.js';
 import { RawClient } from '../gateway/raw-client.js';
 

@@ -1,4 +1,4 @@
-/** A service that is asked for more than it can do, in virtual time (src/client/pace.ts). */
+/** A service that is asked for more than it can do, in virtual time (src/client/congestion-control.ts). */
 import { describe, expect, it } from 'vitest';
 import type { RetryOptions } from '../../src/client/retry-clock.js';
 import type { ClientMachine } from '../../src/client/session-port.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Pace } from '../../src/client/pace.js';
+import { Pace } from '../../src/client/congestion-control.js';
 
 /** How many requests the client may have under way. */
 const roomOf = (pace: Pace, nowMs: number): number => {

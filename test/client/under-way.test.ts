@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { UnderWay } from '../../src/client/under-way.js';
+import { UnderWay } from '../../src/client/pending-requests.js';
 
 test('a pending request is returned once by its ID, however far apart the IDs are', () => {
   const id = fc.tuple(fc.nat(3), fc.constantFrom(0, 4, 64, 1024, 2048, 2 ** 31, 2 ** 40)).map(([a, b]) => a + b);

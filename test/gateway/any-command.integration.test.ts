@@ -1,7 +1,7 @@
 /** Whatever a client sends to a gateway before either system, each command has one reply, and the node lives on. */
 import { afterEach, expect, it } from 'vitest';
 import { Random } from '../../src/checks/simulator/random.js';
-import { keyCommands } from '../../src/gateway/commands.js';
+import { keyCommands } from '../../src/redis/commands.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { openGateway } from './kv-gateway.js';
 import { command, RawClient } from './raw-client.js';

@@ -1,7 +1,7 @@
 /** How the gateway finds the name of a command in the bytes that a client sent. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { CommandNames } from '../../src/gateway/command-names.js';
+import { CommandNames } from '../../src/redis/command-names.js';
 
 const all = ['get', 'set', 'strlen', 'append', 'eval_ro'];
 const names = new CommandNames(all);

@@ -4,7 +4,7 @@
  */
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { RespGateway } from '../../src/gateway/server.js';
+import type { RespGateway } from '../../src/redis/server.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { openGateway } from './kv-gateway.js';
 import { command } from './raw-client.js';

@@ -2,10 +2,10 @@
  * What a gateway of the Redis protocol holds, before stores that are invented and before real, judged hosts of IronKV.
  */
 import { afterEach, describe, expect, it } from 'vitest';
-import { connectionLimits } from '../../src/gateway/connection.js';
-import { ClientMemory, type Holder } from '../../src/gateway/memory/client-memory.js';
-import type { RespGateway } from '../../src/gateway/server.js';
-import type { RespStore, StoreSettlement } from '../../src/gateway/store.js';
+import { ClientMemory, type Holder } from '../../src/ports/memory/client-memory.js';
+import { connectionLimits } from '../../src/redis/connection.js';
+import type { RespGateway } from '../../src/redis/server.js';
+import type { RespStore, StoreSettlement } from '../../src/redis/store.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { listen, openGateway, openStore } from './kv-gateway.js';
 import { command, RawClient } from './raw-client.js';

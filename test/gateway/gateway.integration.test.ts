@@ -1,7 +1,7 @@
 /** The gateway of the Redis protocol before real, judged hosts of IronKV, over TCP. */
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { RespGateway } from '../../src/gateway/server.js';
+import type { RespGateway } from '../../src/redis/server.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';

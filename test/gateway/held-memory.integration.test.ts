@@ -1,9 +1,9 @@
 /** What a gateway counts, against what the process really keeps: its bound is worth no more than the count. */
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
-import { bulk, ReplyWriter } from '../../src/gateway/resp-reply.js';
-import type { RespGateway } from '../../src/gateway/server.js';
-import type { RespStore } from '../../src/gateway/store.js';
+import { bulk, ReplyWriter } from '../../src/redis/resp-reply.js';
+import type { RespGateway } from '../../src/redis/server.js';
+import type { RespStore } from '../../src/redis/store.js';
 import { Cursors } from '../../systems/ironkv/client/resp-session.js';
 import { sized } from '../campaign-size.js';
 import { keptBytes } from '../kept-bytes.js';

@@ -1,7 +1,7 @@
 /** Connections take turns on contended keys. */
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { KeyQueue } from '../../src/gateway/key-queues.js';
+import { KeyQueue } from '../../src/redis/key-queues.js';
 
 /** Queues one connection per string, on the keys that its letters name. */
 const queued = (...wanted: readonly string[]) => {

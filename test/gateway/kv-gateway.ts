@@ -1,10 +1,10 @@
 /** A gateway of the Redis protocol before a host of a cluster in this process. */
 
 import { expect, onTestFinished } from 'vitest';
-import { type ConnectionLimits, connectionLimits } from '../../src/gateway/connection.js';
-import { type GatewayOptions, type RespGateway, RespPort } from '../../src/gateway/server.js';
-import type { RespStore } from '../../src/gateway/store.js';
 import { hostGuard } from '../../src/node/host-guard.js';
+import { type ConnectionLimits, connectionLimits } from '../../src/redis/connection.js';
+import { type GatewayOptions, type RespGateway, RespPort } from '../../src/redis/server.js';
+import type { RespStore } from '../../src/redis/store.js';
 import { E } from '../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
 import { kvRespStore } from '../../systems/ironkv/client/resp-store.js';

@@ -1,9 +1,9 @@
 /** What a gateway of the Redis protocol answers while its node cannot serve: `LOADING`, as Redis while it loads. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { keyCommands } from '../../src/gateway/commands.js';
-import { connectionLimits } from '../../src/gateway/connection.js';
-import { RespPort } from '../../src/gateway/server.js';
-import type { RespStore } from '../../src/gateway/store.js';
+import { keyCommands } from '../../src/redis/commands.js';
+import { connectionLimits } from '../../src/redis/connection.js';
+import { RespPort } from '../../src/redis/server.js';
+import type { RespStore } from '../../src/redis/store.js';
 import { rsmLoading } from '../../src/replication/host/first-quorum.js';
 import { E } from '../../src/spec/prelude.js';
 import { ballot, execute, heartbeat, LoneReplica, open } from '../ironrsm/lone-replica.js';

@@ -1,6 +1,6 @@
 /** INCRBYFLOAT's arithmetic. random-commands.integration.test.ts compares many more sums with redis-server. */
 import { expect, it } from 'vitest';
-import { longDoubleSum, parseLongDouble } from '../../src/gateway/long-double.js';
+import { longDoubleSum, parseLongDouble } from '../../src/redis/long-double.js';
 
 const sum = (a: string, b: string): string => {
   const [x, y] = [parseLongDouble(a), parseLongDouble(b)];

@@ -1,7 +1,7 @@
 /** Commands that read a key before they write, while other clients write it too. */
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
-import type { RespStore, StoreSession } from '../../src/gateway/store.js';
+import type { RespStore, StoreSession } from '../../src/redis/store.js';
 import type { StartedReplica } from '../ironrsm/loopback-replicas.js';
 import { PipelinedClient, type Value, type Words } from './pipelined-client.js';
 import { openGateway, startGateways, stopGateways } from './rsm-gateways.js';

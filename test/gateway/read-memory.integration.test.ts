@@ -1,7 +1,7 @@
 /** What a command has read counts against the gateway's memory limit before the command is answered. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { connectionLimits } from '../../src/gateway/connection.js';
-import type { RespStore, StoreSession } from '../../src/gateway/store.js';
+import { connectionLimits } from '../../src/redis/connection.js';
+import type { RespStore, StoreSession } from '../../src/redis/store.js';
 import type { Settlement } from '../../systems/ironkv/client/outcome.js';
 import { Cursors, KvRespSession } from '../../systems/ironkv/client/resp-session.js';
 import { Runs } from '../../systems/ironkv/client/runs.js';

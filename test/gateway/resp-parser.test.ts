@@ -2,7 +2,7 @@
 import { METHODS } from 'node:http';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type RespLimits, RespParser } from '../../src/gateway/resp-parser.js';
+import { type RespLimits, RespParser } from '../../src/redis/resp-parser.js';
 
 const limits: RespLimits = {
   argumentBytesMax: 200_000,

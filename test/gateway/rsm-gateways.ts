@@ -3,9 +3,9 @@
  * calls `stopGateways` after each test.
  */
 import { expect, vi } from 'vitest';
-import { type RespGateway, RespPort } from '../../src/gateway/server.js';
-import type { RespStore } from '../../src/gateway/store.js';
 import { hostGuard } from '../../src/node/host-guard.js';
+import { type RespGateway, RespPort } from '../../src/redis/server.js';
+import type { RespStore } from '../../src/redis/store.js';
 import { rsmRespStore } from '../../src/replication/client/resp-store.js';
 import { E } from '../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';

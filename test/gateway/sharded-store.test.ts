@@ -1,15 +1,15 @@
 /** Commands that a sharded store executes as several requests. */
 import { expect, test } from 'vitest';
-import { ReadBytes } from '../../src/gateway/backing.js';
-import { execute } from '../../src/gateway/execution.js';
-import { KeyQueue } from '../../src/gateway/key-queues.js';
-import { Scripts } from '../../src/gateway/lua/scripts.js';
-import type { Step } from '../../src/gateway/lua/steps.js';
-import { planMset } from '../../src/gateway/multi-key-commands.js';
-import type { Plan } from '../../src/gateway/plans.js';
-import { array, bulk } from '../../src/gateway/resp-reply.js';
-import type { RespStore, StoreSession, StoreSettlement } from '../../src/gateway/store.js';
 import type { Outcome } from '../../src/key-value/commands.js';
+import { ReadBytes } from '../../src/redis/backing.js';
+import { execute } from '../../src/redis/execution.js';
+import { KeyQueue } from '../../src/redis/key-queues.js';
+import { Scripts } from '../../src/redis/lua/scripts.js';
+import type { Step } from '../../src/redis/lua/steps.js';
+import { planMset } from '../../src/redis/multi-key-commands.js';
+import type { Plan } from '../../src/redis/plans.js';
+import { array, bulk } from '../../src/redis/resp-reply.js';
+import type { RespStore, StoreSession, StoreSettlement } from '../../src/redis/store.js';
 
 /** Answers requests in turn. Every condition has changed. */
 const storeOf = (...settlements: StoreSettlement[]): { store: RespStore; session: StoreSession } => {

@@ -1,7 +1,7 @@
 /** Connections share requests to real, judged nodes, and the trouble of one does not reach the others. */
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { RespStore } from '../../src/gateway/store.js';
 import type { Command } from '../../src/key-value/commands.js';
+import type { RespStore } from '../../src/redis/store.js';
 import { RsmClient } from '../../src/replication/client/client.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';

@@ -1,6 +1,6 @@
 /** A few short commands must not make a gateway build what is a thousand times as long. */
 import { describe, expect, it } from 'vitest';
-import { connectionLimits } from '../../src/gateway/connection.js';
+import { connectionLimits } from '../../src/redis/connection.js';
 import type { Settlement } from '../../systems/ironkv/client/outcome.js';
 import { Cursors, KvRespSession } from '../../systems/ironkv/client/resp-session.js';
 import { Runs } from '../../systems/ironkv/client/runs.js';

@@ -1,5 +1,5 @@
 /** What invented stores are not asked for. */
-import type { StoreSession } from '../../src/gateway/store.js';
+import type { StoreSession } from '../../src/redis/store.js';
 
 const fail = (): never => {
   throw new Error('nobody asks this store for that');

@@ -1,8 +1,8 @@
 /** A gateway whose users have passwords. */
 import { afterEach, expect, it } from 'vitest';
-import { RespPort } from '../../src/gateway/server.js';
-import type { RespStore } from '../../src/gateway/store.js';
-import { passwordHash } from '../../src/gateway/users.js';
+import { RespPort } from '../../src/redis/server.js';
+import type { RespStore } from '../../src/redis/store.js';
+import { passwordHash } from '../../src/redis/users.js';
 import { E } from '../../src/spec/prelude.js';
 import { command, RawClient } from './raw-client.js';
 import { unasked } from './unasked.js';

@@ -1,6 +1,6 @@
 /** WATCH notices what Redis notices, on both systems. Before the switch to key versions it compares values. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { RespGateway } from '../../src/gateway/server.js';
+import type { RespGateway } from '../../src/redis/server.js';
 import { E } from '../../src/spec/prelude.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { openGateway } from './kv-gateway.js';

@@ -1,7 +1,7 @@
 /** Hosts of IronKV in this process, on real sockets of the loopback interface, each judged on every step. */
 import { vi } from 'vitest';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
-import { startNode } from '../../src/host/node.js';
+import { startNode } from '../../src/host/bare-node.js';
 import type { StepEvent } from '../../src/host/step/step-io.js';
 import type { NetworkCounters } from '../../src/network/counters.js';
 import { wireName } from '../../src/network/wire-name.js';

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
+import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
 import { loadCluster, nodeIn } from '../../src/registry/cluster-config.js';
 import { E } from '../../src/spec/prelude.js';
 import { defaultParameters } from '../../systems/ironkv/index.js';

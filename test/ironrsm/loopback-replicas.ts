@@ -4,7 +4,7 @@
  */
 import { vi } from 'vitest';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
-import { type RunningNode, startNode } from '../../src/host/node.js';
+import { type RunningNode, startNode } from '../../src/host/bare-node.js';
 import { wireName } from '../../src/network/wire-name.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';
 import type { Violation } from '../../src/spec/check.js';

@@ -9,7 +9,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { directDgram, shieldOf, unsentMax } from '../../src/network/direct/direct.js';
 import { placeAt, socketAddressBytes, writePlace } from '../../src/network/direct/socket-address.js';
 import { loadSystemCalls, type SystemCalls } from '../../src/network/direct/system-calls.js';
-import { mutedMax } from '../../src/network/sealed/loud-senders.js';
+import { mutedMax } from '../../src/network/encryption/loud-senders.js';
 
 const address = '127.0.0.1';
 const isOffered = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);

@@ -1,8 +1,8 @@
 /** Bad input: any datagram, of any bytes, from anyone. */
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
-import { VirtualTime } from '../../src/checks/simulator/virtual-time.js';
+import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
+import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { guardOf } from '../../src/network/codec/schema.js';
 import {

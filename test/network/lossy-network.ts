@@ -3,9 +3,9 @@
  * seed.
  */
 
+import { type SimulatedDatagram, SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
+import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
 import { Random } from '../../src/checks/simulator/random.js';
-import { type SimulatedDatagram, SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
-import { VirtualTime } from '../../src/checks/simulator/virtual-time.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { schema } from '../../src/network/codec/schema.js';
 import { openTransport, type Transport, type TransportOptions } from '../../src/network/transport.js';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
+import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { schema } from '../../src/network/codec/schema.js';
 import { clusterIdOf, frameHeadOf, outsider, type Speaker, writeBundle } from '../../src/network/frame.js';
-import { Membership } from '../../src/network/membership.js';
+import { Membership } from '../../src/network/incarnation-filter.js';
 import { openTransport } from '../../src/network/transport.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { VirtualTime } from '../../src/checks/simulator/virtual-time.js';
+import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
 import { newCounters } from '../../src/network/counters.js';
 import type { Chunk } from '../../src/network/frame.js';
 import { assemblyBytesMax } from '../../src/network/large-messages/assembly.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { VirtualTime } from '../../src/checks/simulator/virtual-time.js';
+import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
 import { Alarm, realAfter } from '../../src/network/transport-time.js';
 
 const timersThatKeepAwake = (): number => process.getActiveResourcesInfo().filter((name) => name === 'Timeout').length;

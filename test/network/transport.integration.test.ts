@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { afterEach, describe, expect, test } from 'vitest';
-import { type SimulatedDatagram, SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
+import { type SimulatedDatagram, SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { clusterIdOf, frameHeadOf, writeBundle } from '../../src/network/frame.js';
 import { openTransport, type Transport, type TransportOptions } from '../../src/network/transport.js';

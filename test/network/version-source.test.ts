@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
+import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
 import { clusterIdOf, frameHeadOf, writeBundle } from '../../src/network/frame.js';
 import { openTransport } from '../../src/network/transport.js';
 import { addressOf, endPoint, portOf } from '../../src/spec/endpoint.js';

@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
+import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
 import type { SystemDefinition } from '../../src/refinement/definition.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
-import { type CheckLevel, InitViolation, serveNode } from '../../src/system/serve.js';
+import { type CheckLevel, InitViolation, serveNode } from '../../src/system/serve/serve.js';
 import { lock } from '../../systems/lock/system.js';
 import { type LockTypes, lockSystem } from '../lock/lock.js';
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
+import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
 import { putRequest, putResponse } from '../../src/etcd/api/messages.js';
 import { commandOf, commandReply } from '../../src/etcd/store/commands.js';
 import type { EtcdState } from '../../src/etcd/store/state.js';
@@ -15,7 +15,7 @@ import { Executor } from '../../src/replication/host/executor.js';
 import type { KvState } from '../../src/replication/shared/applications/kv.js';
 import { E } from '../../src/spec/prelude.js';
 import { clientSocketFor } from '../../src/system/cluster-file/cluster-file.js';
-import type { RefusedStep } from '../../src/system/serve.js';
+import type { RefusedStep } from '../../src/system/serve/serve.js';
 
 type Values = KvState['values'];
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { FolderLock } from '../../src/storage/folder-lock.js';
+import { FolderLock } from '../../src/storage/directory-lock.js';
 
 const missing = (): never => {
   throw new Error('koffi is not installed');

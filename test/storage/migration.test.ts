@@ -14,7 +14,7 @@ import {
   type SystemDefinition,
 } from '../../src/index.js';
 import type { ProtocolRunner } from '../../src/refinement/run/protocol-runner.js';
-import { KeptNode, type KeptParts } from '../../src/storage/kept-node.js';
+import { KeptNode, type KeptParts } from '../../src/storage/durable-node.js';
 import { NodeStore } from '../../src/storage/node-store.js';
 import { currentReplay, replayFor } from '../../src/storage/replay.js';
 import { messageOf, type StorageProblem } from '../../src/storage/storage-problem.js';

@@ -10,7 +10,7 @@ import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { E } from '../../src/spec/prelude.js';
-import { readSnapshot, SnapshotWriter, writeSnapshot } from '../../src/storage/snapshot.js';
+import { readSnapshot, SnapshotWriter, writeSnapshot } from '../../src/storage/state-file.js';
 
 let folder: string;
 beforeEach(() => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isStateDue, recordBytesDefault } from '../../src/storage/state-due.js';
+import { isStateDue, recordBytesDefault } from '../../src/storage/checkpoint-policy.js';
 
 const mib = 1024 * 1024;
 

@@ -4,7 +4,7 @@ import { Random } from '../../src/checks/simulator/random.js';
 import { guardOn, recoverGuarded } from '../../src/checks/simulator/storage/simulated-defense.js';
 import { goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
 import { E, endPoint, type HostTypes, type SystemDefinition } from '../../src/index.js';
-import type { KeptParts } from '../../src/storage/kept-node.js';
+import type { KeptParts } from '../../src/storage/durable-node.js';
 import { readMarks } from '../../src/storage/mark-file.js';
 import { messageOf, type StorageProblem } from '../../src/storage/storage-problem.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/index.js';

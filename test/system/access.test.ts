@@ -1,7 +1,7 @@
 /** Revocation of keys on a simulated network, and the aliases of administrators. */
 import { expect, test } from 'vitest';
-import type { KeyRing } from '../../src/network/sealed/key-ring.js';
-import { MemberKeys, removalGraceMs } from '../../src/network/sealed/member-keys.js';
+import type { KeyRing } from '../../src/network/encryption/key-ring.js';
+import { MemberKeys, removalGraceMs } from '../../src/network/encryption/member-keys.js';
 import type { NodeHealth } from '../../src/refinement/health.js';
 import { administratorAliases } from '../../src/spec/administrator-aliases.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';

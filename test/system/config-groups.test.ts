@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { E } from '../../src/spec/prelude.js';
 import { type ClusterConfig, parseConfig, type SystemShape } from '../../src/system/cluster-file/cluster-file.js';
 import { groupWarnings, hostsOf } from '../../src/system/cluster-file/groups.js';
-import { termsOf } from '../../src/system/terms.js';
+import { termsOf } from '../../src/system/serve/cluster-settings.js';
 
 const plain = { applications: [], parameters: {}, joins: true };
 const replicated: SystemShape = { name: 'store-replicated', ...plain, groups: true };

@@ -1,5 +1,5 @@
 /** The first node sends 1, 2, 3 and so on to the second, which needs each number once and in order. */
-import { onceEach } from '../../src/checks/simulator/progress.js';
+import { onceEach } from '../../src/checks/simulator/checkers/progress.js';
 import { schema } from '../../src/network/codec/schema.js';
 import { ordered } from '../../src/protocol/network.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';

@@ -5,16 +5,16 @@
 
 import { fileURLToPath } from 'node:url';
 import type { AnySystem } from '../../bench/fixtures/expected.js';
-import { birthSchema } from '../../src/birth/messages.js';
-import { witnessSchema } from '../../src/birth/witness.js';
+import { birthSchema } from '../../src/bootstrap/messages.js';
+import { witnessSchema } from '../../src/bootstrap/rollback-witness.js';
 import { campaignFormat } from '../../src/campaign/records.js';
 import { counterexampleVersionWithTier } from '../../src/checks/counterexamples/counterexample.js';
 import { checkpointMagic, checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
 import * as journal from '../../src/host/journal/format.js';
 import { type IronSchemable1, interpret } from '../../src/network/codec/schema.js';
+import * as sealed from '../../src/network/encryption/datagrams.js';
 import * as frame from '../../src/network/frame.js';
 import { envelopeOf, tagOf } from '../../src/network/names/envelope.js';
-import * as sealed from '../../src/network/sealed/datagrams.js';
 import { nodeTraceVersion } from '../../src/refinement/host/node-trace.js';
 import { systemNamed, systemNames } from '../../src/registry/systems.js';
 import { kv } from '../../src/replication/shared/applications/kv.js';
@@ -180,7 +180,7 @@ const nodeFormats = (stored: Forms): readonly Format[] => {
     {
       name: 'progress-marks',
       version: markFormat.version,
-      versionIn: 'markFormat in src/storage/mark-file.ts, or a new magic in src/birth/witness.ts',
+      versionIn: 'markFormat in src/storage/mark-file.ts, or a new magic in src/bootstrap/rollback-witness.ts',
       parts: { slot: JSON.stringify(markFormat), witness: formOf(witnessSchema) },
     },
     {

@@ -2,11 +2,11 @@
  * Starts nodes on data directories in this process. A data directory belongs to its node's address, so the nodes get
  * sockets of a simulated network, on which any address is free.
  */
-import { SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
+import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
 import { type LoadedCluster, loadCluster, nodeIn } from '../../src/registry/cluster-config.js';
 import { asNode } from '../../src/registry/secret-key.js';
 import { clientSocketFor } from '../../src/system/cluster-file/cluster-file.js';
-import type { ServedNode } from '../../src/system/serve.js';
+import type { ServedNode } from '../../src/system/serve/serve.js';
 import { must } from './fixtures.js';
 
 /** A running cluster. */

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { type AnySystem, digestOfSteps, type SentMessage } from '../../bench/fixtures/expected.js';
-import { birthCodec } from '../../src/birth/messages.js';
+import { birthCodec } from '../../src/bootstrap/messages.js';
 import { readSeeds } from '../../src/campaign/plants/seeds.js';
 import { readRegressions } from '../../src/checks/suite/regressions.js';
 import {
@@ -23,7 +23,7 @@ import { loadCluster } from '../../src/registry/cluster-config.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { choicesOf } from '../../src/spec/constants.js';
 import { decoderFor } from '../../src/system/earlier-files.js';
-import { readLife } from '../../src/system/life-file.js';
+import { readLife } from '../../src/system/serve/incarnation-file.js';
 import { expectedOf, firstRelease, jsonIn, must, rowsOf, unpackedFixtures } from './fixtures.js';
 
 const pathOf = unpackedFixtures();

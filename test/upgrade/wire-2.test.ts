@@ -3,7 +3,7 @@
  */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Expected } from '../../bench/fixtures/expected.js';
-import { type SimulatedDatagram, SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
+import { type SimulatedDatagram, SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
 import { openTransport } from '../../src/network/transport.js';
 import { probeAfterMs, wire2Probe } from '../../src/network/wire-2-probe.js';
 import { wireName } from '../../src/network/wire-name.js';

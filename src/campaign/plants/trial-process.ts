@@ -2,7 +2,7 @@
  * The child process of one trial: it receives a plant's patches and a range of seeds, simulates them, and sends back
  * what the checks reported. It imports patched code only after the hooks are registered.
  */
-import { tuneEngineForSimulation } from '../../checks/simulator/engine.js';
+import { tuneEngineForSimulation } from '../../checks/simulator/v8-flags.js';
 import { registerPatches } from './plant-hooks.js';
 import { preloadFramework } from './preload.js';
 import type { Trial, TrialAnswer } from './trial.js';

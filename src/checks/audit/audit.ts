@@ -14,7 +14,7 @@ import { E } from '../../spec/prelude.js';
 import { describeStep, type ShownStep } from '../simulator/shown-step.js';
 import type { AuditedSystem } from './audited-system.js';
 import { type ClusterJournals, headersOf, whyNotPartOf } from './journals.js';
-import { type Head, Lane } from './lane.js';
+import { type Head, Lane } from './node-steps.js';
 import { DigestedPackets } from './packet-digests.js';
 import type { LaneEnd, Start } from './restarts.js';
 import { type AuditedStep, StepJudge } from './step-judge.js';

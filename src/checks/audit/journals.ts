@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { commonDigest, type JournalHeader, journalFileName } from '../../host/journal/index.js';
 import { readJournalStart } from '../../host/journal/reader.js';
-import { firstConfiguration } from '../../network/membership.js';
+import { firstConfiguration } from '../../network/incarnation-filter.js';
 import { foundersOf, nodesOfAll } from '../../refinement/definition.js';
 import { isAdministratorAlias } from '../../spec/administrator-aliases.js';
 import type { Violation } from '../../spec/check.js';

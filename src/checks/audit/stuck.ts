@@ -6,7 +6,7 @@ import type { StepRecord } from '../../host/step/step-io.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { Head, Lane, Need } from './lane.js';
+import type { Head, Lane, Need } from './node-steps.js';
 import type { DigestedPackets, DigestPair } from './packet-digests.js';
 
 /** A violation, and the step that shows it; without a lane it is the whole cluster's. */

@@ -3,7 +3,7 @@
 import { moduleStepRefused } from '../../refinement/cluster/proved-module.js';
 import { clusterIn } from '../../refinement/definition.js';
 import { E } from '../../spec/prelude.js';
-import { decisionCodes } from '../simulator/decisions.js';
+import { decisionCodes } from '../simulator/checkers/decisions.js';
 import type { RunOptions } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';

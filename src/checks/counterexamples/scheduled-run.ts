@@ -11,11 +11,11 @@ import { type Check, type CheckKind, holds, type Violation } from '../../spec/ch
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
-import { blamed, tookWithoutRight } from '../simulator/blame.js';
-import { DecisionJudge } from '../simulator/decisions.js';
+import { blamed, tookWithoutRight } from '../simulator/checkers/blame.js';
+import { DecisionJudge } from '../simulator/checkers/decisions.js';
 import { endless } from '../simulator/endless.js';
-import { stranger } from '../simulator/environment.js';
 import type { ScheduledClients, SimulatedSystem } from '../simulator/simulated-system.js';
+import { stranger } from '../simulator/users/environment.js';
 import { type Pace, Watchdog } from '../simulator/watchdog.js';
 import { PacketsOfRun } from './packets-of-run.js';
 import type { DrawnCluster, Restart } from './recorder.js';

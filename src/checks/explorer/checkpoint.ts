@@ -7,7 +7,7 @@ import { closeSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } f
 import { endianness } from 'node:os';
 import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { syncFolder } from '../../host/folder.js';
+import { syncFolder } from '../../host/directories.js';
 import { type CountsV1, countsOfV1, markAllAsFinal } from './checkpoint-v1.js';
 import { ExploreRefusal } from './exploration.js';
 import { errorWords } from './fault.js';

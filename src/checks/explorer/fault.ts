@@ -1,5 +1,5 @@
 /** Errors in a model that stop the search without a verdict on its properties. */
-import { stackOf } from '../../spec/stack.js';
+import { stackOf } from '../../spec/error-stack.js';
 import { thrownAt } from '../../text/thrown-at.js';
 
 /**

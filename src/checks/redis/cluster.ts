@@ -1,18 +1,18 @@
 /** Connects Redis gateways and their clients to a simulated cluster. */
 import type { OpenDoor } from '../../client/gateway-sessions.js';
-import type { RespStore } from '../../gateway/store.js';
 import type { Codec } from '../../network/codec/codec.js';
 import type { Transport } from '../../network/transport.js';
+import type { RespStore } from '../../redis/store.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { type ReplyCheck, withReplyCheck } from '../key-value/reply-check.js';
-import { followedBy } from '../simulator/progress.js';
+import { followedBy } from '../simulator/checkers/progress.js';
 import type { Random } from '../simulator/random.js';
 import type { ClientIo, ClientProgram, DrawOptions, SimulatedCluster } from '../simulator/simulated-system.js';
-import { answersTo } from '../simulator/simulated-users.js';
 import { hasProductionSettings } from '../simulator/simulator-version.js';
+import { answersTo } from '../simulator/users/simulated-users.js';
 import { SimulatedLoop } from './simulated-loop.js';
 import { RedisWorkload } from './workload.js';
 

@@ -1,13 +1,13 @@
 /** The real Redis gateway, with in-memory sockets and with its Lua interpreter on this thread. */
 import { Server } from 'node:net';
-import { connectionLimits } from '../../gateway/connection.js';
-import { Interpreter } from '../../gateway/lua/interpreter/interpreter.js';
-import { scriptLimits } from '../../gateway/lua/jobs.js';
-import type { ScriptRunner } from '../../gateway/lua/workers.js';
-import { RespPort } from '../../gateway/server.js';
-import type { RespStore } from '../../gateway/store.js';
-import { passwordHash } from '../../gateway/users.js';
 import type { EventLoop } from '../../network/event-loop.js';
+import { connectionLimits } from '../../redis/connection.js';
+import { Interpreter } from '../../redis/lua/interpreter/interpreter.js';
+import { scriptLimits } from '../../redis/lua/jobs.js';
+import type { ScriptRunner } from '../../redis/lua/workers.js';
+import { RespPort } from '../../redis/server.js';
+import type { RespStore } from '../../redis/store.js';
+import { passwordHash } from '../../redis/users.js';
 import type { Random } from '../simulator/random.js';
 import type { RedisClient } from './client.js';
 import { passwords } from './model/connection.js';

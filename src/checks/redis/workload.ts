@@ -1,5 +1,5 @@
 /** The Redis gateways and clients of one store, and the verdict on their replies. */
-import type { RespStore } from '../../gateway/store.js';
+import type { RespStore } from '../../redis/store.js';
 import type { Violation } from '../../spec/check.js';
 import type { Random } from '../simulator/random.js';
 import { SimulatedGateway } from './gateway.js';

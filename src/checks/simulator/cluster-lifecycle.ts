@@ -4,18 +4,18 @@ import { letsForgottenIn } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import { Births, type LivingNode } from './births.js';
+import { Births, type LivingNode } from './checkers/bootstrap.js';
+import type { Healed } from './checkers/progress.js';
+import type { Upgrades } from './checkers/upgrades.js';
 import { boundedRate } from './clock-bound.js';
 import type { FaultParts } from './faults/faults.js';
-import { controlOf } from './host-gate.js';
-import type { Healed } from './progress.js';
+import { controlOf } from './machine/host-gate.js';
+import type { SimulatedNode } from './machine/simulated-node.js';
 import type { Random } from './random.js';
 import { RoleBudget } from './role-budget.js';
 import type { RunSetup } from './run-setup.js';
-import type { SimulatedNode } from './simulated-node.js';
 import type { DiskFault } from './storage/simulated-disk.js';
 import { StorageLosses } from './storage/storage-losses.js';
-import type { Upgrades } from './upgrades.js';
 
 /** The parts of a run that the lifecycle needs. */
 export interface LifecycleParts<T extends SystemTypes> {

@@ -1,12 +1,12 @@
 /** Gives every transport of a run a key pair, as in a cluster that has keys and allows any client. */
 
-import { keysOfClient } from '../../network/sealed/key-ring.js';
-import { MemberKeys } from '../../network/sealed/member-keys.js';
-import { keyPairOf } from '../../network/sealed/noise.js';
-import type { TransportKeys } from '../../network/sealed/sealing.js';
+import { keysOfClient } from '../../network/encryption/key-ring.js';
+import { MemberKeys } from '../../network/encryption/member-keys.js';
+import { keyPairOf } from '../../network/encryption/noise.js';
+import type { TransportKeys } from '../../network/encryption/sealing.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import type { RunNetwork } from './machine/simulated-network.js';
 import type { Random } from './random.js';
-import type { RunNetwork } from './simulated-network.js';
 
 /** A sender needs up to this long to notice that its peer lost the session keys, and to complete a new handshake. */
 export const rekeyMsMax = 3_000;

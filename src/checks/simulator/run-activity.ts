@@ -6,10 +6,10 @@ import { showValue } from '../../refinement/values/index.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
 import { uncheckedModel } from '../linearizability/models/unchecked.js';
-import { stranger } from './environment.js';
-import type { Healed } from './progress.js';
+import type { Healed } from './checkers/progress.js';
 import type { RunResult } from './run-result.js';
 import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
+import { stranger } from './users/environment.js';
 
 /** The maximum printed lengths of a state's field and of an action in a report. */
 const fieldMax = 400;

@@ -9,22 +9,22 @@ import { type Check, holds, type Violation, violated } from '../../spec/check.js
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
-import { blamed, tookWithoutRight } from './blame.js';
-import { ConductJudge } from './conduct.js';
-import { DecisionJudge } from './decisions.js';
-import { DefaultObligations } from './default-obligations.js';
-import { DetoursOfRun } from './detours.js';
+import { blamed, tookWithoutRight } from './checkers/blame.js';
+import { ConductJudge } from './checkers/conduct.js';
+import { DecisionJudge } from './checkers/decisions.js';
+import { DefaultObligations } from './checkers/default-obligations.js';
+import { StoreChecks } from './checkers/store-checks.js';
+import { DetoursOfRun } from './differential/detours.js';
 import { checksProvedModules } from './drawn-checks.js';
 import { type RunFaults, selectedFaults } from './faults/faults.js';
 import { safeFaults } from './faults/faults-of-network.js';
 import { ownSeedOf } from './guidance/mutation.js';
+import type { SimulatedNode } from './machine/simulated-node.js';
+import type { VirtualTime } from './machine/virtual-time.js';
 import { RunActivity } from './run-activity.js';
 import type { Found, RunResult } from './run-result.js';
 import type { RunSetup } from './run-setup.js';
 import { describeStep } from './shown-step.js';
-import type { SimulatedNode } from './simulated-node.js';
-import { StoreChecks } from './store-checks.js';
-import type { VirtualTime } from './virtual-time.js';
 import type { Pace, Watchdog } from './watchdog.js';
 
 /** The minimum number of protocol steps between two full checks of the cluster. */

@@ -1,6 +1,6 @@
 /** The choices that a run makes before its first step: faults, cluster, storage and how the nodes start. */
 
-import { loadNoise } from '../../network/sealed/noise.js';
+import { loadNoise } from '../../network/encryption/noise.js';
 import { letsForgottenIn } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';

@@ -15,17 +15,17 @@ import type { Packet } from '../../spec/packet.js';
 import type { RoleGroup } from '../../spec/roles.js';
 import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
+import type { Conduct } from './checkers/conduct.js';
+import type { Decisions } from './checkers/decisions.js';
+import type { Healed, Progress } from './checkers/progress.js';
+import type { StoreUnderTest } from './checkers/store-checks.js';
 import type { ClockBound } from './clock-bound.js';
-import type { Conduct } from './conduct.js';
-import type { Decisions } from './decisions.js';
-import type { Detours } from './detours.js';
+import type { Detours } from './differential/detours.js';
 import type { CheckExceptions } from './exceptions.js';
 import type { FaultName } from './faults/faults.js';
 import type { Trigger } from './faults/triggers.js';
-import type { Healed, Progress } from './progress.js';
 import type { Random } from './random.js';
 import type { ParameterChoices, Steering } from './steering.js';
-import type { StoreUnderTest } from './store-checks.js';
 import type { WithSystemOptions } from './system-options.js';
 
 /** A simulated client's access to the network, time and randomness. */

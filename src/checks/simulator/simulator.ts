@@ -14,11 +14,12 @@ import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { versionSource } from '../../spec/version-source.js';
 import { actionNamesOf } from './action-names.js';
+import { noProgress, type Progress } from './checkers/progress.js';
+import { Upgrades } from './checkers/upgrades.js';
 import { boundedRate } from './clock-bound.js';
 import { ClusterLifecycle } from './cluster-lifecycle.js';
 import { encrypted, rekeyMsMax } from './encrypted-network.js';
 import { endless, whereItWas } from './endless.js';
-import { Environment, stranger } from './environment.js';
 import {
   allFaultNames,
   type FaultName,
@@ -30,26 +31,25 @@ import {
 import { claimsLiveness } from './faults/faults-of-network.js';
 import { goalOf, syncEvent, Triggers, triggeredFaults } from './faults/triggers.js';
 import { GuidedRun } from './guidance/guided-run.js';
-import { stopSomeLibraries } from './libraries.js';
 import { LightNetwork } from './light/light-network.js';
 import { withLightFaults } from './light/light-run.js';
 import { LightScheduler } from './light/scheduler.js';
-import { noProgress, type Progress } from './progress.js';
+import { type RunNetwork, type SimulatedDatagram, SimulatedNetwork } from './machine/simulated-network.js';
+import { SimulatedNode } from './machine/simulated-node.js';
+import { drawTransportSizes } from './machine/transport-sizes.js';
+import { VirtualTime } from './machine/virtual-time.js';
 import { QuotaOffers } from './quota-offers.js';
 import { Random } from './random.js';
 import { RunChecks, wholeCluster } from './run-checks.js';
 import { OutOfTime, type RunOptions, type RunResult } from './run-result.js';
 import { drawSetup, type RunSetup } from './run-setup.js';
-import { type RunNetwork, type SimulatedDatagram, SimulatedNetwork } from './simulated-network.js';
-import { SimulatedNode } from './simulated-node.js';
 import type { SimulatedSystem } from './simulated-system.js';
 import { faultsBeside } from './storage/storage-losses.js';
 import { systemOptionsOf } from './system-options.js';
 import { TraceHash } from './trace-hash.js';
-import { drawTransportSizes } from './transport-sizes.js';
-import { Upgrades } from './upgrades.js';
+import { Environment, stranger } from './users/environment.js';
+import { stopSomeLibraries } from './users/libraries.js';
 import { highestVersion, VersionOffers } from './version-offers.js';
-import { VirtualTime } from './virtual-time.js';
 import { type Pace, Watchdog } from './watchdog.js';
 
 export { type Found, OutOfTime, type RunOptions, type RunResult } from './run-result.js';

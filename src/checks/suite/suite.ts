@@ -4,10 +4,10 @@
  */
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { fullRunsMin, runsPerFullRun } from '../simulator/campaign/mix.js';
-import { tryCanaries } from '../simulator/canary.js';
 import { sureOfTheEnd } from '../simulator/endless.js';
 import { allFaultNames } from '../simulator/faults/faults.js';
 import { safeFaults } from '../simulator/faults/faults-of-network.js';
+import { tryCanaries } from '../simulator/self-tests/self-tests.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
 import { stepMsMaxDefault } from '../simulator/watchdog.js';

@@ -2,7 +2,7 @@
 
 import type { JobAnswer, JobRequest } from '../../campaign/job-process.js';
 import type { Outcome } from '../../campaign/kind.js';
-import { tuneEngineForSimulation } from '../../checks/simulator/engine.js';
+import { tuneEngineForSimulation } from '../../checks/simulator/v8-flags.js';
 import { kindOf } from './kinds/kinds.js';
 
 let run: ((item: number) => Promise<Outcome>) | undefined;

@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
+import { refusalWords } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
-import { refusalWords } from '../../host/folder.js';
 import { configBeside, readDeployment, withSpecErrors } from '../../registry/deployed.js';
 import { isSpecPath } from '../../system/cluster-file/cluster-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';

@@ -11,7 +11,7 @@ import { demoMovedShard, type MovedShard } from '../../../systems/ironkv/tools/m
 import { type HistoryVerdict, jsonHistory, judgeRecorded } from '../../checks/linearizability/index.js';
 import type { NodeProcess } from '../../harness/processes/node-process.js';
 import { ProcessCluster, type Totals, totalsOf } from '../../harness/processes/process-cluster.js';
-import { folderProblem } from '../../host/folder.js';
+import { folderProblem } from '../../host/directories.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { DemoLoad } from '../../replication/tools/demo-load.js';
 import { findLeader } from '../../replication/tools/leader.js';

@@ -20,7 +20,7 @@ import {
   modelNamed,
   modelsCalled,
 } from '../../registry/explorations.js';
-import type { ExplorationEntry, ModelNumber } from '../../system/exploration-entry.js';
+import type { ExplorationEntry, ModelNumber } from '../../system/checks/exploration-entry.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
 import { withJunit } from '../output/junit.js';

@@ -6,11 +6,11 @@ import { nodeIn } from '../../registry/cluster-config.js';
 import { contextOf, openMonitor, toolsOf } from '../../registry/tool-context.js';
 import { groupNameOf } from '../../spec/groups.js';
 import { E } from '../../spec/prelude.js';
-import { askConditions } from '../../system/ask-conditions.js';
+import { askConditions } from '../../system/clients/ask-conditions.js';
+import type { MemberChange } from '../../system/clients/membership-admin.js';
 import { groupOfTwoWarning } from '../../system/cluster-file/groups.js';
 import { GroupAdmin, hasMember } from '../../system/groups/group-admin.js';
 import { formGroup } from '../../system/groups/new-group.js';
-import type { MemberChange } from '../../system/member-office.js';
 import { conclude, UsageError } from '../../system/tools/outcome.js';
 import { assertAdministratorKey } from '../refused-key.js';
 import {

@@ -1,7 +1,7 @@
 /** `ironkeel keys`: generates key pairs and gateway passwords. */
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
-import { passwordHash } from '../../gateway/users.js';
+import { passwordHash } from '../../redis/users.js';
 import { E } from '../../spec/prelude.js';
 import { newKeyFile } from '../../system/key-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';

@@ -9,7 +9,7 @@ import { E } from '../../spec/prelude.js';
 import { parseConfig } from '../../system/cluster-file/cluster-file.js';
 import type { System } from '../../system/define-system.js';
 import { violationWords } from '../../system/monitoring/violation-words.js';
-import type { ServeOptions } from '../../system/serve.js';
+import type { ServeOptions } from '../../system/serve/serve.js';
 import { UsageError } from '../../system/tools/outcome.js';
 import type { StoreTool } from '../../system/tools/store.js';
 import { addressAt, type MaelstromMessage, MaelstromNetwork } from '../maelstrom/network.js';

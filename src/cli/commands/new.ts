@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { packageRoot } from '../../harness/package-root.js';
-import { folderProblem } from '../../host/folder.js';
+import { folderProblem } from '../../host/directories.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { dependencyFor } from './new/dependency.js';
 

@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import type { Command } from 'commander';
+import { refusalWords } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
-import { refusalWords } from '../../host/folder.js';
 import { systemNamed } from '../../registry/systems.js';
 import { isSpecPath } from '../../system/cluster-file/cluster-file.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';

@@ -2,15 +2,15 @@
 
 import type { Command } from 'commander';
 import { Parent } from '../../harness/processes/parent.js';
-import { reportsResourceFault } from '../../host/folder.js';
+import { reportsResourceFault } from '../../host/directories.js';
 import { runInMemory } from '../../protocol/purity/pure.js';
 import { respTimeoutMsDefault, type ServeFlags } from '../../server/flags.js';
 import type { NodeOwner } from '../../server/node-server.js';
 import { prepareNode } from '../../server/prepare.js';
 import { nodeEvents, startLog } from '../../server/process-log.js';
 import { runHelp } from '../../server/run-flag.js';
-import { memoryBudget } from '../../system/memory-limit.js';
 import { type LogLevel, logLevels } from '../../system/monitoring/events.js';
+import { memoryBudget } from '../../system/serve/memory-limit.js';
 import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { reportStarted } from '../bundle/started.js';
 import { onInterrupt } from '../output/interrupt.js';

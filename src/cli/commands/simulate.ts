@@ -7,11 +7,11 @@ import {
   type CampaignResult,
   SilentCanaries,
 } from '../../checks/simulator/campaign/campaign.js';
-import { tuneEngineForSimulation } from '../../checks/simulator/engine.js';
 import { type AnyFaultName, selectedFaults, selectFaults } from '../../checks/simulator/faults/faults.js';
 import { type ExecutedScript, recordCoverage } from '../../checks/simulator/line-coverage/recorder.js';
 import type { Claims } from '../../checks/simulator/simulated-system.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
+import { tuneEngineForSimulation } from '../../checks/simulator/v8-flags.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { checkName } from '../../refinement/check-kind.js';
 import { subjectNamed } from '../../registry/subject.js';

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { LoadedCluster } from '../../registry/cluster-config.js';
 import { contextOf, openMonitor, toolsOf } from '../../registry/tool-context.js';
 import { E } from '../../spec/prelude.js';
-import { askConditions } from '../../system/ask-conditions.js';
+import { askConditions } from '../../system/clients/ask-conditions.js';
 import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js';
 import type { ClusterView, NodeView } from '../../system/monitoring/cluster-view.js';
 import type { ClusterStatus } from '../../system/tools/cluster-status.js';

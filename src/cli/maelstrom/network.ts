@@ -3,7 +3,7 @@
  * stdout as messages, so Maelstrom's network controls their delivery.
  */
 import type * as dgram from 'node:dgram';
-import { SimulatedNetwork } from '../../checks/simulator/simulated-network.js';
+import { SimulatedNetwork } from '../../checks/simulator/machine/simulated-network.js';
 import { addressOf, type EndPoint, endPoint, parseEndPoint, portOf } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 

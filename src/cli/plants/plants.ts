@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, extname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { birthPlants } from '../../birth/checks/plants.js';
+import { birthPlants } from '../../bootstrap/checks/plants.js';
 import type { LocatedPlant } from '../../campaign/plants/located-plant.js';
 import type { ExplorationPlant, Hunt, Patch, Plant } from '../../checks/plants/plant.js';
 import { packageRoot } from '../../harness/package-root.js';

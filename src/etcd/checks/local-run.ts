@@ -2,9 +2,10 @@
  * Two gateways on one copy of the store. A call costs far less than through a cluster, so this covers longer histories,
  * and values that are large enough for sliced reads and fragmented events.
  */
+
+import { VirtualTime } from '../../checks/simulator/machine/virtual-time.js';
 import type { Random } from '../../checks/simulator/random.js';
 import type { SimulatedCluster } from '../../checks/simulator/simulated-system.js';
-import { VirtualTime } from '../../checks/simulator/virtual-time.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { holds } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';

@@ -1,13 +1,14 @@
 /** Adds a gateway for each replica, and the gateways' clients, to an engine's simulated cluster. */
-import { DrivenClients } from '../../checks/simulator/driven-clients.js';
-import { followedBy } from '../../checks/simulator/progress.js';
+
+import { followedBy } from '../../checks/simulator/checkers/progress.js';
 import type {
   ClientIo,
   ClientProgram,
   SimulatedCluster,
   SimulatedProcess,
 } from '../../checks/simulator/simulated-system.js';
-import { answersTo } from '../../checks/simulator/simulated-users.js';
+import { DrivenClients } from '../../checks/simulator/users/driven-clients.js';
+import { answersTo } from '../../checks/simulator/users/simulated-users.js';
 import type { LocalService } from '../../client/local-service.js';
 import { ClientCore } from '../../replication/client/core.js';
 import type { ServiceTypes } from '../../replication/refinement/types.js';

@@ -1,7 +1,7 @@
 /** Charges each connection of the etcd port for the memory of its calls (docs/memory.md). */
-import type { ClientMemory, Holder } from '../../gateway/memory/client-memory.js';
-import { Gate } from '../../gateway/memory/gate.js';
-import { Upload, uploadBytesMin } from '../../gateway/memory/upload.js';
+import type { ClientMemory, Holder } from '../../ports/memory/client-memory.js';
+import { Gate } from '../../ports/memory/gate.js';
+import { Upload, uploadBytesMin } from '../../ports/memory/upload.js';
 import { Download } from './download.js';
 
 /** The objects of an open call in Node and in the gateway. */

@@ -1,7 +1,7 @@
 /** The HTTP/1 connections of the etcd port. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { ClientMemory } from '../../gateway/memory/client-memory.js';
+import type { ClientMemory } from '../../ports/memory/client-memory.js';
 import { Account } from './accounts.js';
 import { type Exchange, lingerMs } from './wire.js';
 

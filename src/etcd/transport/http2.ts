@@ -1,7 +1,7 @@
 /** The HTTP/2 connections of the etcd port. */
 import { createServer, type Http2Server, type ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
-import type { ClientMemory } from '../../gateway/memory/client-memory.js';
+import type { ClientMemory } from '../../ports/memory/client-memory.js';
 import { Account } from './accounts.js';
 import { Http2Exchange } from './http2-exchange.js';
 import { limitsResets, ResetGuard } from './reset-guard.js';

@@ -1,5 +1,5 @@
 /** The clients of a load, each with its own session. They are lightweight, so that the service is the bottleneck. */
-import { UnderWay } from '../../client/under-way.js';
+import { UnderWay } from '../../client/pending-requests.js';
 import { E } from '../../spec/prelude.js';
 import type { Ending } from './tally.js';
 

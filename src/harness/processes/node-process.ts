@@ -4,7 +4,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import { nodeExecutable } from '../../network/node-executable.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Runner } from '../../system/define-system.js';
-import type { NodeStats } from '../../system/serve.js';
+import type { NodeStats } from '../../system/serve/serve.js';
 import { binFile } from '../package-root.js';
 import { withoutEnvironmentFlags } from './environment.js';
 import { type NodeMessage, statsRequest, stopRequest } from './parent.js';

@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { setPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import type { ClientKeys, PublicKey } from '../../network/sealed/key-ring.js';
+import type { ClientKeys, PublicKey } from '../../network/encryption/key-ring.js';
 import { type EndPoint, endPoint, portOf } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { Runner } from '../../system/define-system.js';
 import { newKeyFile, nodeKeyFile } from '../../system/key-file.js';
-import type { CheckLevel, NodeStats } from '../../system/serve.js';
+import type { CheckLevel, NodeStats } from '../../system/serve/serve.js';
 import { freePorts, releasePorts } from './free-ports.js';
 import { type NodeExit, NodeProcess, type NodeProcessOptions } from './node-process.js';
 

@@ -7,10 +7,10 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { checksumOf } from '../../network/checksum.js';
 import { endPointText, packEndPoint } from '../../network/codec/packed-endpoint.js';
-import { firstConfiguration } from '../../network/membership.js';
+import { firstConfiguration } from '../../network/incarnation-filter.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import { refusalWords } from '../directories.js';
 import { type Disk, isSystemError, systemDisk, writeAll } from '../disk.js';
-import { refusalWords } from '../folder.js';
 import type { StepEvent, StepRecord } from '../step/step-io.js';
 import {
   actionNumberBytes,

@@ -6,7 +6,7 @@ import { holds } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import type { Beginning, NodeThen, PortableSnapshots, SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { SystemParts } from '../../system/define-system.js';
-import type { GatewayParts, RespStoreParts } from '../../system/serve.js';
+import type { GatewayParts, RespStoreParts } from '../../system/serve/serve.js';
 import { layerCluster } from './configuration.js';
 import { type AnyLayer, type AnyStack, inLayer, layerTransition, type Stack } from './layer.js';
 import { type Layers, type Side, sides } from './routes.js';

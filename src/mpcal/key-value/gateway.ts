@@ -1,7 +1,7 @@
 /** A deployed spec behind the Redis gateway. Each connection has a session, and its commands run one at a time. */
 import { type GatewayPlace, type GatewaySession, GatewaySessions } from '../../client/gateway-sessions.js';
 import { openClientSocket } from '../../client/session-port.js';
-import type { RespStore, StoreFailure, StoreSession } from '../../gateway/store.js';
+import type { RespStore, StoreFailure, StoreSession } from '../../redis/store.js';
 import { E } from '../../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../../system/cluster-file/cluster-file.js';
 import type { NodeMessage } from '../shared/messages.js';

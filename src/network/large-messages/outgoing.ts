@@ -8,7 +8,7 @@ import type { TransportTime } from '../transport-time.js';
 import { cut } from './chunk.js';
 import { fitsShare, stalledMsMin } from './client-share.js';
 import { Flight, type Sent } from './flight.js';
-import { type FlightEnd, Lane, type PacingLimits } from './lane.js';
+import { type FlightEnd, Lane, type PacingLimits } from './peer-queue.js';
 
 /** The dependencies of `Outgoing`. */
 export interface OutgoingParts {

@@ -6,7 +6,7 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 import type { Flight } from './flight.js';
-import type { PacingLimits } from './lane.js';
+import type { PacingLimits } from './peer-queue.js';
 
 const messageOverheadBytes = 128;
 

@@ -4,7 +4,7 @@
  */
 import * as t from 'io-ts';
 import type { StepRecord } from '../../host/step/step-io.js';
-import { firstConfiguration } from '../../network/membership.js';
+import { firstConfiguration } from '../../network/incarnation-filter.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';

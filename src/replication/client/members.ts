@@ -1,5 +1,5 @@
 /** A client discovers membership changes by polling replicas (README.md, "What clients add"). */
-import { Lookout } from '../../client/lookout.js';
+import { Lookout } from '../../client/member-discovery.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Message } from '../shared/messages.js';
 import type { Leader } from './leader.js';

@@ -1,7 +1,8 @@
 /** The client side of reads that bypass the log (README.md, "Reads"). */
+
+import { UnderWay } from '../../client/pending-requests.js';
 import type { Ended } from '../../client/request-core.js';
 import type { RetryClock } from '../../client/retry-clock.js';
-import { UnderWay } from '../../client/under-way.js';
 import type { WaitingQueue } from '../../client/waiting-queue.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Message, ServiceMessage } from '../shared/messages.js';

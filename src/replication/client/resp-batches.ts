@@ -1,7 +1,7 @@
 /** Which commands of a Redis gateway's connections share a request (README.md, "The gateway of the Redis protocol"). */
 import type { Fence, SendBatch } from '../../client/shared-requests.js';
-import type { RespStore } from '../../gateway/store.js';
 import { isRead } from '../../key-value/commands.js';
+import type { RespStore } from '../../redis/store.js';
 import { type KvOperation, operationCodec } from '../shared/applications/kv.js';
 import type { Outcome } from './outcome.js';
 import type { Asked } from './pending.js';

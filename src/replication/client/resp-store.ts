@@ -2,6 +2,11 @@
 
 import type { GatewaySessions } from '../../client/gateway-sessions.js';
 import { type SharingSession, shareRequests } from '../../client/shared-requests.js';
+import { isOutOfMemory } from '../../key-value/quota.js';
+import { versionWeight } from '../../key-value/versions.js';
+import { eventLoop } from '../../network/event-loop.js';
+import { BytesMap } from '../../protocol/maps/bytes-map.js';
+import { positions } from '../../protocol/maps/persistent-map.js';
 import {
   type RespStore,
   type StoreFailure,
@@ -9,15 +14,10 @@ import {
   type StoreSettlement,
   splitConditions,
   storeIsFull,
-} from '../../gateway/store.js';
-import { isOutOfMemory } from '../../key-value/quota.js';
-import { versionWeight } from '../../key-value/versions.js';
-import { eventLoop } from '../../network/event-loop.js';
-import { BytesMap } from '../../protocol/maps/bytes-map.js';
-import { positions } from '../../protocol/maps/persistent-map.js';
+} from '../../redis/store.js';
 import { E } from '../../spec/prelude.js';
 import { clientSocketFor } from '../../system/cluster-file/cluster-file.js';
-import type { RespStoreParts } from '../../system/serve.js';
+import type { RespStoreParts } from '../../system/serve/serve.js';
 import type { ServiceRoles } from '../host/service-host.js';
 import type { ServiceTypes } from '../refinement/types.js';
 import {

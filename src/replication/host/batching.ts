@@ -2,8 +2,8 @@
 import { endPointExtraBytes } from '../../network/codec/packed-endpoint.js';
 import type { ServiceParameters } from '../shared/configuration.js';
 import { type Request, wireMax } from '../shared/messages.js';
+import { bytesOfRequest } from './capacity.js';
 import type { PositionQueue } from './position-queue.js';
-import { bytesOfRequest } from './room.js';
 
 // The encoding overhead of a batch (stamp and list length), and of a request (tag, client and four numbers).
 const listBytesMax = 13;

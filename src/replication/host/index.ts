@@ -2,6 +2,7 @@
 export { processActions, type ServiceAction } from './action.js';
 export { ApplicationFailure } from './application-failure.js';
 export { fittingCount } from './batching.js';
+export { bytesOfRequest, HeldRequests, hasRoom } from './capacity.js';
 export { Cluster, insertAscending } from './cluster.js';
 export { StateDiffers } from './comparison.js';
 export { type Decided, type ExecutedState, Executor } from './executor.js';
@@ -11,7 +12,6 @@ export { keyOf } from './keys.js';
 export { Members } from './members.js';
 export { ownBytes } from './own-bytes.js';
 export { PositionQueue } from './position-queue.js';
-export { bytesOfRequest, HeldRequests, hasRoom } from './room.js';
 export { ServiceHost, type ServiceRoles, type WaitingRead } from './service-host.js';
 export { type ServiceScope, StepScope } from './step-scope.js';
 export { type Leadership, Ticker } from './ticker.js';

@@ -2,13 +2,13 @@
 export { type Admission, admit, isOwed, keyOf, type RequestKey } from './admission.js';
 export { readAnswer, statusOf } from './answers.js';
 export { fittingCount } from './batching.js';
+export { isTableFull } from './capacity.js';
 export { decide, type Execution, execute, withDecided } from './executor.js';
 export { clockAfter, clockAt, type LogClock } from './log-clock.js';
 export { type Answer, batchIn, type Machine, ran } from './machine.js';
 export { askingToJoin, comingBack, expectsNewcomer, isMember, isOutsider, outsiders, wasRemoved } from './members.js';
 export { changed } from './membership.js';
 export { appended, dropped, itemsOf, type Queue, queueOf } from './queue.js';
-export { isTableFull } from './room.js';
 export { decodeSessions, encodeSessions } from './sessions.js';
 export {
   addressOf,

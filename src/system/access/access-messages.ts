@@ -1,7 +1,7 @@
 /**
  * Questions between nodes about access. They use the bootstrap's channel, and builds that do not know them drop them.
  */
-import { termsMax } from '../../birth/messages.js';
+import { termsMax } from '../../bootstrap/messages.js';
 import { codecOf } from '../../network/codec/message-codec.js';
 import { schema } from '../../network/codec/schema.js';
 import { E } from '../../spec/prelude.js';

@@ -2,7 +2,7 @@
  * The administrators with which a cluster was bootstrapped, for systems in which they are a cluster-wide setting. A
  * node needs them after the configuration has changed, because they decide what old log entries do.
  */
-import { type Term, termsMax } from '../../birth/messages.js';
+import { type Term, termsMax } from '../../bootstrap/messages.js';
 import { systemDisk } from '../../host/disk.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';

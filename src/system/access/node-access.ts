@@ -1,7 +1,7 @@
 /** Access control for a running node: its keys and administrators, which a reload changes (docs/adr/0016-keys.md). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { realTime } from '../../host/real-time.js';
-import { MemberKeys } from '../../network/sealed/member-keys.js';
+import { MemberKeys } from '../../network/encryption/member-keys.js';
 import type { Transport } from '../../network/transport.js';
 import type { Node } from '../../node/node.js';
 import { foundersOf } from '../../refinement/definition.js';
@@ -12,7 +12,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import type { Readers } from '../monitoring/report-server.js';
-import { termsOf } from '../terms.js';
+import { termsOf } from '../serve/cluster-settings.js';
 import { type AccessMessage, accessMessageIn, encodeAccessMessage, paddingBytes } from './access-messages.js';
 import { type AliasTable, aliasTable } from './alias-table.js';
 import { addressesIn, isListed, storedIdentity, storeTerm, termIn } from './initial-administrators.js';

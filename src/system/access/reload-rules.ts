@@ -1,8 +1,8 @@
 /** Which changes of the cluster configuration a running node accepts. */
-import { differingTerms } from '../../birth/constants.js';
+import { differingTerms } from '../../bootstrap/constants.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
-import { termsOf } from '../terms.js';
+import { termsOf } from '../serve/cluster-settings.js';
 
 /** The objection to a configuration without administrators. */
 export const lastAdministrator = 'the last administrator cannot be removed, so add another one first';

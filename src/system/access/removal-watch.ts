@@ -1,5 +1,5 @@
 /** Revokes the keys of removed nodes, from the membership that the node's system reports. */
-import type { MemberKeys } from '../../network/sealed/member-keys.js';
+import type { MemberKeys } from '../../network/encryption/member-keys.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { AccessMessage } from './access-messages.js';

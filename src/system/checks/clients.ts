@@ -1,8 +1,8 @@
 /** A system's `clients` part, validated for the checkers. */
 import { modelNames } from '../../checks/linearizability/index.js';
-import { checkedBy } from '../../checks/simulator/asking-users.js';
+import { checkedBy } from '../../checks/simulator/users/asking-users.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
-import type { ClientParts } from '../asked-system.js';
+import type { ClientParts } from '../clients/asked-system.js';
 import { ModuleFault } from '../modules.js';
 
 /** Modules are loaded without a type check, so a required field can be missing. Throws a `ModuleFault` then. */

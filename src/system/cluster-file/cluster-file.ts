@@ -2,8 +2,8 @@
 import { dirname, resolve } from 'node:path';
 import * as t from 'io-ts';
 import type { ClientSocketOptions } from '../../client/session-port.js';
+import type { ClientKeys, KeyRing } from '../../network/encryption/key-ring.js';
 import type { NameOptions } from '../../network/names/options.js';
-import type { ClientKeys, KeyRing } from '../../network/sealed/key-ring.js';
 import { type ClusterDescription, type ClusterNode, foundersOf } from '../../refinement/definition.js';
 import { addressOf, type EndPoint, isHostName, isIpv4EndPoint, isLoopback } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';

@@ -1,6 +1,6 @@
 /** Validates the public keys in a cluster configuration against each other. */
 import { createPublicKey, diffieHellman, generateKeyPairSync } from 'node:crypto';
-import type { KeyRing, PublicKey } from '../../network/sealed/key-ring.js';
+import type { KeyRing, PublicKey } from '../../network/encryption/key-ring.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { Path } from '../../text/yaml.js';

@@ -1,7 +1,7 @@
 /**
  * A client compares its declaration with the cluster's before it sends a request, whose arguments travel by position.
  */
-import { birthCodec } from '../../birth/messages.js';
+import { birthCodec } from '../../bootstrap/messages.js';
 import { badArgument, closedError, timedOut } from '../../client/failure.js';
 import { openClientSocket } from '../../client/session-port.js';
 import type { Transport } from '../../network/transport.js';
@@ -9,7 +9,7 @@ import type { ActionTypes } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { askedOf } from '../ask-words.js';
+import { askedOf } from '../clients/ask-words.js';
 import { clientSocketFor } from '../cluster-file/cluster-file.js';
 import type { System, TypedSystem } from '../define-system.js';
 import type { AnyService } from '../service/api.js';

@@ -2,8 +2,8 @@
 import { hash } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { refusalWords } from '../../host/directories.js';
 import { systemDisk } from '../../host/disk.js';
-import { refusalWords } from '../../host/folder.js';
 import { E } from '../../spec/prelude.js';
 import { otherVersion } from '../../storage/identity.js';
 import type { Layout } from './layout.js';

@@ -1,5 +1,5 @@
 /** Keeps a node from starting with code that behaves differently from its cluster's (docs/code-changes.md). */
-import type { AsideTransport } from '../../birth/aside-lane.js';
+import type { AsideTransport } from '../../bootstrap/control-channel.js';
 import { systemDisk } from '../../host/disk.js';
 import type { JournalHeader } from '../../host/journal/index.js';
 import type { CodeCheck } from '../../node/environment.js';
@@ -10,7 +10,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { hasIdentity } from '../../storage/identity.js';
 import { editAdvice } from '../../storage/state-digests.js';
-import type { ServeOptions } from '../serve-options.js';
+import type { ServeOptions } from '../serve/serve-options.js';
 import { type CodeRecord, readCodeFile, writeCodeFile } from './code-file.js';
 import { answerQuery, CodeQuery, packed, type Topic } from './exchange.js';
 import { LoadedCode } from './loaded-code.js';

@@ -6,9 +6,9 @@
  * therefore proves that the node has none, whereas silence could be a lost packet.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
-import type { AsideTransport } from '../../birth/aside-lane.js';
-import { drawNumber } from '../../birth/draw.js';
-import { birthCodec } from '../../birth/messages.js';
+import type { AsideTransport } from '../../bootstrap/control-channel.js';
+import { drawNumber } from '../../bootstrap/draw.js';
+import { birthCodec } from '../../bootstrap/messages.js';
 import { messagesOf, S } from '../../network/codec/fields.js';
 import { codecOf } from '../../network/codec/message-codec.js';
 import { equalBytes } from '../../spec/bytes.js';

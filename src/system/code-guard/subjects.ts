@@ -4,7 +4,7 @@ import { ImpureStep } from '../../protocol/purity/pure.js';
 import type { CodeInstance, UserCode, UserMachine } from '../../refinement/user-code.js';
 import { copied } from '../../refinement/values/index.js';
 import { changeDigest } from '../../storage/change-digest.js';
-import { askedOf, wordsOf } from '../ask-words.js';
+import { askedOf, wordsOf } from '../clients/ask-words.js';
 import { isRefusal, isService } from '../service/api.js';
 import { ArgumentSource } from '../service/arguments.js';
 import { tagOf } from '../service/clients.js';

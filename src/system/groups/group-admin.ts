@@ -3,7 +3,7 @@
  * leader's status shows its effect. Every method is therefore safe to call again after a timeout.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { drawNumber } from '../../birth/draw.js';
+import { drawNumber } from '../../bootstrap/draw.js';
 import { askAll } from '../../client/ask-all.js';
 import { openClientSocket } from '../../client/session-port.js';
 import { monotonicNowMs } from '../../host/real-time.js';

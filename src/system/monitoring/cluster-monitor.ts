@@ -1,7 +1,7 @@
 /** Reads the nodes of any system from outside, for `status` and the dashboard (docs/adr/0046-node-reports.md). */
-import { birthCodec } from '../../birth/messages.js';
+import { birthCodec } from '../../bootstrap/messages.js';
 import { openClientSocket } from '../../client/session-port.js';
-import type { KeyNews } from '../../network/sealed/sealing.js';
+import type { KeyNews } from '../../network/encryption/sealing.js';
 import type { Transport } from '../../network/transport.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';

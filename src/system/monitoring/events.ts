@@ -1,6 +1,6 @@
 /** The events of a node (docs/metrics.md) as one typed stream. The log, the metrics and the reports all read it. */
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { NodeStats } from '../serve.js';
+import type { NodeStats } from '../serve/serve.js';
 
 /** From the least to the most severe. */
 export const logLevels = ['info', 'warn', 'error'] as const;

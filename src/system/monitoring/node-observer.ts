@@ -1,14 +1,14 @@
 /** Follows one node from its start to its end. Readiness, metrics and reports all come from here. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { drawNumber } from '../../birth/draw.js';
+import { drawNumber } from '../../bootstrap/draw.js';
 import { isSystemError } from '../../host/disk.js';
 import { Durations } from '../../host/durations.js';
 import { newNodeTimes } from '../../node/node-times.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ClusterConfig } from '../cluster-file/cluster-file.js';
-import type { ServedNode } from '../serve.js';
+import type { ServedNode } from '../serve/serve.js';
 import { eventWords } from './event-words.js';
 import type { EventName, LogLevel, NodeEvent, NodeEvents } from './events.js';
 import type { ReportedEvent, ReportedState } from './report.js';

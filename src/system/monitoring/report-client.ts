@@ -1,6 +1,6 @@
 /** A tool's side of the reports: it fetches one from each node, over one socket. */
-import { drawNumber } from '../../birth/draw.js';
-import { birthCodec, type Message } from '../../birth/messages.js';
+import { drawNumber } from '../../bootstrap/draw.js';
+import { birthCodec, type Message } from '../../bootstrap/messages.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type NodeReport, parseReport } from './report.js';

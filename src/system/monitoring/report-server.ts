@@ -1,5 +1,5 @@
 /** A node's side of the reports. It serves pages, and controls access to users' data. */
-import type { AsideTransport } from '../../birth/aside-lane.js';
+import type { AsideTransport } from '../../bootstrap/control-channel.js';
 import { addressOf, type EndPoint, isLoopback } from '../../spec/endpoint.js';
 import type { ClusterConfig } from '../cluster-file/cluster-file.js';
 import { type Cursor, encodeReportMessage, pageBytes, pagesMax, reportMessageIn } from './report-messages.js';

@@ -1,10 +1,10 @@
 /** Logs the changes that matter to a node's operator, such as those of the leader, peers, catch-up and sessions. */
 
-import type { Peer } from '../../birth/peer-watch.js';
+import type { Peer } from '../../bootstrap/peer-watch.js';
 import type { VersionStatus } from '../../node/node-versions.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { ServedNode } from '../serve.js';
+import type { ServedNode } from '../serve/serve.js';
 import { onRequestFailure } from '../service/failures.js';
 import type { Log } from './events.js';
 import { watchQuota } from './quota-watch.js';

@@ -1,6 +1,6 @@
 /** The clients and the checks of a system that implements a service. */
 import type { Result } from '../../checks/linearizability/value.js';
-import { checkedBy } from '../../checks/simulator/asking-users.js';
+import { checkedBy } from '../../checks/simulator/users/asking-users.js';
 import type { ClientParts } from '../../checks/simulator/users/service.js';
 import type { ClusterInvariant, Tagged } from '../../refinement/cluster/cluster.js';
 import { type Check, holds, violated } from '../../spec/check.js';

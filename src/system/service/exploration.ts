@@ -2,10 +2,10 @@
 import { type NetworkSemantics, networks } from '../../protocol/network.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { defaultsIn, type ParameterTable } from '../../spec/constants.js';
-import type { ClientParts } from '../asked-system.js';
-import { type ExplorationEntry, entry } from '../exploration-entry.js';
-import type { Models } from '../models.js';
-import { nodesOf, requestsOf, shortExploration } from '../short-exploration.js';
+import { type ExplorationEntry, entry } from '../checks/exploration-entry.js';
+import type { Models } from '../checks/models.js';
+import { nodesOf, requestsOf, shortExploration } from '../checks/short-exploration.js';
+import type { ClientParts } from '../clients/asked-system.js';
 import type { Definition } from './definition.js';
 import { assertExercised, conflictingLines } from './trial.js';
 

@@ -4,10 +4,10 @@
  */
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { birthCodec } from '../../birth/messages.js';
+import { birthCodec } from '../../bootstrap/messages.js';
 import { openClientSocket } from '../../client/session-port.js';
+import { refusalWords } from '../../host/directories.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
-import { refusalWords } from '../../host/folder.js';
 import type { MachineTime } from '../../host/real-time.js';
 import { E } from '../../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../cluster-file/cluster-file.js';

@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isSystemError } from '../../host/disk.js';
 import { E } from '../../spec/prelude.js';
-import { FolderLock } from '../../storage/folder-lock.js';
+import { FolderLock } from '../../storage/directory-lock.js';
 
 const infix = '.ironkeel-partial-';
 const draftName = /\.ironkeel-partial-[A-Za-z0-9]{6}$/;

@@ -7,8 +7,8 @@ import { systemDisk as disk } from '../../host/disk.js';
 import { preallocatedBytesDefault } from '../../host/journal/index.js';
 import { machineTime } from '../../host/real-time.js';
 import { identityFiles } from '../../storage/identity.js';
-import { placeOfFile } from '../../storage/node-records.js';
 import { clockFileName } from '../../storage/set-aside.js';
+import { placeOfFile } from '../../storage/wal-recovery.js';
 import type { Listing } from './copy-messages.js';
 import { formerNamesFile } from './former-names.js';
 

@@ -1,8 +1,8 @@
 /** Restores one cluster's snapshots into a data directory for a node of a new cluster. */
 import { createHash } from 'node:crypto';
-import { drawNumber } from '../../birth/draw.js';
+import { drawNumber } from '../../bootstrap/draw.js';
+import { restrictToOwner } from '../../host/directories.js';
 import { systemDisk } from '../../host/disk.js';
-import { restrictToOwner } from '../../host/folder.js';
 import {
   clusterIn,
   letsForgottenIn,
@@ -23,7 +23,7 @@ import {
 import type { EndPoint } from '../../spec/endpoint.js';
 import { groupsOf } from '../../spec/groups.js';
 import { E } from '../../spec/prelude.js';
-import { makeNodeFolder } from '../../storage/new-folder.js';
+import { makeNodeFolder } from '../../storage/new-directory.js';
 import {
   type Beginning,
   importedBy,
@@ -34,7 +34,7 @@ import {
   type SnapshotParts,
 } from '../../storage/snapshot-parts.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
-import { termsOf } from '../terms.js';
+import { termsOf } from '../serve/cluster-settings.js';
 import { writeFormerNames } from './former-names.js';
 import { defaultPlacements } from './placements.js';
 import { restoreLimit, shortfall } from './restore-memory.js';

@@ -3,7 +3,7 @@
  */
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { drawNumber } from '../../birth/draw.js';
+import { drawNumber } from '../../bootstrap/draw.js';
 import type { MachineTime } from '../../host/real-time.js';
 import { E } from '../../spec/prelude.js';
 import {

@@ -1,6 +1,6 @@
 /** Whether restored data fits the memory quota of the new nodes. */
 import { getHeapStatistics } from 'node:v8';
-import { memoryBudget } from '../memory-limit.js';
+import { memoryBudget } from '../serve/memory-limit.js';
 
 /**
  * What one node may hold. Without `--max-memory`, this process stands for the node. An old quota above the default may

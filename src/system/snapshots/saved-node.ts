@@ -1,8 +1,8 @@
 /** Saves a snapshot from a node's data directory. It only reads the directory, so the node can keep running. */
 import { linkSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { refusalWords } from '../../host/directories.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
-import { refusalWords } from '../../host/folder.js';
 import type { JournalHeader } from '../../host/journal/index.js';
 import { type MachineTime, machineTime } from '../../host/real-time.js';
 import { readClockAnchor } from '../../node/clock-file.js';
@@ -13,12 +13,12 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type Identity, readIdentity, versionsIn } from '../../storage/identity.js';
 import { elapsedSinceLastStep } from '../../storage/node-clock.js';
-import { headerIn, pinProblem, recoveredFrom } from '../../storage/node-records.js';
 import { replayFor } from '../../storage/replay.js';
-import { writeSnapshot } from '../../storage/snapshot.js';
 import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js';
+import { writeSnapshot } from '../../storage/state-file.js';
 import { readSteadily } from '../../storage/steady-read.js';
 import { messageOf } from '../../storage/storage-problem.js';
+import { headerIn, pinProblem, recoveredFrom } from '../../storage/wal-recovery.js';
 import { handlePendingSignals, withDraft } from './draft-directory.js';
 import { formerNameTerms, readFormerNames } from './former-names.js';
 import { placementTerm } from './placements.js';

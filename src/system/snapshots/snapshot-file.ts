@@ -3,7 +3,7 @@ import * as t from 'io-ts';
 import { systemDisk } from '../../host/disk.js';
 import { writtenNodeType } from '../../refinement/written-node.js';
 import { E } from '../../spec/prelude.js';
-import { readSnapshot } from '../../storage/snapshot.js';
+import { readSnapshot } from '../../storage/state-file.js';
 
 const format = 'ironkeel-snapshot';
 

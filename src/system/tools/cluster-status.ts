@@ -1,5 +1,5 @@
 /** What `ironkeel status` reports about a cluster. */
-import type { StatusFields } from '../status.js';
+import type { StatusFields } from '../clients/status.js';
 import type { ToolContext } from './context.js';
 import type { ExitCode } from './outcome.js';
 

@@ -2,8 +2,8 @@
 import type { Result } from '../../checks/linearizability/index.js';
 import type { ClientSocketOptions } from '../../client/session-port.js';
 import type { E } from '../../spec/prelude.js';
+import type { StatusFields } from '../clients/status.js';
 import type { ClusterConfig } from '../cluster-file/cluster-file.js';
-import type { StatusFields } from '../status.js';
 
 /** A cluster, and the means to reach it. */
 export interface ToolContext {

@@ -1,14 +1,14 @@
 /** The parts that every transformer of a state machine shares: its version, and a request language for raw bytes. */
 
 import { isUtf8 } from 'node:buffer';
-import { checkedBy } from '../../checks/simulator/asking-users.js';
+import { checkedBy } from '../../checks/simulator/users/asking-users.js';
 import { pureApply } from '../../protocol/purity/machine.js';
 import { unlessInMemory } from '../../protocol/purity/pure.js';
 import type { ClusterModel, Tagged } from '../../refinement/cluster/cluster.js';
 import { E } from '../../spec/prelude.js';
 import { versionSource } from '../../spec/version-source.js';
-import { type AskArguments, askedOf, wordsOf } from '../../system/ask-words.js';
-import type { ClientParts } from '../../system/asked-system.js';
+import { type AskArguments, askedOf, wordsOf } from '../../system/clients/ask-words.js';
+import type { ClientParts } from '../../system/clients/asked-system.js';
 import { ModuleFault } from '../../system/modules.js';
 import { type AnyService, isService, type ServiceOver } from '../../system/service/api.js';
 import { serviceInvariants, tagOf, workloadOf } from '../../system/service/clients.js';

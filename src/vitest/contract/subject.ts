@@ -2,8 +2,8 @@
 import { expect } from 'vitest';
 import { serviceNamed, subjectNamed } from '../../registry/subject.js';
 import { configuredName, systemNamed } from '../../registry/systems.js';
-import { wordsOf } from '../../system/ask-words.js';
 import type { Capability } from '../../system/capabilities.js';
+import { wordsOf } from '../../system/clients/ask-words.js';
 import type { System } from '../../system/define-system.js';
 import { placeFrom } from '../../system/modules.js';
 import { definitionOf } from '../../system/service/definition.js';

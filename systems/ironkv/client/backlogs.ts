@@ -2,7 +2,7 @@
  * Congestion control and a request queue for each host (README.md, "What clients add"). With one shared window, a slow,
  * distant or dead host would block requests to the others.
  */
-import { Pace } from '../../../src/client/pace.js';
+import { Pace } from '../../../src/client/congestion-control.js';
 import type { Request } from '../../../src/client/request-core.js';
 import type { RetryOptions } from '../../../src/client/retry-clock.js';
 import { WaitingQueue } from '../../../src/client/waiting-queue.js';

@@ -2,13 +2,13 @@
  * The Redis gateway of a member of a replicated group. It is an ordinary client of all groups, its own included,
  * because the node in its process may be a follower whose state lags.
  */
-import type { RespStore } from '../../../src/gateway/store.js';
+import type { RespStore } from '../../../src/redis/store.js';
 import type { HostTypes } from '../../../src/refinement/system-types.js';
 import { groupsOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
 import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
 import { groupMembersOf } from '../../../src/system/cluster-file/groups.js';
-import type { RespStoreParts } from '../../../src/system/serve.js';
+import type { RespStoreParts } from '../../../src/system/serve/serve.js';
 import { defaultParameters } from '../shared/configuration.js';
 import { countKeys, openGroupGateway } from './gateway.js';
 import { Cursors, KvRespSession } from './resp-session.js';

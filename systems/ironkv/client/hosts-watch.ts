@@ -1,5 +1,5 @@
 /** Polls for hosts that no redirect has named (README.md, "What clients add"). */
-import { Lookout } from '../../../src/client/lookout.js';
+import { Lookout } from '../../../src/client/member-discovery.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Message } from '../shared/messages.js';
 import type { HostDirectory } from './directory.js';

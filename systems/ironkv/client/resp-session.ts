@@ -3,6 +3,10 @@
  * the gateway reads the keys and computes the result. Their owner commits it if they have not changed.
  */
 
+import { applied, type Held } from '../../../src/key-value/applied.js';
+import * as kv from '../../../src/key-value/commands.js';
+import { isOutOfMemory } from '../../../src/key-value/quota.js';
+import { eventLoop } from '../../../src/network/event-loop.js';
 import {
   type Condition,
   partlyFailed,
@@ -13,11 +17,7 @@ import {
   type StoreVersions,
   splitConditions,
   storeIsFull,
-} from '../../../src/gateway/store.js';
-import { applied, type Held } from '../../../src/key-value/applied.js';
-import * as kv from '../../../src/key-value/commands.js';
-import { isOutOfMemory } from '../../../src/key-value/quota.js';
-import { eventLoop } from '../../../src/network/event-loop.js';
+} from '../../../src/redis/store.js';
 import { compact, equalBytes } from '../../../src/spec/bytes.js';
 import { type Command, type Outcome, type Together, textOfKey, wireMax } from '../shared/commands.js';
 import type { Settlement } from './outcome.js';

@@ -1,8 +1,8 @@
 /** IronKV behind a gateway of the Redis protocol. */
-import type { RespStore } from '../../../src/gateway/store.js';
+import type { RespStore } from '../../../src/redis/store.js';
 import { E } from '../../../src/spec/prelude.js';
 import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
-import type { RespStoreParts } from '../../../src/system/serve.js';
+import type { RespStoreParts } from '../../../src/system/serve/serve.js';
 import type { KvTypes } from '../refinement/types.js';
 import type { Command } from '../shared/commands.js';
 import { countKeys, isOwnedBy, type KvSessions, openKvGateway, valueBytesAt } from './gateway.js';

@@ -1,7 +1,7 @@
 /** Schedules the retries of unanswered requests and of `open` (README.md, "What clients add"). */
 import type { RetryClock } from '../../../src/client/retry-clock.js';
-import type { LaneEffects } from './lane.js';
 import type { ClientCoreOptions } from './options.js';
+import type { LaneEffects } from './ordered-sender.js';
 import { isAstray, type Pending } from './pending.js';
 import type { Repeater, Repeats } from './repeats.js';
 import type { Sessions } from './sessions.js';

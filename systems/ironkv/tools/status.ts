@@ -3,9 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { groupsOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
+import type { StatusFields } from '../../../src/system/clients/status.js';
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
 import { hostsOf } from '../../../src/system/cluster-file/groups.js';
-import type { StatusFields } from '../../../src/system/status.js';
 import type { ClusterStatus } from '../../../src/system/tools/cluster-status.js';
 import { exitCodes, UsageError } from '../../../src/system/tools/outcome.js';
 import { table } from '../../../src/system/tools/table.js';

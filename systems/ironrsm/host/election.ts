@@ -3,10 +3,10 @@
  * (IronFleet, SOSP 2015, section 5.1.3).
  */
 
+import { bytesOfRequest, HeldRequests, hasRoom } from '../../../src/replication/host/capacity.js';
 import { insertAscending } from '../../../src/replication/host/cluster.js';
 import type { Executor } from '../../../src/replication/host/executor.js';
 import { keyOf } from '../../../src/replication/host/keys.js';
-import { bytesOfRequest, HeldRequests, hasRoom } from '../../../src/replication/host/room.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
 import {

@@ -1,9 +1,9 @@
 /** The proposer, which collects promises for a ballot and proposes batches (IronFleet, SOSP 2015, section 5.1.2). */
 import { fittingCount } from '../../../src/replication/host/batching.js';
+import { bytesOfRequest, hasRoom } from '../../../src/replication/host/capacity.js';
 import type { Executor } from '../../../src/replication/host/executor.js';
 import { ownBytes } from '../../../src/replication/host/own-bytes.js';
 import { PositionQueue } from '../../../src/replication/host/position-queue.js';
-import { bytesOfRequest, hasRoom } from '../../../src/replication/host/room.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add, successor } from '../../../src/spec/nat.js';
 import {

@@ -3,9 +3,9 @@
  * "Reads").
  */
 
+import { hasRoom } from '../../../src/replication/host/capacity.js';
 import type { Executor } from '../../../src/replication/host/executor.js';
 import { PositionQueue } from '../../../src/replication/host/position-queue.js';
-import { hasRoom } from '../../../src/replication/host/room.js';
 import type { WaitingRead } from '../../../src/replication/host/service-host.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { ballotOrd, type Message } from '../shared/messages.js';

@@ -19,8 +19,8 @@ import {
   type Request,
   seqnoAfter,
 } from '../shared/messages.js';
+import { isElectionFull } from './capacity.js';
 import { isCurrent } from './configurations.js';
-import { isElectionFull } from './room.js';
 import {
   acceptorWith,
   addressOf,

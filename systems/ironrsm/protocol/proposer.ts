@@ -17,9 +17,9 @@ import {
   type RsmMessage,
 } from '../shared/messages.js';
 import { measuresTime, truncatedTo, withLastBatch } from './acceptor.js';
+import { isQueueFull } from './capacity.js';
 import { isMember } from './configurations.js';
 import { ballotBefore, heldOrFull, keyOf, merged, withHeld } from './election.js';
-import { isQueueFull } from './room.js';
 import {
   acceptorWith,
   type Effect,

@@ -8,8 +8,8 @@ import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import { ballotOrd, type Message, type RsmMessage } from '../shared/messages.js';
+import { areReadsFull } from './capacity.js';
 import { isLeading, nextProposal, votedMax } from './proposer.js';
-import { areReadsFull } from './room.js';
 import {
   type Effect,
   indexOf,

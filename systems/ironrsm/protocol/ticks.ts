@@ -2,10 +2,10 @@
 import { awaitsTime, isTickDue } from '../../../src/replication/protocol/ticks.js';
 import { type TickRequest, tickSilenceMsMax, versionOf } from '../shared/messages.js';
 import { estimated } from './acceptor.js';
+import { isQueueFull } from './capacity.js';
 import { isMember } from './configurations.js';
 import { heldOrFull, keyOf } from './election.js';
 import { held, isLeading, isMine } from './proposer.js';
-import { isQueueFull } from './room.js';
 import { type Effect, membershipOf, type Replica } from './state.js';
 
 /** `undefined` before version 2, for a position other than the next one, or if the replica cannot hold another tick. */

@@ -2,8 +2,8 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { TableModel } from '../../../src/checks/key-value/model.js';
 import { OutcomeLedger } from '../../../src/checks/key-value/outcome-ledger.js';
-import { withoutLiveness } from '../../../src/checks/simulator/canary/optional-checks.js';
 import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
+import { withoutLiveness } from '../../../src/checks/simulator/self-tests/optional-checks.js';
 import { type RunOptions, type RunResult, simulate } from '../../../src/checks/simulator/simulator.js';
 import { GatewaySessions } from '../../../src/client/gateway-sessions.js';
 import { loadSystem } from '../../../src/registry/systems.js';

@@ -1,8 +1,8 @@
 /** Simulated users of a system without sessions: they are answered, come to rest, and find a server that does twice. */
 import { describe, expect, it } from 'vitest';
-import { askingUsers } from '../../../src/checks/simulator/asking-users.js';
 import type { FaultName } from '../../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
+import { askingUsers } from '../../../src/checks/simulator/users/asking-users.js';
 import { type CounterMessage, type CounterSystem, counterSystem, node } from './counter.js';
 
 /** The counter counts each copy of a request: right only where nothing is repeated. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Birth } from '../../../src/birth/messages.js';
-import { Births, type LivingNode } from '../../../src/checks/simulator/births.js';
+import type { Birth } from '../../../src/bootstrap/messages.js';
+import { Births, type LivingNode } from '../../../src/checks/simulator/checkers/bootstrap.js';
 import { noFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { endPoint } from '../../../src/spec/endpoint.js';

@@ -1,6 +1,6 @@
 /** Tests that each of a system's decision rules and modes can fail, by injecting one mistake into a real step. */
 import { beforeAll, expect, it } from 'vitest';
-import { DecisionJudge, type Decisions, type TemporaryMode } from '../../../src/checks/simulator/decisions.js';
+import { DecisionJudge, type Decisions, type TemporaryMode } from '../../../src/checks/simulator/checkers/decisions.js';
 import type { SimulatedSystem } from '../../../src/checks/simulator/simulated-system.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { steered } from '../../../src/checks/simulator/steered.js';

@@ -1,8 +1,8 @@
 /** How the simulator applies decision rules and the bounds of temporary modes. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { counterexamplesOf } from '../../../src/checks/counterexamples/counterexamples.js';
-import { tryCanaries } from '../../../src/checks/simulator/canary.js';
-import { DecisionJudge } from '../../../src/checks/simulator/decisions.js';
+import { DecisionJudge } from '../../../src/checks/simulator/checkers/decisions.js';
+import { tryCanaries } from '../../../src/checks/simulator/self-tests/self-tests.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { holds } from '../../../src/spec/check.js';
 import { E } from '../../../src/spec/prelude.js';

@@ -1,7 +1,7 @@
 /** The host obligations and differential tests that a system gets without declaring any. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type CheckExceptions, type FaultName, simulate } from '../../../src/checks/index.js';
-import { defaultDetours } from '../../../src/checks/simulator/default-detours.js';
+import { defaultDetours } from '../../../src/checks/simulator/differential/default-tests.js';
 import { type Hosted, O, systemOf } from '../../../src/index.js';
 import { reliable } from '../../../src/transformers/index.js';
 import { LockHost } from '../../../systems/lock/host.js';

@@ -5,7 +5,7 @@ import { Random } from '../../../src/checks/simulator/random.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { SimulatedDisk } from '../../../src/checks/simulator/storage/simulated-disk.js';
 import { JournalReader, JournalWriter } from '../../../src/host/journal/index.js';
-import { SyncGate } from '../../../src/storage/sync-gate.js';
+import { SyncGate } from '../../../src/storage/group-commit.js';
 import { sized } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 

@@ -4,8 +4,8 @@ import { noFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { faultsOf } from '../../../src/checks/simulator/faults/faults-of-network.js';
 import { Links } from '../../../src/checks/simulator/light/links.js';
 import { kindOf } from '../../../src/checks/simulator/light/message-kind.js';
+import { VirtualTime } from '../../../src/checks/simulator/machine/virtual-time.js';
 import { Random } from '../../../src/checks/simulator/random.js';
-import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
 import { networks } from '../../../src/protocol/network.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 

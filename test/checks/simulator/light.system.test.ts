@@ -4,12 +4,12 @@ import { readCounterexample, writeCounterexample } from '../../../src/checks/cou
 import { counterexamplesOf } from '../../../src/checks/counterexamples/counterexamples.js';
 import { campaign, simulationOf } from '../../../src/checks/simulator/campaign/campaign.js';
 import { runsOf } from '../../../src/checks/simulator/campaign/plan.js';
-import { tryCanaries } from '../../../src/checks/simulator/canary.js';
+import { onceEach } from '../../../src/checks/simulator/checkers/progress.js';
 import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
 import { safeFaults } from '../../../src/checks/simulator/faults/faults-of-network.js';
 import { drawLightCluster, isLightFault } from '../../../src/checks/simulator/light/light-run.js';
-import { onceEach } from '../../../src/checks/simulator/progress.js';
 import { Random } from '../../../src/checks/simulator/random.js';
+import { tryCanaries } from '../../../src/checks/simulator/self-tests/self-tests.js';
 import { type RunOptions, simulate } from '../../../src/checks/simulator/simulator.js';
 import { simulationNamed, systemNames } from '../../../src/registry/systems.js';
 import { E } from '../../../src/spec/prelude.js';

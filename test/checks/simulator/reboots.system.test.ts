@@ -3,13 +3,13 @@
  */
 import { describe, expect, it } from 'vitest';
 import { headOf, runOptionsOf } from '../../../src/checks/counterexamples/plain-form.js';
+import { Upgrades } from '../../../src/checks/simulator/checkers/upgrades.js';
 import type { HostControl } from '../../../src/checks/simulator/faults/fault.js';
 import { selectFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { reboot } from '../../../src/checks/simulator/faults/reboots.js';
+import { VirtualTime } from '../../../src/checks/simulator/machine/virtual-time.js';
 import { Random } from '../../../src/checks/simulator/random.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
-import { Upgrades } from '../../../src/checks/simulator/upgrades.js';
-import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
 import { faultsFor } from '../../../src/cli/commands/simulate/flags.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { ironrsm } from '../../../systems/ironrsm/system.js';

@@ -13,8 +13,8 @@ import {
   simulationOf,
 } from '../../../src/checks/simulator/campaign/campaign.js';
 import type { CampaignRun } from '../../../src/checks/simulator/campaign/sums.js';
-import { tryCanaries } from '../../../src/checks/simulator/canary.js';
 import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
+import { tryCanaries } from '../../../src/checks/simulator/self-tests/self-tests.js';
 import { type RunResult, simulate } from '../../../src/checks/simulator/simulator.js';
 import { shardFlag } from '../../../src/cli/commands/simulate/flags.js';
 import { type CheckKind, holds } from '../../../src/spec/check.js';

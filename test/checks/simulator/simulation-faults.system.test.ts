@@ -9,11 +9,11 @@ import {
   noFaults,
 } from '../../../src/checks/simulator/faults/faults.js';
 import { claimsLiveness, faultsOf, safeFaults } from '../../../src/checks/simulator/faults/faults-of-network.js';
-import { HostGate } from '../../../src/checks/simulator/host-gate.js';
+import { HostGate } from '../../../src/checks/simulator/machine/host-gate.js';
+import { SimulatedClock } from '../../../src/checks/simulator/machine/simulated-clock.js';
+import type { SimulatedDatagram } from '../../../src/checks/simulator/machine/simulated-network.js';
+import { VirtualTime } from '../../../src/checks/simulator/machine/virtual-time.js';
 import { Random } from '../../../src/checks/simulator/random.js';
-import { SimulatedClock } from '../../../src/checks/simulator/simulated-clock.js';
-import type { SimulatedDatagram } from '../../../src/checks/simulator/simulated-network.js';
-import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
 import { crash, networks, ordered } from '../../../src/protocol/network.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 

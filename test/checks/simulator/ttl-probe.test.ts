@@ -1,8 +1,8 @@
 /** The TTL probe against stores whose clock is right, early, set back or stopped. */
 import { describe, expect, it } from 'vitest';
-import { AcknowledgedKeys } from '../../../src/checks/simulator/acknowledged-keys.js';
+import { AcknowledgedKeys } from '../../../src/checks/simulator/checkers/acknowledged-keys.js';
+import { abandonedKey, TtlProbe } from '../../../src/checks/simulator/checkers/ttl-probe.js';
 import { Random } from '../../../src/checks/simulator/random.js';
-import { abandonedKey, TtlProbe } from '../../../src/checks/simulator/ttl-probe.js';
 import { holds } from '../../../src/spec/check.js';
 
 /** Probes a store whose clock is `clockAt` the simulated time. The faults heal after 2 s, and the run ends after 30. */

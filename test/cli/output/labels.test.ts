@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { birthModel } from '../../../src/birth/checks/model.js';
+import { birthModel } from '../../../src/bootstrap/checks/model.js';
 import { coverageLabel, goalLabel, modelLabel } from '../../../src/cli/output/labels.js';
 import { serviceGoals } from '../../../src/replication/checks/simulation/goals.js';
 

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { shortNames } from '../../../src/cli/output/traces/short-names.js';
 import { stateChanges } from '../../../src/cli/output/traces/state-changes.js';
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
-import { stackOf } from '../../../src/spec/stack.js';
+import { stackOf } from '../../../src/spec/error-stack.js';
 import { thrownAt } from '../../../src/text/thrown-at.js';
 
 it('an address keeps its short name, and a real address stays', () => {

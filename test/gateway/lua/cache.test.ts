@@ -1,6 +1,6 @@
 /** The bounds of a gateway's script cache. */
 import { expect, it } from 'vitest';
-import { type Script, ScriptCache } from '../../../src/gateway/lua/cache.js';
+import { type Script, ScriptCache } from '../../../src/redis/lua/cache.js';
 
 const script = (sha: string, bytes = 1): Script => ({ sha, source: new Uint8Array(bytes), declaresWrites: undefined });
 

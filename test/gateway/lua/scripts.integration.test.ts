@@ -1,11 +1,11 @@
 /** What scripts guarantee beyond Redis: isolation, limits, and commits that are atomic and happen at most once. */
 import { Redis, type RedisOptions } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { connectionLimits } from '../../../src/gateway/connection.js';
-import type { GatewayOptions } from '../../../src/gateway/server.js';
-import type { RespStore, StoreSession, StoreSettlements } from '../../../src/gateway/store.js';
-import { passwordHash } from '../../../src/gateway/users.js';
 import { isRead } from '../../../src/key-value/commands.js';
+import { connectionLimits } from '../../../src/redis/connection.js';
+import type { GatewayOptions } from '../../../src/redis/server.js';
+import type { RespStore, StoreSession, StoreSettlements } from '../../../src/redis/store.js';
+import { passwordHash } from '../../../src/redis/users.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
 import { LoopbackCluster } from '../../ironkv/loopback-cluster.js';

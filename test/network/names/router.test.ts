@@ -1,8 +1,8 @@
 /** Host names on a simulated network, under a virtual clock. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { type SimulatedDatagram, SimulatedNetwork } from '../../../src/checks/simulator/simulated-network.js';
-import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
+import { type SimulatedDatagram, SimulatedNetwork } from '../../../src/checks/simulator/machine/simulated-network.js';
+import { VirtualTime } from '../../../src/checks/simulator/machine/virtual-time.js';
 import { hasEnvelope } from '../../../src/network/names/envelope.js';
 import { attemptMs, lookupPauseMs, refreshMs, silenceMs } from '../../../src/network/names/named-host.js';
 import { ownLookupMs } from '../../../src/network/names/own-name.js';

@@ -1,7 +1,7 @@
 /** Who gets a handshake, and who a short answer, while others ask all the time. */
 import { expect, test } from 'vitest';
-import { HelloGate } from '../../../src/network/sealed/hello-gate.js';
-import { Marks } from '../../../src/network/sealed/marks.js';
+import { HelloGate } from '../../../src/network/encryption/hello-gate.js';
+import { Marks } from '../../../src/network/encryption/marks.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 
 const [loud, newcomer] = [endPoint('10.0.0.9:9'), endPoint('10.0.0.1:1')] as const;

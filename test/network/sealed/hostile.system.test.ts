@@ -1,6 +1,6 @@
 /** Hostile datagrams in the names of members that speak to each other: none is taken in, and none of theirs is lost. */
 import { expect, test } from 'vitest';
-import type { SimulatedDatagram } from '../../../src/checks/simulator/simulated-network.js';
+import type { SimulatedDatagram } from '../../../src/checks/simulator/machine/simulated-network.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 import { sized } from '../../campaign-size.js';
 import { blobCodec, calm, LossyNetwork } from '../lossy-network.js';

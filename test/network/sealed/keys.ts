@@ -1,7 +1,7 @@
 /** Keys for tests: drawn from a seed, so that a run repeats. */
 import { createHash } from 'node:crypto';
-import { type KeyPair, keyPairOf } from '../../../src/network/sealed/noise.js';
-import type { KeyNews, TransportKeys } from '../../../src/network/sealed/sealing.js';
+import { type KeyPair, keyPairOf } from '../../../src/network/encryption/noise.js';
+import type { KeyNews, TransportKeys } from '../../../src/network/encryption/sealing.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 
 /** Bytes that look random, the same for each seed. */

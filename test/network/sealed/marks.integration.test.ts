@@ -2,15 +2,15 @@
 import * as dgram from 'node:dgram';
 import { once } from 'node:events';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
+import { VirtualTime } from '../../../src/checks/simulator/machine/virtual-time.js';
 import { newCounters } from '../../../src/network/counters.js';
 import { directDgram, shieldOf } from '../../../src/network/direct/direct.js';
 import { markOf, type Sieve } from '../../../src/network/direct/sender-filter.js';
 import { loadSystemCalls, type SystemCalls } from '../../../src/network/direct/system-calls.js';
-import { bodyAt, datagramOf, indexAt, kindOf, lengthOf } from '../../../src/network/sealed/datagrams.js';
-import { LoudSenders, mutedMax } from '../../../src/network/sealed/loud-senders.js';
-import { Marks, placeOf, sparedMax } from '../../../src/network/sealed/marks.js';
-import { Sealing } from '../../../src/network/sealed/sealing.js';
+import { bodyAt, datagramOf, indexAt, kindOf, lengthOf } from '../../../src/network/encryption/datagrams.js';
+import { LoudSenders, mutedMax } from '../../../src/network/encryption/loud-senders.js';
+import { Marks, placeOf, sparedMax } from '../../../src/network/encryption/marks.js';
+import { Sealing } from '../../../src/network/encryption/sealing.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { keysOf, randomOf } from './keys.js';
 

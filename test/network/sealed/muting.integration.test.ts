@@ -2,10 +2,10 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
+import { VirtualTime } from '../../../src/checks/simulator/machine/virtual-time.js';
 import { loadSystemCalls } from '../../../src/network/direct/system-calls.js';
+import { MemberKeys } from '../../../src/network/encryption/member-keys.js';
 import { clusterIdOf, frameHeadOf, wireVersion, writeBundle } from '../../../src/network/frame.js';
-import { MemberKeys } from '../../../src/network/sealed/member-keys.js';
 import { openTransport } from '../../../src/network/transport.js';
 import { endPoint, portOf } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';

@@ -1,8 +1,8 @@
 /** Ports of their own for peers, and who is muted, while strangers flood the common one. */
 import { expect, test } from 'vitest';
-import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
+import { VirtualTime } from '../../../src/checks/simulator/machine/virtual-time.js';
 import { newCounters } from '../../../src/network/counters.js';
-import { Sealing } from '../../../src/network/sealed/sealing.js';
+import { Sealing } from '../../../src/network/encryption/sealing.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { keysOf } from './keys.js';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ReplayWindow, windowSize } from '../../../src/network/sealed/replay-window.js';
+import { ReplayWindow, windowSize } from '../../../src/network/encryption/replay-window.js';
 
 test('a counter is accepted once, in any order, and never if it is behind the window', () => {
   const jump = fc.oneof(fc.integer({ min: -40, max: 40 }), fc.integer({ min: -3 * windowSize, max: 3 * windowSize }));

@@ -1,10 +1,10 @@
 /** Transports that have keys, on a simulated network and virtual time. */
 import { describe, expect, test } from 'vitest';
-import type { SimulatedDatagram } from '../../../src/checks/simulator/simulated-network.js';
-import { kindOf } from '../../../src/network/sealed/datagrams.js';
-import { type KeyRing, objectionTo } from '../../../src/network/sealed/key-ring.js';
-import { MemberKeys } from '../../../src/network/sealed/member-keys.js';
-import type { KeyNews } from '../../../src/network/sealed/sealing.js';
+import type { SimulatedDatagram } from '../../../src/checks/simulator/machine/simulated-network.js';
+import { kindOf } from '../../../src/network/encryption/datagrams.js';
+import { type KeyRing, objectionTo } from '../../../src/network/encryption/key-ring.js';
+import { MemberKeys } from '../../../src/network/encryption/member-keys.js';
+import type { KeyNews } from '../../../src/network/encryption/sealing.js';
 import type { Transport } from '../../../src/network/transport.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { type Blob, blobCodec, calm, LossyNetwork } from '../lossy-network.js';

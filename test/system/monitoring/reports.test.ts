@@ -1,8 +1,8 @@
 /** Reports between a node's observer and a tool, over a network in memory. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { birthCodec } from '../../../src/birth/messages.js';
-import { advertisementCodec } from '../../../src/birth/version-agreement.js';
-import { witnessMessageIn } from '../../../src/birth/witness.js';
+import { birthCodec } from '../../../src/bootstrap/messages.js';
+import { witnessMessageIn } from '../../../src/bootstrap/rollback-witness.js';
+import { advertisementCodec } from '../../../src/bootstrap/version-agreement.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
 import { NodeEvents } from '../../../src/system/monitoring/events.js';

@@ -5,7 +5,7 @@
 
 import type { Tagged } from '../../../refinement/cluster/cluster.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
-import { stranger } from '../../simulator/environment.js';
+import { stranger } from '../../simulator/users/environment.js';
 import type { ShownExecutedStep, ShownExecution } from '../counterexamples.js';
 import { packetKey, type Received } from '../schedule.js';
 

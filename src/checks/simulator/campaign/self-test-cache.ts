@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, wri
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { digestOfFilesRead } from '../../../text/file.js';
-import type { CanaryReport } from '../canary.js';
+import type { CanaryReport } from '../self-tests/self-tests.js';
 import type { Patience } from '../watchdog.js';
 import type { Simulation } from './simulation.js';
 

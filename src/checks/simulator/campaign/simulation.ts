@@ -1,9 +1,9 @@
 /** A type-erased simulation, for use by campaigns, tables and worker threads. */
 import type { SystemTypes } from '../../../refinement/system-types.js';
-import { type CanaryReport, tryCanaries } from '../canary.js';
 import { sureOfTheEnd } from '../endless.js';
 import { eventsOf } from '../events.js';
 import type { RunOptions, RunResult } from '../run-result.js';
+import { type CanaryReport, tryCanaries } from '../self-tests/self-tests.js';
 import type { Claims, SimulatedSystem } from '../simulated-system.js';
 import { simulate } from '../simulator.js';
 import type { Patience } from '../watchdog.js';

@@ -1,10 +1,10 @@
 /** The interface between a fault and the hosts, links and clocks that it acts on. */
 
 import type { EndPoint } from '../../../spec/endpoint.js';
+import type { SimulatedDatagram } from '../machine/simulated-network.js';
+import type { VirtualTime } from '../machine/virtual-time.js';
 import type { Random } from '../random.js';
-import type { SimulatedDatagram } from '../simulated-network.js';
 import type { DiskFault } from '../storage/simulated-disk.js';
-import type { VirtualTime } from '../virtual-time.js';
 
 /** One copy of a datagram on its way. Faults change it before it is scheduled. */
 export interface Flight {

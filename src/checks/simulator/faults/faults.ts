@@ -4,9 +4,9 @@
  */
 
 import type { EndPoint } from '../../../spec/endpoint.js';
+import type { SimulatedDatagram } from '../machine/simulated-network.js';
+import type { VirtualTime } from '../machine/virtual-time.js';
 import type { Random } from '../random.js';
-import type { SimulatedDatagram } from '../simulated-network.js';
-import type { VirtualTime } from '../virtual-time.js';
 import { corrupt, delay, duplicate, loss, reorder } from './datagrams.js';
 import { date } from './dates.js';
 import { rollback, truncate } from './disk-losses.js';

@@ -3,9 +3,9 @@
  * milliseconds in which such a step has not yet reached the other nodes.
  */
 import type { EndPoint } from '../../../spec/endpoint.js';
+import type { SimulatedDatagram } from '../machine/simulated-network.js';
+import type { VirtualTime } from '../machine/virtual-time.js';
 import { Random } from '../random.js';
-import type { SimulatedDatagram } from '../simulated-network.js';
-import type { VirtualTime } from '../virtual-time.js';
 import type { HostControl } from './fault.js';
 import type { FaultName } from './faults.js';
 

@@ -5,9 +5,9 @@
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { HostControl } from '../faults/fault.js';
 import type { FaultName } from '../faults/faults.js';
+import type { SimulatedDatagram } from '../machine/simulated-network.js';
+import type { VirtualTime } from '../machine/virtual-time.js';
 import type { Random } from '../random.js';
-import type { SimulatedDatagram } from '../simulated-network.js';
-import type { VirtualTime } from '../virtual-time.js';
 import { mix } from './abstraction.js';
 
 /** The faults that an adversary can use. Isolation counts as `partition`; listing it several times favors it. */

@@ -2,8 +2,8 @@
 import type { Transition } from '../../../refinement/host/transition.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
 import type { Packet } from '../../../spec/packet.js';
+import type { SimulatedDatagram } from '../machine/simulated-network.js';
 import { Random } from '../random.js';
-import type { SimulatedDatagram } from '../simulated-network.js';
 import { Abstraction } from './abstraction.js';
 import { Adversary, type AdversaryParts } from './adversary.js';
 import { type Coverage, CoverageRecorder } from './coverage.js';

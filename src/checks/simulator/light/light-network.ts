@@ -4,7 +4,7 @@ import { Inbox } from '../../../network/inbox.js';
 import type { Transport, TransportOptions } from '../../../network/transport.js';
 import { type EndPoint, endPoint, joinAddress } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
-import { ephemeralPortMin, type RunNetwork, type SimulatedDatagram } from '../simulated-network.js';
+import { ephemeralPortMin, type RunNetwork, type SimulatedDatagram } from '../machine/simulated-network.js';
 
 /** All that a client, or a node without a bootstrap and a disk, uses of its transport. */
 type UsedTransport<M> = Pick<

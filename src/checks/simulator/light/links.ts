@@ -2,7 +2,7 @@
 import { listed } from '../../../protocol/sent-packets.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { FaultParts, PerFault } from '../faults/faults.js';
-import type { SimulatedDatagram } from '../simulated-network.js';
+import type { SimulatedDatagram } from '../machine/simulated-network.js';
 
 /** A fault is injected only if its strength is above 0. */
 export interface LinkParts extends Pick<FaultParts, 'strengths' | 'random' | 'time' | 'deliver'> {

@@ -8,8 +8,8 @@ import type { HostTypes } from '../../../refinement/system-types.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
 import { type FaultParts, noFaults, type PerFault, type RunFaults } from '../faults/faults.js';
+import type { SimulatedDatagram } from '../machine/simulated-network.js';
 import type { Random } from '../random.js';
-import type { SimulatedDatagram } from '../simulated-network.js';
 import { type Cut, Links } from './links.js';
 import { kindOf } from './message-kind.js';
 

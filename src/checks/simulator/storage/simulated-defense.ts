@@ -2,15 +2,15 @@
  * An independent oracle for a node's storage guard and witness. It uses only the injected faults and the delivered
  * messages.
  */
-import { isAhead, type WalPosition, witnessMessageIn } from '../../../birth/witness.js';
+import { isAhead, type WalPosition, witnessMessageIn } from '../../../bootstrap/rollback-witness.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
-import type { KeptNode, KeptParts } from '../../../storage/kept-node.js';
+import type { KeptNode, KeptParts } from '../../../storage/durable-node.js';
 import { currentReplay } from '../../../storage/replay.js';
 import { StorageGuard } from '../../../storage/storage-guard.js';
 import type { StorageProblem } from '../../../storage/storage-problem.js';
-import { type ProcessTime, timersOf } from '../process-time.js';
+import { type ProcessTime, timersOf } from '../machine/process-time.js';
 import type { SimulatedDisk } from './simulated-disk.js';
 
 /** Simulated runs are short, so marks are synced sooner than on a real node. */

@@ -4,7 +4,7 @@
  */
 
 import type { StepRecord } from '../../../host/step/step-io.js';
-import { firstConfiguration } from '../../../network/membership.js';
+import { firstConfiguration } from '../../../network/incarnation-filter.js';
 import type { NodeStorage, Recovered } from '../../../node/environment.js';
 import { letsForgottenIn, type SystemDefinition } from '../../../refinement/definition.js';
 import type { Transition } from '../../../refinement/host/transition.js';
@@ -14,6 +14,7 @@ import { type Check, holds, type Violation, violated } from '../../../spec/check
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
+import type { KeptNode, KeptParts } from '../../../storage/durable-node.js';
 import {
   type Identity,
   identityFiles,
@@ -21,11 +22,10 @@ import {
   type StoredVersions,
   versionsIn,
 } from '../../../storage/identity.js';
-import type { KeptNode, KeptParts } from '../../../storage/kept-node.js';
-import { isMissing } from '../../../storage/node-records.js';
 import { NodeStore } from '../../../storage/node-store.js';
 import { currentReplay } from '../../../storage/replay.js';
 import { messageOf, type StorageProblem } from '../../../storage/storage-problem.js';
+import { isMissing } from '../../../storage/wal-recovery.js';
 import type { OptionalCheck } from '../optional-check.js';
 import type { Random } from '../random.js';
 import {

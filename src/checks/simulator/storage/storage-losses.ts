@@ -5,11 +5,11 @@
 import { letsForgottenIn, type SystemDefinition } from '../../../refinement/definition.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
+import type { Progress } from '../checkers/progress.js';
 import type { HostControl } from '../faults/fault.js';
 import type { FaultName, PerFault } from '../faults/faults.js';
-import type { Progress } from '../progress.js';
+import type { SimulatedNode } from '../machine/simulated-node.js';
 import type { Random } from '../random.js';
-import type { SimulatedNode } from '../simulated-node.js';
 import type { SimulatedStore } from './simulated-store.js';
 
 /** A node that stays down ends the liveness checks of its run, so most runs are spared. */

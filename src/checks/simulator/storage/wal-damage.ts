@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { JournalReader } from '../../../host/journal/index.js';
 import { actionIn } from '../../../refinement/host/action-text.js';
-import { isBefore, type Place, placeOfFile } from '../../../storage/node-records.js';
+import { isBefore, type Place, placeOfFile } from '../../../storage/wal-recovery.js';
 import type { Random } from '../random.js';
 import type { SimulatedDisk } from './simulated-disk.js';
 

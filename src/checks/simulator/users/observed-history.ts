@@ -20,9 +20,9 @@ import {
 } from '../../linearizability/index.js';
 import { selfTestError } from '../../linearizability/models/unchecked.js';
 import type { ClientHistory } from '../simulated-system.js';
-import type { Ending } from '../simulated-users.js';
 import type { ObservedStep } from './accepted-request.js';
 import type { ClientParts } from './service.js';
+import type { Ending } from './simulated-users.js';
 
 /** Times count the events of the run. */
 interface Reply {

@@ -3,14 +3,14 @@
 import { AskingCore, type AskingOutcome } from '../../../client/asking.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Result } from '../../linearizability/index.js';
-import { AskingHistory, type AskingUsers, askingUsers, drawHabits } from '../asking-users.js';
-import type { Progress } from '../progress.js';
+import type { Progress } from '../checkers/progress.js';
 import type { Random } from '../random.js';
 import type { DrawOptions } from '../simulated-system.js';
-import { answersTo, SimulatedUsers, type UserHabits } from '../simulated-users.js';
 import { AcceptedRequest, type ObservedStep } from './accepted-request.js';
+import { AskingHistory, type AskingUsers, askingUsers, drawHabits } from './asking-users.js';
 import { isObservable, ObservedHistory } from './observed-history.js';
 import type { SimulatedService } from './service.js';
+import { answersTo, SimulatedUsers, type UserHabits } from './simulated-users.js';
 import { Workload } from './workload.js';
 
 /** Parts of a `SimulatedCluster`. */

@@ -2,9 +2,9 @@
 
 import type { ClientWords } from '../../../client/asking.js';
 import type { Result } from '../../linearizability/index.js';
-import type { AskingWords } from '../asking-users.js';
 import type { CheckExceptions } from '../exceptions.js';
 import type { Random } from '../random.js';
+import type { AskingWords } from './asking-users.js';
 
 /** How named requests map to messages, and to the operations of a linearizability model. */
 export interface ClientParts<M>

@@ -12,7 +12,7 @@ import { benchSubjects } from '../../../registry/systems.js';
 import { contextOf } from '../../../registry/tool-context.js';
 import { valueBytesMax } from '../../../replication/shared/applications/kv-commands.js';
 import { checkLevelOf } from '../../../server/flags.js';
-import type { CheckLevel } from '../../../system/serve.js';
+import type { CheckLevel } from '../../../system/serve/serve.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../../system/tools/outcome.js';
 import { table } from '../../../system/tools/table.js';
 import { svgOf } from '../../output/plot.js';

@@ -10,7 +10,7 @@ import { contextOf, toolsOf } from '../../../registry/tool-context.js';
 import { E } from '../../../spec/prelude.js';
 import { parseConfig } from '../../../system/cluster-file/cluster-file.js';
 import type { Runner, System } from '../../../system/define-system.js';
-import type { CheckLevel } from '../../../system/serve.js';
+import type { CheckLevel } from '../../../system/serve/serve.js';
 import type { BenchTool, LoadFlag, LoadSettings } from '../../../system/tools/bench.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import type { StoreTool } from '../../../system/tools/store.js';

@@ -1,6 +1,6 @@
 /** `ironkeel explore SYSTEM --inductive`: one step from every state of a small domain that satisfies the invariants. */
 
-import type { ExplorationEntry } from '../../../system/exploration-entry.js';
+import type { ExplorationEntry } from '../../../system/checks/exploration-entry.js';
 import { conclude, exitCodes, UsageError } from '../../../system/tools/outcome.js';
 
 /** Checks that a model's invariants are inductive, prints the result and sets the exit code. */

@@ -3,8 +3,8 @@
 import type { LoadedCluster } from '../../../registry/cluster-config.js';
 import { groupsOf } from '../../../spec/groups.js';
 import { E } from '../../../spec/prelude.js';
-import { groupOffice } from '../../../system/groups/group-office.js';
-import type { MemberOffice, MembersTold } from '../../../system/member-office.js';
+import type { MemberOffice, MembersTold } from '../../../system/clients/membership-admin.js';
+import { groupOffice } from '../../../system/groups/membership-admin.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 
 const answerTimeoutMs = 1000;

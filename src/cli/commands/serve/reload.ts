@@ -5,7 +5,7 @@ import { reloadCertificates } from '../../../server/certificates.js';
 import { E } from '../../../spec/prelude.js';
 import type { ClusterConfig } from '../../../system/cluster-file/cluster-file.js';
 import type { Log } from '../../../system/monitoring/events.js';
-import type { ServedNode } from '../../../system/serve.js';
+import type { ServedNode } from '../../../system/serve/serve.js';
 import { onHangUp } from './node-process.js';
 
 interface ReloadFlags {

@@ -1,7 +1,8 @@
 /** The table of nodes that `ironkeel status` prints. */
+
+import type { StatusFields } from '../../../system/clients/status.js';
 import { byteWords } from '../../../system/monitoring/byte-words.js';
 import type { Amount, NodeView } from '../../../system/monitoring/cluster-view.js';
-import type { StatusFields } from '../../../system/status.js';
 import { table } from '../../../system/tools/table.js';
 import { printable } from '../../../text/printable.js';
 

@@ -1,5 +1,5 @@
 /** Short names for the addresses of simulated and explored clusters: n1, n2 for nodes, and c1, c2 for clients. */
-import { stranger } from '../../../checks/simulator/environment.js';
+import { stranger } from '../../../checks/simulator/users/environment.js';
 import { bootSource } from '../../../spec/boot.js';
 
 const address = /(\\?"|)\b(\d+\.\d+\.\d+\.\d+:\d+)\1/g;

@@ -8,7 +8,7 @@ import {
   type Result,
 } from '../../../checks/linearizability/index.js';
 import type { ClientHistory } from '../../../checks/simulator/simulated-system.js';
-import type { Ending } from '../../../checks/simulator/simulated-users.js';
+import type { Ending } from '../../../checks/simulator/users/simulated-users.js';
 import type { Change } from '../../../refinement/cluster/cluster.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';

@@ -4,8 +4,8 @@
  */
 import { SimulatedLoop } from '../../../checks/redis/simulated-loop.js';
 import { RedisWorkload } from '../../../checks/redis/workload.js';
+import { VirtualTime } from '../../../checks/simulator/machine/virtual-time.js';
 import type { Random } from '../../../checks/simulator/random.js';
-import { VirtualTime } from '../../../checks/simulator/virtual-time.js';
 import { timedOut } from '../../../client/failure.js';
 import type { GatewaySession } from '../../../client/gateway-sessions.js';
 import { failed, type Outcome, replyGone } from '../../client/outcome.js';

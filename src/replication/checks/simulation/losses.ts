@@ -4,7 +4,7 @@
  */
 import type { Losses } from '../../../checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
-import type { MemberChange, MembersTold } from '../../../system/member-office.js';
+import type { MemberChange, MembersTold } from '../../../system/clients/membership-admin.js';
 import type { ServiceReplica } from '../../protocol/state.js';
 
 /** Members that the cluster has from `configuration` on, or may come to have. */

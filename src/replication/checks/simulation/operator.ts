@@ -3,12 +3,12 @@ import type { Random } from '../../../checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
-import { type MemberChange, type MembersTold, objectionTo } from '../../../system/member-office.js';
-import { orderFor, toldIn } from '../../client/orders.js';
+import { type MemberChange, type MembersTold, objectionTo } from '../../../system/clients/membership-admin.js';
+import { orderFor, toldIn } from '../../client/admin-commands.js';
 import type { Limits } from '../../shared/configuration.js';
 import { configurationOf, type Message, type ServiceMessage } from '../../shared/messages.js';
+import { OrderBook } from './admin-log.js';
 import type { MemberLosses } from './losses.js';
-import { OrderBook } from './order-book.js';
 
 /** The operator's address, the hosts that it may add, and its settings. */
 export interface OperatorParts {

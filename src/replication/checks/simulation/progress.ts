@@ -1,6 +1,6 @@
 /** The progress that every engine must make after the faults have healed. */
-import type { Healed, Progress } from '../../../checks/simulator/progress.js';
-import { answersTo, type Resting } from '../../../checks/simulator/simulated-users.js';
+import type { Healed, Progress } from '../../../checks/simulator/checkers/progress.js';
+import { answersTo, type Resting } from '../../../checks/simulator/users/simulated-users.js';
 import { type Check, holds } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
@@ -9,8 +9,8 @@ import type { ServiceReplica } from '../../protocol/state.js';
 import { counter } from '../../shared/applications/counter.js';
 import type { Configuration } from '../../shared/configuration.js';
 import type { Membership } from '../../shared/messages.js';
+import type { OrderBook } from './admin-log.js';
 import type { RsmClientHistory } from './history.js';
-import type { OrderBook } from './order-book.js';
 
 /** The latest membership on any host, running or not. */
 export const latestMembership = (hosts: readonly EndPoint[], stateOf: (host: EndPoint) => ServiceReplica): Membership =>

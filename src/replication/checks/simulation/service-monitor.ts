@@ -3,8 +3,8 @@
  * compares each timer with simulated real time.
  */
 
-import { roundingMsMax } from '../../../checks/simulator/acknowledged-keys.js';
-import { followedBy, type Progress } from '../../../checks/simulator/progress.js';
+import { roundingMsMax } from '../../../checks/simulator/checkers/acknowledged-keys.js';
+import { followedBy, type Progress } from '../../../checks/simulator/checkers/progress.js';
 import type { Random } from '../../../checks/simulator/random.js';
 import type { ClientIo, ClientProgram, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
 import { equalValues, showValue } from '../../../refinement/values/index.js';

@@ -1,7 +1,7 @@
 /** The TTL probe as a client of the key-value application. */
-import { withTtlProbe } from '../../../checks/simulator/probed-cluster.js';
+import { withTtlProbe } from '../../../checks/simulator/checkers/probed-cluster.js';
+import { type ProbeReply, type ProbeRequest, probeHabits } from '../../../checks/simulator/checkers/ttl-probe.js';
 import type { DrawOptions, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
-import { type ProbeReply, type ProbeRequest, probeHabits } from '../../../checks/simulator/ttl-probe.js';
 import { E } from '../../../spec/prelude.js';
 import type { Outcome } from '../../client/outcome.js';
 import type { Asked } from '../../client/pending.js';

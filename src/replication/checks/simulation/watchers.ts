@@ -3,10 +3,10 @@
  * reads are part of the history. After the heal, each watcher must get the current result.
  */
 
-import { DrivenClients } from '../../../checks/simulator/driven-clients.js';
-import { followedBy } from '../../../checks/simulator/progress.js';
+import { followedBy } from '../../../checks/simulator/checkers/progress.js';
 import type { ClientIo, ClientProgram, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
-import { answersTo } from '../../../checks/simulator/simulated-users.js';
+import { DrivenClients } from '../../../checks/simulator/users/driven-clients.js';
+import { answersTo } from '../../../checks/simulator/users/simulated-users.js';
 import type { Timers } from '../../../node/environment.js';
 import { holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';

@@ -241,7 +241,7 @@ const clusterChecks: readonly Plant[] = [
     breaks: 'K3',
     patches: [
       {
-        file: 'src/checks/simulator/simulated-users.js',
+        file: 'src/checks/simulator/users/simulated-users.js',
         find: 'all.every((one) => one.rests) && also.reached(),',
         replace: 'true,',
       },

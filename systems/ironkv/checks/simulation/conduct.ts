@@ -2,7 +2,7 @@
  * Host obligations: checks a host's counters, load reports and move rate (README.md, "What the host adds") by
  * recomputing them from its protocol steps.
  */
-import type { Conduct, PassedStep } from '../../../../src/checks/simulator/conduct.js';
+import type { Conduct, PassedStep } from '../../../../src/checks/simulator/checkers/conduct.js';
 import type { Transition } from '../../../../src/refinement/host/transition.js';
 import { type Check, holds, violated } from '../../../../src/spec/check.js';
 import { E, O } from '../../../../src/spec/prelude.js';

@@ -1,5 +1,5 @@
 /** Inputs for differential tests of an IronKV host: mutated packets and pieces, pauses, and bursts. */
-import type { Detours, Fork, Leg } from '../../../../src/checks/simulator/detours.js';
+import type { Detours, Fork, Leg } from '../../../../src/checks/simulator/differential/detours.js';
 import { ironkvDefinition, type KvTypes } from '../../refinement/host.js';
 import { bytesOfKey } from '../../shared/commands.js';
 import { delegateOf } from '../../shared/delegate.js';

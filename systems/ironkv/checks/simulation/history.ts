@@ -12,7 +12,7 @@ import {
   tableModelOf,
 } from '../../../../src/checks/linearizability/index.js';
 import type { ClientHistory } from '../../../../src/checks/simulator/simulated-system.js';
-import type { Ending } from '../../../../src/checks/simulator/simulated-users.js';
+import type { Ending } from '../../../../src/checks/simulator/users/simulated-users.js';
 import { isOutOfMemory } from '../../../../src/key-value/quota.js';
 import { callOf, resultOf, textIn } from '../../../../src/key-value/recorded.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';

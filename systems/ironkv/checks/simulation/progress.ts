@@ -1,6 +1,6 @@
 /** IronKV's liveness goal once the faults have healed (README.md, "Liveness"; IronFleet, SOSP 2015, section 5.2.4). */
-import type { Healed, Progress } from '../../../../src/checks/simulator/progress.js';
-import { answersTo, type Resting } from '../../../../src/checks/simulator/simulated-users.js';
+import type { Healed, Progress } from '../../../../src/checks/simulator/checkers/progress.js';
+import { answersTo, type Resting } from '../../../../src/checks/simulator/users/simulated-users.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { HostState } from '../../protocol/protocol.js';
 

@@ -6,8 +6,8 @@
 import { hasRedisClients, withRedisClients } from '../../../../src/checks/redis/cluster.js';
 import { redisSplitPoints } from '../../../../src/checks/redis/workload.js';
 import { arbitraryOf } from '../../../../src/checks/simulator/arbitrary.js';
-import { drawsProbe } from '../../../../src/checks/simulator/probed-cluster.js';
-import type { Healed, Progress } from '../../../../src/checks/simulator/progress.js';
+import { drawsProbe } from '../../../../src/checks/simulator/checkers/probed-cluster.js';
+import type { Healed, Progress } from '../../../../src/checks/simulator/checkers/progress.js';
 import { drawsQuotas, quotaWorkload } from '../../../../src/checks/simulator/quota-offers.js';
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type {
@@ -33,14 +33,14 @@ import { clientMachine, type MachineParts } from './client.js';
 import { ironkvConduct } from './conduct.js';
 import { ironkvDetours } from './detours.js';
 import { commandsOn, drawHabits, drawKeys, drawParameters, drawSizes, ofConnection, withAnyCommand } from './draw.js';
+import { Misuser } from './faulty-client.js';
 import { KvClientHistory } from './history.js';
-import { SessionInventor } from './inventor.js';
 import { KeyVersions } from './key-versions.js';
-import { Misuser } from './misuser.js';
+import { SimulatedRegistrar } from './membership-admin.js';
 import { answersAndDeliveries } from './progress.js';
 import { redisBackend, redisParameters, redisSizes } from './redis.js';
-import { SimulatedRegistrar } from './registrar.js';
 import { withReplyChecks } from './reply-checks.js';
+import { SessionInventor } from './session-forger.js';
 import type { KvSteering } from './steering.js';
 import { probed } from './ttl-probe.js';
 

@@ -1,7 +1,11 @@
 /** The TTL probe as a client of IronKV. Its keys lie among those of the other clients, so they move between hosts. */
-import { withTtlProbe } from '../../../../src/checks/simulator/probed-cluster.js';
+import { withTtlProbe } from '../../../../src/checks/simulator/checkers/probed-cluster.js';
+import {
+  type ProbeReply,
+  type ProbeRequest,
+  probeHabits,
+} from '../../../../src/checks/simulator/checkers/ttl-probe.js';
 import type { DrawOptions, SimulatedCluster } from '../../../../src/checks/simulator/simulated-system.js';
-import { type ProbeReply, type ProbeRequest, probeHabits } from '../../../../src/checks/simulator/ttl-probe.js';
 import type { Settlement } from '../../client/outcome.js';
 import { versionOf } from '../../protocol/protocol.js';
 import type { Carried } from '../../refinement/snapshots.js';

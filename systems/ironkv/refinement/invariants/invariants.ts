@@ -1,4 +1,6 @@
 /** Why IronKV is safe: README.md, "Invariants", weakest first. */
+
+import { loadsAreOfTheKeys, ordersAreAnsweredTruly } from './admin-commands.js';
 import { boundsAreAnnounced, sessionsAreAnnounced } from './announcements.js';
 import { answeredRequestsFit, redirectsAreOfTheMap, refusalsAreTrue } from './answers.js';
 import { tablesAreBounded } from './bounds.js';
@@ -14,7 +16,6 @@ import {
 } from './knowledge.js';
 import { rostersAgree, whoLeftHasNothing } from './members.js';
 import { nextIsTrue, nothingTooLate, orderIsKept } from './order.js';
-import { loadsAreOfTheKeys, ordersAreAnsweredTruly } from './orders.js';
 import {
   delegateIsWellFormed,
   eachKeyClaimedInExactlyOnePlace,

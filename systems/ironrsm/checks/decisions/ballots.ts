@@ -1,5 +1,5 @@
 /** The rules for views, promises, proposals and votes. */
-import type { DecisionRule } from '../../../../src/checks/simulator/decisions.js';
+import type { DecisionRule } from '../../../../src/checks/simulator/checkers/decisions.js';
 import { equalBytes } from '../../../../src/spec/bytes.js';
 import { configurationIn } from '../../refinement/history/history.js';
 import { digestOf, type Message, type ReportedVote } from '../../shared/messages.js';

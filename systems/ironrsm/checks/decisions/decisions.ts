@@ -1,5 +1,5 @@
 /** IronRSM's decision rules and temporary modes. */
-import type { Decisions } from '../../../../src/checks/simulator/decisions.js';
+import type { Decisions } from '../../../../src/checks/simulator/checkers/decisions.js';
 import { putOffMax } from '../../../../src/refinement/run/protocol-runner.js';
 import type { RsmTypes } from '../../refinement/types.js';
 import { ballotRules } from './ballots.js';

@@ -1,5 +1,5 @@
 /** The rules for deciding, executing, truncating, installing, changing members and reading. */
-import type { DecisionRule } from '../../../../src/checks/simulator/decisions.js';
+import type { DecisionRule } from '../../../../src/checks/simulator/checkers/decisions.js';
 import { equalValues } from '../../../../src/refinement/values/index.js';
 import { equalBytes } from '../../../../src/spec/bytes.js';
 import { digestOf } from '../../shared/messages.js';

@@ -1,5 +1,5 @@
 /** The temporary modes of a replica. Their bounds hold under every fault, because none needs an answer from a peer. */
-import type { TemporaryMode } from '../../../../src/checks/simulator/decisions.js';
+import type { TemporaryMode } from '../../../../src/checks/simulator/checkers/decisions.js';
 import type { Replica } from '../../protocol/state.js';
 import { isSuspected } from './ballots.js';
 import { compare, isMajority, isVoting, membershipIn, type PaxosStep, sentOf } from './journal.js';

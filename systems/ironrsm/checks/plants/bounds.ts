@@ -112,8 +112,8 @@ export const boundPlants: readonly RsmPlant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
-      { file: library('protocol/room'), find: 'bytesOf(s) >= heldBytesMax', replace: 'false' },
-      { file: library('host/room'), find: 'bytes < heldBytesMax ||', replace: 'true ||' },
+      { file: library('protocol/capacity'), find: 'bytesOf(s) >= heldBytesMax', replace: 'false' },
+      { file: library('host/capacity'), find: 'bytes < heldBytesMax ||', replace: 'true ||' },
     ],
     hunt: {
       ...quick,

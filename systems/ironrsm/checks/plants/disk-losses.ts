@@ -2,7 +2,7 @@
 import type { RsmHunt, RsmPlant } from './places.js';
 
 const guard = 'src/storage/storage-guard.js';
-const witness = 'src/birth/witness.js';
+const witness = 'src/bootstrap/rollback-witness.js';
 
 const huntWith = (...faults: readonly string[]): RsmHunt => ({
   runs: 100,
@@ -40,7 +40,7 @@ export const diskLossPlants: readonly RsmPlant[] = [
     checks: ['DUR', 'LIVE'],
     patches: [
       {
-        file: 'src/storage/kept-node.js',
+        file: 'src/storage/durable-node.js',
         find: 'const step = this.#lastStep;',
         replace: 'const step = this.#lastStep; this.#reportDurable(step);',
       },

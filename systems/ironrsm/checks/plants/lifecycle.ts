@@ -2,8 +2,8 @@
 import type { RsmHunt, RsmPlant } from './places.js';
 
 const node = 'src/node/node.js';
-const newcomer = 'src/birth/newcomer.js';
-const agreement = 'src/birth/version-agreement.js';
+const newcomer = 'src/bootstrap/joining-node.js';
+const agreement = 'src/bootstrap/version-agreement.js';
 const clock = 'src/node/durable-clock.js';
 
 const huntWith = (...faults: readonly string[]): RsmHunt => ({

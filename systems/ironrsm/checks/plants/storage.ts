@@ -100,7 +100,7 @@ const failures: readonly RsmPlant[] = [
     checks: ['DUR'],
     patches: [
       {
-        file: 'src/storage/sync-gate.js',
+        file: 'src/storage/group-commit.js',
         find: 'else this.#fail(error);',
         replace: 'else this.#time.afterStep(() => this.#sync());',
       },
@@ -152,7 +152,7 @@ const recovery: readonly RsmPlant[] = [
     checks: ['LIVE'],
     patches: [
       {
-        file: 'src/storage/node-records.js',
+        file: 'src/storage/wal-recovery.js',
         find: 'if (!reader.wasDurable) break;',
         replace: '',
       },
@@ -167,7 +167,7 @@ const recovery: readonly RsmPlant[] = [
     checks: ['INV'],
     patches: [
       {
-        file: 'src/storage/node-records.js',
+        file: 'src/storage/wal-recovery.js',
         find: 'if (!reader.wasDurable) break;',
         replace: 'break;',
       },
@@ -182,7 +182,7 @@ const recovery: readonly RsmPlant[] = [
     checks: ['INV'],
     patches: [
       {
-        file: 'src/storage/kept-node.js',
+        file: 'src/storage/durable-node.js',
         find: 'parts.keeper.resume(recovered.right);',
         replace: `{
           const { proposer } = parts.definition.refinement.protocol.init(parts.constants, parts.me);

@@ -1,5 +1,5 @@
 /** Checks the host's obligations on wake-ups and leadership transfer (README.md, "What the host adds"). */
-import type { Conduct, PassedStep } from '../../../../src/checks/simulator/conduct.js';
+import type { Conduct, PassedStep } from '../../../../src/checks/simulator/checkers/conduct.js';
 import { type Check, holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { E, O } from '../../../../src/spec/prelude.js';

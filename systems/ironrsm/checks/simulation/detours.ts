@@ -1,5 +1,10 @@
 /** Inputs for differential tests: almost valid packets, states and admin commands, given to a fork of a replica. */
-import { type Detours, encodedIfValid, type Fork, type Leg } from '../../../../src/checks/simulator/detours.js';
+import {
+  type Detours,
+  encodedIfValid,
+  type Fork,
+  type Leg,
+} from '../../../../src/checks/simulator/differential/detours.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { E } from '../../../../src/spec/prelude.js';
 import { encodeSessions, membershipOf } from '../../protocol/protocol.js';

@@ -3,10 +3,10 @@
  * storm of 2020).
  */
 
-import type { Healed, Progress } from '../../../../src/checks/simulator/progress.js';
-import type { Resting } from '../../../../src/checks/simulator/simulated-users.js';
+import type { Healed, Progress } from '../../../../src/checks/simulator/checkers/progress.js';
+import type { Resting } from '../../../../src/checks/simulator/users/simulated-users.js';
+import type { OrderBook } from '../../../../src/replication/checks/simulation/admin-log.js';
 import type { RsmClientHistory } from '../../../../src/replication/checks/simulation/history.js';
-import type { OrderBook } from '../../../../src/replication/checks/simulation/order-book.js';
 import { latestMembership, serviceProgress } from '../../../../src/replication/checks/simulation/progress.js';
 import { holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';

@@ -1,4 +1,4 @@
-/** The obligations of a member's host beyond its protocol (groups/README.md). */
+/** The obligations of a member's host beyond its protocol (GROUPS.md). */
 import type { Conduct } from '../../../../src/checks/index.js';
 import { type EndPoint, holds, violated } from '../../../../src/index.js';
 import type { ReplicatedTypes } from '../../refinement/groups/types.js';

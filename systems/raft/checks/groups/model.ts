@@ -1,5 +1,5 @@
 /**
- * A cluster of groups as a model: the front's own actions on the spec of the log (groups/README.md, "Checks"). Each
+ * A cluster of groups as a model: the front's own actions on the spec of the log (GROUPS.md, "Checks"). Each
  * commit is a step of the inner system's model, whose properties are checked there.
  *
  * The reductions: an entry holds one packet or one action, because a batch does what such entries do in a row. A leader

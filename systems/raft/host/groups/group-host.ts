@@ -1,4 +1,4 @@
-/** The host code of a member of a group: the Raft core around one replicated host (groups/README.md, "Host code"). */
+/** The host code of a member of a group: the Raft core around one replicated host (GROUPS.md, "Host code"). */
 import {
   type ActionRecord,
   type EndPoint,

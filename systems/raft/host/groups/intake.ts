@@ -1,4 +1,4 @@
-/** A leader's inputs and reads, from their arrival to their entry or answer (groups/README.md, "Actions"). */
+/** A leader's inputs and reads, from their arrival to their entry or answer (GROUPS.md, "Actions"). */
 import type { ActionRecord, EndPoint } from '../../../../src/host/index.js';
 import { PositionQueue } from '../../../../src/replication/host/index.js';
 import type { GroupParameters } from '../../shared/groups/constants.js';

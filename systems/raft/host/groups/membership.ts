@@ -1,4 +1,4 @@
-/** How a group is founded, changes its members, and tells other groups about them (groups/README.md, "Members"). */
+/** How a group is founded, changes its members, and tells other groups about them (GROUPS.md, "Members"). */
 import {
   type ActionRecord,
   type EndPoint,

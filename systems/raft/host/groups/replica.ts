@@ -1,4 +1,4 @@
-/** A member's copy of the replicated host: it applies entries and answers reads (groups/README.md, "Entries"). */
+/** A member's copy of the replicated host: it applies entries and answers reads (GROUPS.md, "Entries"). */
 import { E, type EndPoint, groupNameOf, versionSource } from '../../../../src/host/index.js';
 import type { Image } from '../../shared/core.js';
 import type { Group, GroupConstants } from '../../shared/groups/constants.js';

@@ -1,4 +1,4 @@
-/** What a committed entry does to the inner host, and what a leader puts into one (groups/README.md, "Entries"). */
+/** What a committed entry does to the inner host, and what a leader puts into one (GROUPS.md, "Entries"). */
 import {
   type ActionProtocol,
   type ActionStep,

@@ -1,5 +1,5 @@
 /**
- * How a member of a group queues, proposes, applies and reads (groups/README.md, "Actions"). These actions know the log
+ * How a member of a group queues, proposes, applies and reads (GROUPS.md, "Actions"). These actions know the log
  * only as an `Engine`. Raft is one, and the model checker runs them on the engine's spec.
  */
 import {

@@ -1,4 +1,4 @@
-/** The state of a member of a group, and Raft as the engine of its front (groups/README.md, "State" and "Reads"). */
+/** The state of a member of a group, and Raft as the engine of its front (GROUPS.md, "State" and "Reads"). */
 import type { GroupStatus } from '../../../../src/host/index.js';
 import type { Peer } from '../../shared/messages.js';
 import type { WithRaft } from '../core.js';

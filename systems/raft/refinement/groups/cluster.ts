@@ -1,4 +1,4 @@
-/** The invariants of a cluster of groups, and how it refines the inner system's spec (groups/README.md, "Checks"). */
+/** The invariants of a cluster of groups, and how it refines the inner system's spec (GROUPS.md, "Checks"). */
 import { E, firstViolation, holds, type SentSet, violated } from '../../../../src/protocol/index.js';
 import {
   type Cluster,
@@ -19,7 +19,7 @@ type Groups = Cluster<Member, ReplicatedMessage, GroupsHistory>;
 type Invariant = ClusterInvariant<Member, ReplicatedMessage, GroupsHistory>;
 type OneGroup = Cluster<Member, ReplicatedMessage, GroupHistory>;
 
-const source = 'groups/README.md, "Checks"';
+const source = 'GROUPS.md, "Checks"';
 
 const oneGroup = ({ hosts, sent }: Groups, history: GroupHistory): OneGroup => ({
   hosts: new Map([...hosts].filter(([, { group }]) => group.name === history.group.name)),

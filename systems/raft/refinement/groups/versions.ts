@@ -1,4 +1,4 @@
-/** How groups switch to later versions of the inner protocol (groups/README.md, "Versions"). */
+/** How groups switch to later versions of the inner protocol (GROUPS.md, "Versions"). */
 import type { Versions } from '../../../../src/index.js';
 import type { Inner } from '../../protocol/groups/entries.js';
 import type { GroupMemberState as Member } from '../../protocol/groups/member.js';

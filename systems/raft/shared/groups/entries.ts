@@ -1,4 +1,4 @@
-/** What a group's log entries and snapshots contain (groups/README.md, "Entries"). */
+/** What a group's log entries and snapshots contain (GROUPS.md, "Entries"). */
 import {
   type Codec,
   codecOf,

@@ -1,4 +1,4 @@
-/** What a member's host code needs from the system that it replicates (groups/README.md, "Host code"). */
+/** What a member's host code needs from the system that it replicates (GROUPS.md, "Host code"). */
 import type { Codec, EndPoint } from '../../../../src/host/index.js';
 import type { Image, Pieces } from '../core.js';
 import type { Input, LoggedAction, Plan } from './entries.js';

@@ -1,4 +1,4 @@
-/** The messages of `replicated(system)`, around those of the inner system (groups/README.md, "Messages"). */
+/** The messages of `replicated(system)`, around those of the inner system (GROUPS.md, "Messages"). */
 import {
   type Boot,
   bootSchema,

@@ -1,0 +1,155 @@
+/**
+ * A node that joins after the bootstrap (README.md, "Nodes that join later"). It polls its contacts, and starts as soon
+ * as any of them reports a cluster ID. It makes no promises in this exchange, so no judge checks it.
+ */
+import type { LoopTime } from '../host/main-loop.js';
+import { firstConfiguration } from '../network/incarnation-filter.js';
+import { equalBytes } from '../spec/bytes.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { digestOfTerms } from './constants.js';
+import { AsideLane, type AsideTransport } from './control-channel.js';
+import type { Refusal } from './host.js';
+import { type Birth, type BirthMessage, birthCodec, type Message, type Term, type Understudy } from './messages.js';
+
+/** The dependencies of a `Newcomer`. */
+export interface NewcomerParts {
+  /** The nodes to ask, initial members first. The node skips its own address. */
+  readonly contacts: readonly EndPoint[];
+  readonly terms: readonly Term[];
+  /** This node's wire version. */
+  readonly wire: number;
+  readonly askPeriodMs: number;
+  readonly life: number;
+  /** The bootstrap record that this incarnation stored before a restart, or null. */
+  readonly birth: Birth | null;
+  /** Whether to accept datagrams from any incarnation of a peer, instead of only those in the bootstrap record. */
+  readonly hearsAllLives: boolean;
+  readonly transport: AsideTransport;
+  readonly time: LoopTime;
+  /** A random number from 1 to 2^53 - 1, never the same twice. */
+  readonly draw: () => number;
+  /** Called once when the node adopts a cluster ID, before it sends any message with that ID. */
+  readonly onTake: (birth: Birth) => void;
+  /** The system's host may run. */
+  readonly onBegin: (birth: Birth) => void;
+  /** Called if a contact has different cluster-wide settings. `by` is that contact's index. */
+  readonly onRefused: (refusal: Refusal) => void;
+}
+
+/** How many periods a restarted node waits for a peer to confirm its cluster ID. All peers may be down or removed. */
+const confirmationPeriods = 10;
+
+/** Discovers the cluster ID, and answers status requests. */
+export class Newcomer {
+  /** Without stored state, the node starts as a non-voter until its system admits it. */
+  readonly returns = true;
+  /** Reported in status replies. */
+  understudy: Understudy | null = null;
+  readonly #parts: NewcomerParts;
+  readonly #lane: AsideLane;
+  readonly #digest: Uint8Array;
+  readonly #question: number;
+  #birth: Birth | undefined;
+  #cancel: () => void = () => undefined;
+  #stopped = false;
+
+  /** Takes over the transport's control channel. */
+  constructor(parts: NewcomerParts) {
+    this.#parts = parts;
+    this.#digest = digestOfTerms(parts.terms);
+    this.#question = parts.draw();
+    this.#lane = new AsideLane(parts.transport);
+    this.#lane.onMessages(() => this.#receive());
+  }
+
+  get life(): number {
+    return this.#parts.life;
+  }
+
+  /** Whether the system's host may run. */
+  get begun(): boolean {
+    return this.#birth !== undefined;
+  }
+
+  /** Starts polling. A node with a stored cluster ID waits briefly before it resumes, so a mismatch can be detected. */
+  start(): void {
+    const { contacts, transport, time, askPeriodMs } = this.#parts;
+    const isAlone = contacts.every((contact) => contact === transport.me);
+    const untilMs = time.nowMs() + (isAlone ? 0 : confirmationPeriods * askPeriodMs);
+    time.soon(() => this.#ask(untilMs));
+  }
+
+  /** Stops polling and answering. */
+  stop(): void {
+    this.#stopped = true;
+    this.#cancel();
+  }
+
+  #ask(untilMs: number): void {
+    if (this.#stopped || this.begun) return;
+    const { birth, contacts, transport, time, askPeriodMs } = this.#parts;
+    if (birth !== null && time.nowMs() >= untilMs) {
+      this.#begin(birth);
+      return;
+    }
+    for (const contact of contacts)
+      if (contact !== transport.me) this.#send(contact, { tag: 'inquire', question: this.#question });
+    this.#cancel = time.at(time.nowMs() + askPeriodMs, () => this.#ask(untilMs));
+  }
+
+  #receive(): void {
+    for (let datum = this.#lane.inbox.shift(); datum !== undefined; datum = this.#lane.inbox.shift()) {
+      const { source, message } = datum.packet;
+      if (this.#stopped) continue;
+      if (message.tag === 'inquire') this.#answer(source, message.question);
+      if (message.tag === 'ask') this.#tellBirth(source, message);
+      if (message.tag === 'condition') this.#learn(source, message);
+    }
+  }
+
+  #answer(source: EndPoint, question: number): void {
+    const { understudy } = this;
+    const birth = (this.#birth ?? this.#parts.birth)?.id ?? 0;
+    this.#send(source, { tag: 'condition', question, birth, terms: this.#digest, missing: [], understudy });
+  }
+
+  /** Sends the stored record to an initial member, which can then detect whether it lost its state. */
+  #tellBirth(source: EndPoint, { question, terms }: Message<'ask'>): void {
+    const { birth, contacts, life, wire } = this.#parts;
+    if (birth?.lives[contacts.indexOf(source)] === undefined || !equalBytes(terms, this.#digest)) return;
+    this.#send(source, { tag: 'answer', question, life, oldest: wire, newest: wire, birth });
+  }
+
+  #learn(source: EndPoint, { question, birth: id, terms }: Message<'condition'>): void {
+    const { birth: remembered, contacts, wire, onTake, onRefused } = this.#parts;
+    const by = contacts.indexOf(source);
+    if (question !== this.#question || by < 0 || id === 0 || this.begun) return;
+    if (remembered !== null) {
+      if (id === remembered.id) this.#begin(remembered);
+      return;
+    }
+    if (!equalBytes(terms, this.#digest)) {
+      this.stop();
+      onRefused({ reason: 'DIFFERENT_TERMS', by });
+      return;
+    }
+    const birth: Birth = { id, lives: [], wire };
+    onTake(birth);
+    this.#begin(birth);
+  }
+
+  #begin(birth: Birth): void {
+    if (this.#stopped) return;
+    const { contacts, transport, life, hearsAllLives, onBegin } = this.#parts;
+    this.#birth = birth;
+    this.#cancel();
+    onBegin(birth);
+    const born = hearsAllLives ? [] : birth.lives.map((of, i) => [contacts[i] as EndPoint, of] as const);
+    const lives = new Map([...born, [transport.me, life]]);
+    transport.enter({ configuration: firstConfiguration, birth: birth.id, lives, hearsAllLives });
+  }
+
+  #send(target: EndPoint, message: BirthMessage): void {
+    this.#lane.send(target, birthCodec.encode(message));
+  }
+}

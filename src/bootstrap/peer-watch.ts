@@ -1,0 +1,126 @@
+/**
+ * Polls the other members, as `status` does, to show operators which are reachable. The system's protocol does not use
+ * the answers. They also reveal if this node's data directory belongs to another cluster.
+ */
+import type { EndPoint } from '../spec/endpoint.js';
+import { E } from '../spec/prelude.js';
+import type { AsideTransport } from './control-channel.js';
+import { birthCodec, type Message } from './messages.js';
+
+/** The last known status of a member. */
+export interface Peer {
+  readonly address: EndPoint;
+  /** Whether it answered a recent poll, and did not report another cluster ID. */
+  readonly answers: boolean;
+  /** Whether it last reported that its protocol has taken over from its host code. */
+  readonly isUnderstudy: boolean;
+  /** Set if it answers, but still waits to join or rejoin the cluster. */
+  readonly isWaiting?: true;
+}
+
+interface Heard {
+  /** The number of polls since its last answer. */
+  missed: number;
+  /** Whether it ever answered. */
+  answered: boolean;
+  isUnderstudy: boolean;
+  isWaiting?: boolean;
+  /** The cluster ID that it last reported, if that differs from this node's. */
+  otherBirth: number | undefined;
+}
+
+/** A member counts as unreachable once it has missed more than this many polls. */
+const missedMax = 3;
+
+/** Polls the other members over the node's control channel. */
+export class PeerWatch {
+  readonly #transport: Pick<AsideTransport, 'sendAside'>;
+  readonly #heard = new Map<EndPoint, Heard>();
+  #question: number;
+  #birth: number | undefined;
+  #onOtherBirth: ((members: readonly EndPoint[]) => void) | undefined;
+
+  /**
+   * `question` is a random starting point for question numbers, and `birth` is the node's stored cluster ID.
+   * `onOtherBirth` is called once if a majority belongs to another cluster.
+   */
+  constructor(
+    transport: Pick<AsideTransport, 'sendAside'>,
+    question: number,
+    birth?: number,
+    onOtherBirth?: (members: readonly EndPoint[]) => void,
+  ) {
+    this.#birth = birth;
+    this.#onOtherBirth = onOtherBirth;
+    this.#question = question;
+    this.#transport = transport;
+  }
+
+  /** The node has entered the cluster `birth`. */
+  enter(birth: number): void {
+    this.#birth = birth;
+    // While it waited, the node asked more often, and its peers may not have been up yet.
+    for (const heard of this.#heard.values()) if (heard.otherBirth === undefined) heard.missed = 0;
+  }
+
+  /** Polls each of `peers`, and drops the status of all other nodes. */
+  ask(peers: readonly EndPoint[]): void {
+    for (const known of this.#heard.keys()) if (!peers.includes(known)) this.#heard.delete(known);
+    this.#question++;
+    const message = birthCodec.encode({ tag: 'inquire', question: this.#question });
+    for (const peer of peers) {
+      const heard = this.#heard.get(peer) ?? { missed: 0, answered: false, isUnderstudy: false, otherBirth: undefined };
+      heard.missed++;
+      this.#heard.set(peer, heard);
+      this.#transport.sendAside(peer, message);
+    }
+  }
+
+  /** The peers of the last poll. A new peer is left out until it answers or counts as unreachable. */
+  get peers(): readonly Peer[] {
+    const known: Peer[] = [];
+    for (const [address, { missed, answered, isUnderstudy, isWaiting, otherBirth }] of this.#heard) {
+      const isLost = missed > missedMax || otherBirth !== undefined;
+      if (answered || isLost)
+        known.push({
+          address,
+          answers: !isLost,
+          isUnderstudy: !isLost && isUnderstudy,
+          ...(isWaiting && { isWaiting }),
+        });
+    }
+    return known;
+  }
+
+  /** Handles a control channel message. Returns `false` if it is not an answer to this watch. */
+  receive(source: EndPoint, bytes: Uint8Array): boolean {
+    const heard = this.#heard.get(source);
+    if (heard === undefined) return false;
+    const message = birthCodec.decode(bytes);
+    if (E.isLeft(message) || message.right.tag !== 'condition' || !this.#isOurs(message.right)) return false;
+    heard.missed = 0;
+    heard.answered = true;
+    heard.isUnderstudy = message.right.understudy !== null;
+    const { birth } = message.right;
+    heard.isWaiting = birth === 0;
+    const isOther = birth !== 0 && this.#birth !== undefined && birth !== this.#birth;
+    heard.otherBirth = isOther ? birth : undefined;
+    if (isOther) this.#countThoseOf(birth);
+    return true;
+  }
+
+  /** The majority must report the same ID at the same time. Separate starts on wrong directories must not add up. */
+  #countThoseOf(birth: number): void {
+    const apart = [...this.#heard].flatMap(([address, { otherBirth, missed }]) =>
+      otherBirth === birth && missed <= missedMax ? [address] : [],
+    );
+    if (apart.length <= (this.#heard.size + 1) / 2) return;
+    this.#onOtherBirth?.(apart);
+    this.#onOtherBirth = undefined;
+  }
+
+  /** A late answer counts too, because it shows that the member is running. */
+  #isOurs({ question }: Message<'condition'>): boolean {
+    return question <= this.#question && question > this.#question - 2 * missedMax;
+  }
+}

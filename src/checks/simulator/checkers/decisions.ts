@@ -1,0 +1,126 @@
+/**
+ * Checks the causes of bugs. A mistake that host and protocol share often does harm only after a second, rare event.
+ * These checks report it at the step of the wrong decision, from the packets that the node has received and sent.
+ */
+import type { Transition } from '../../../refinement/host/transition.js';
+import type { HostTypes } from '../../../refinement/system-types.js';
+import { type Check, holds, violated } from '../../../spec/check.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import { type SavedVersions, simulatorVersionOf } from '../simulator-version.js';
+
+/** A condition under which a node may take a decision. `D` is a step, together with the node's journal. */
+export interface DecisionRule<D> {
+  readonly name: string;
+  /** The text that states the rule. */
+  readonly source: string;
+  /** Whether the rule demands a reaction, so that breaking it harms liveness instead of safety. */
+  readonly isDuty?: boolean;
+  /** The evidence if the step breaks the rule. */
+  brokenBy(step: D): Readonly<Record<string, unknown>> | false | undefined;
+}
+
+/** A mode that a node must leave within `periods` (by default 1) times `periodMs` on its own clock. */
+export interface TemporaryMode<D> {
+  readonly name: string;
+  isActiveAfter(step: D): boolean;
+  /** Whether the step makes progress, so that the bound starts again. */
+  isRenewedBy?(step: D): boolean;
+  periodMs(step: D): number;
+  periods?(step: D): number;
+}
+
+/** A system's decision rules and temporary modes. They must not call the protocol's functions. */
+export interface Decisions<T extends HostTypes, D = unknown> {
+  /** Starts the journal of one incarnation. The result is called with each of its durable steps, in order. */
+  readonly journal: () => (transition: Transition<T>) => D;
+  readonly rules: readonly DecisionRule<D>[];
+  readonly modes: readonly TemporaryMode<D>[];
+  /** The host steps within which a node runs a timer that is due. Default 2. */
+  readonly lateStepsMax?: number;
+}
+
+/** The codes that these checks report. */
+export const decisionCodes: readonly string[] = ['DECISION_UNJUSTIFIED', 'REACTION_MISSING', 'MODE_OVERDUE'];
+
+/**
+ * Measures one stay in a mode. After a pause or a clock jump, a node needs steps to run its timers. A period therefore
+ * ends only after the node has had `lateStepsMax` steps past its deadline, counted by their distinct clock readings.
+ */
+class Stay {
+  sinceMs: number | undefined;
+  periods = 0;
+  #periodStartMs = 0;
+  #lastMs = 0;
+  #lateReadings = 0;
+
+  read(nowMs: number, periodMs: number, lateStepsMax: number): void {
+    if (this.sinceMs === undefined) [this.sinceMs, this.#periodStartMs] = [nowMs, nowMs];
+    if (nowMs > this.#lastMs && nowMs >= this.#periodStartMs + periodMs) this.#lateReadings++;
+    this.#lastMs = nowMs;
+    if (this.#lateReadings <= lateStepsMax) return;
+    this.periods++;
+    this.#periodStartMs = nowMs;
+    this.#lateReadings = 0;
+  }
+}
+
+interface Incarnation<T extends HostTypes> {
+  readonly read: (transition: Transition<T>) => unknown;
+  readonly stays: Map<TemporaryMode<unknown>, Stay>;
+}
+
+/** Applies a system's `Decisions` to the steps of one run. */
+export class DecisionJudge<T extends HostTypes> {
+  readonly #decisions: Decisions<T>;
+  readonly #nodes = new Map<EndPoint, Incarnation<T>>();
+
+  constructor(decisions: Decisions<T>) {
+    this.#decisions = decisions;
+  }
+
+  /** A run that was saved before these checks existed gets none, because it must report the same violation. */
+  static of<T extends HostTypes>(
+    decisions: Decisions<T> | undefined,
+    run: SavedVersions,
+  ): DecisionJudge<T> | undefined {
+    return decisions !== undefined && simulatorVersionOf(run) > 1 ? new DecisionJudge(decisions) : undefined;
+  }
+
+  /** The checks for the run's report. */
+  get checked(): Readonly<Record<string, boolean>> {
+    const { rules, modes } = this.#decisions;
+    return { 'decision rules': rules.length > 0, 'temporary modes': modes.length > 0 };
+  }
+
+  /** `host` has lost its state, and returns as a new incarnation. */
+  returns(host: EndPoint): void {
+    this.#nodes.delete(host);
+  }
+
+  observe(transition: Transition<T>): Check {
+    const { journal, rules, modes, lateStepsMax = 2 } = this.#decisions;
+    const node: Incarnation<T> = this.#nodes.get(transition.host) ?? { read: journal(), stays: new Map() };
+    this.#nodes.set(transition.host, node);
+    const step = node.read(transition);
+    const { tag: action, timeMs: nowMs } = transition.step as { readonly tag: string; readonly timeMs?: number };
+    for (const rule of rules) {
+      const found = rule.brokenBy(step);
+      if (!found) continue;
+      const evidence = { action, ...found, source: rule.source };
+      if (rule.isDuty === true) return violated('REACTION_MISSING', rule.name, evidence);
+      return violated('DECISION_UNJUSTIFIED', rule.name, evidence);
+    }
+    for (const mode of modes) {
+      const isActive = mode.isActiveAfter(step);
+      if (!isActive || mode.isRenewedBy?.(step) === true) node.stays.delete(mode);
+      if (!isActive || nowMs === undefined) continue;
+      const stay = node.stays.get(mode) ?? new Stay();
+      node.stays.set(mode, stay);
+      const [periodMs, periods] = [mode.periodMs(step), mode.periods?.(step) ?? 1];
+      stay.read(nowMs, periodMs, lateStepsMax);
+      if (stay.periods >= periods)
+        return violated('MODE_OVERDUE', mode.name, { sinceMs: stay.sinceMs, nowMs, boundMs: periods * periodMs });
+    }
+    return holds;
+  }
+}

@@ -1,0 +1,80 @@
+/** The machine under a simulated durable node: its boots, its uptime, and a date that may be wrong. */
+import type { MachineTime } from '../../../host/real-time.js';
+import { type Check, holds, violated } from '../../../spec/check.js';
+import { type ClockAnchor, resumeClock, type StoredClock } from '../../../storage/node-clock.js';
+import type { Random } from '../random.js';
+import type { SimulatedClock } from './simulated-clock.js';
+
+const firstBoot = '0';
+
+/** Each start may round a node's clock up. */
+const roundingMsMax = 100;
+
+/** It outlives the node's processes. */
+export class SimulatedMachine {
+  readonly #clock: SimulatedClock;
+  #dateErrorMs = 0;
+  #boots = 0;
+  #bootedAtMs = 0;
+  #random: Random | undefined;
+  /** The last start of a durable clock: by how much the node's clock was ahead of the machine's. */
+  #started: { readonly life: number; readonly boots: number; readonly offsetMs: number } | undefined;
+  /** For short starts, which write no `clock.json`. */
+  #stored: { readonly life: number; readonly anchor: ClockAnchor } | undefined;
+
+  /** `clock` shows the true date. */
+  constructor(clock: SimulatedClock) {
+    this.#clock = clock;
+  }
+
+  /** From now on the date is ahead by `ms`, which can be negative. */
+  setDateError(ms: number): void {
+    this.#dateErrorMs = ms;
+  }
+
+  /** The machine boots again. `random` decides the size of the next leap. */
+  reboot(random: Random): void {
+    this.#boots++;
+    this.#bootedAtMs = this.#clock.nowMs();
+    this.#random = random;
+  }
+
+  /** The time that the incarnation `life` sees. The date is right if the node must rely on it: a documented limit. */
+  read(life: number, mayLeap: boolean): MachineTime {
+    return this.#reading(mayLeap || this.#offsetInThisBoot(life) !== undefined);
+  }
+
+  /** Checks the reading with which a durable clock resumed. `lastMs` is the last reading in a durable step. */
+  resumed(life: number, nowMs: number, lastMs: number): Check {
+    const offsetMs = nowMs - this.#clock.nowMs();
+    const errorMs = offsetMs - (this.#offsetInThisBoot(life) ?? offsetMs);
+    this.#started = { life, boots: this.#boots, offsetMs };
+    if (nowMs < lastMs) return violated('NOT_RECOVERED', "a node's clock never goes back", { nowMs, lastMs });
+    if (Math.abs(errorMs) <= roundingMsMax) return holds;
+    return violated('NOT_RECOVERED', "a node's clock counts its downtime unless the machine rebooted", { errorMs });
+  }
+
+  #offsetInThisBoot(life: number): number | undefined {
+    return this.#started?.life === life && this.#started.boots === this.#boots ? this.#started.offsetMs : undefined;
+  }
+
+  #reading(mayBeWrong: boolean): MachineTime {
+    const trueMs = this.#clock.nowMs();
+    const dateMs = trueMs + (mayBeWrong ? this.#dateErrorMs : 0);
+    return { boot: String(this.#boots), uptimeMs: trueMs - this.#bootedAtMs, dateMs };
+  }
+
+  /** In a short start: the reading with which the clock of the incarnation `life` continues now. */
+  resume(life: number, recovered: Omit<StoredClock, 'anchor'>): number {
+    const { createdAtMs, mayLeap } = recovered;
+    const boot = String(this.#boots);
+    const anchor =
+      this.#stored?.life === life
+        ? this.#stored.anchor
+        : { boot: firstBoot, zeroUptimeMs: createdAtMs, zeroDateMs: createdAtMs };
+    const machine = this.#reading(anchor.boot === boot || mayLeap);
+    const resumed = resumeClock({ ...recovered, anchor }, machine, () => this.#random?.next() ?? 0);
+    this.#stored = { life, anchor: resumed.anchor };
+    return resumed.nowMs;
+  }
+}

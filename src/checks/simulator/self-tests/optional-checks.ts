@@ -1,0 +1,128 @@
+/** Self-tests of the checks that apply only to some systems, tiers or seeds. */
+import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
+import { moduleStepRefused } from '../../../refinement/cluster/proved-module.js';
+import type { Component } from '../../../refinement/host/host-refinement.js';
+import type { SystemTypes } from '../../../refinement/system-types.js';
+import { violated } from '../../../spec/check.js';
+import type { Detours } from '../differential/detours.js';
+import type { RunResult } from '../run-result.js';
+import type { SimulatedSystem } from '../simulated-system.js';
+import type { Canary } from './catalog.js';
+import type { Occasions } from './occasions.js';
+import { delegating, steppingOver } from './step-io.js';
+
+const rule = 'a self-test';
+
+/** `system` without the liveness phase, which is most of a short run. */
+export const withoutLiveness = <T extends SystemTypes>(system: SimulatedSystem<T>): typeof system => ({
+  ...system,
+  draw: (random, options) => {
+    const { progress: _, ...cluster } = system.draw(random, options);
+    return cluster;
+  },
+});
+
+/** The rotating slice cannot reach the extra table in a host's first step, so only a full comparison sees it change. */
+const withUndeclaredChange = <T extends SystemTypes>(system: SimulatedSystem<T>): typeof system => {
+  const { createHost, refinement } = system.definition;
+  const stepped = new Set<unknown>();
+  const table = PersistentMap.of<string | number, unknown>([[0, false]]);
+  const extra: Component<T['host'], T['state']> = {
+    kind: 'table',
+    name: rule,
+    hostAt: (host) => stepped.has(host),
+    hostKeys: () => [0],
+    hostSize: () => 1,
+    protocol: () => table,
+  };
+  const noting: typeof createHost = (constants, me) => {
+    const host = createHost(constants, me);
+    return steppingOver(host, (io) => {
+      stepped.add(host);
+      return io;
+    });
+  };
+  const components = [...refinement.components, extra];
+  return {
+    ...system,
+    definition: { ...system.definition, createHost: noting, refinement: { ...refinement, components } },
+  };
+};
+
+/** Each action is understood once, by the judge, and not again in a WAL replay. */
+const withUnreadableWal = <T extends SystemTypes>(system: SimulatedSystem<T>): typeof system => {
+  const { createHost, refinement } = system.definition;
+  let unjudged = 0;
+  const counting: typeof createHost = (constants, me) =>
+    steppingOver<ReturnType<typeof createHost>, T['message'], T['action']>(createHost(constants, me), (io) => ({
+      ...delegating(io),
+      record: (action) => {
+        unjudged = Math.max(unjudged, 0) + 1;
+        io.record(action);
+      },
+    }));
+  const witness: typeof refinement.witness = (...args) => (unjudged-- > 0 ? refinement.witness(...args) : undefined);
+  return {
+    ...system,
+    definition: { ...system.definition, createHost: counting, refinement: { ...refinement, witness } },
+  };
+};
+
+const failing = <T extends SystemTypes>(detours: Detours<T>): Detours<T> => {
+  const createHost = (): never => {
+    throw new Error(rule);
+  };
+  return { ...detours, generic: false, draw: () => [], definition: { ...detours.definition, createHost } };
+};
+
+/** As `canariesOf`. `detours` are the system's differential tests, which the other self-tests run without. */
+export const optionalCanariesOf = <T extends SystemTypes>(
+  whole: SimulatedSystem<T>,
+  detours: Detours<T> | undefined,
+  { transitions, sends, changes, hasHostCode }: Occasions,
+  { seed, tier, checks }: RunResult,
+): readonly Canary<typeof whole>[] => {
+  // The first seed nearly always suffices, so it is kept short.
+  const [system, options] = seed === 1 ? [withoutLiveness(whole), { steps: 20 }] : [whole, {}];
+  const { restore, understudy } = system.definition;
+  const refusal = { index: 0, violation: { code: moduleStepRefused, rule, evidence: {} } };
+  const judgeTiming = () => violated('NOT_AS_SPECIFIED', rule);
+  const canaries: readonly Canary<typeof whole>[] = [
+    {
+      planted: "a violation in a run's final verdict",
+      codes: ['NOT_AS_SPECIFIED'],
+      occasion: true,
+      changed: { ...system, draw: (...args) => ({ ...system.draw(...args), judgeTiming }) },
+      options,
+    },
+    {
+      planted: 'a change that only a full comparison sees',
+      codes: ['UNDECLARED_CHANGE'],
+      occasion: transitions > 0,
+      changed: withUndeclaredChange(whole),
+    },
+    {
+      planted: 'a proved module that allows no step',
+      codes: [moduleStepRefused],
+      occasion: checks?.provedModules === true && transitions > 0,
+      changed: { ...system, proofs: async () => [{ path: '', invariant: '', checkRun: () => refusal }] },
+      options,
+    },
+    {
+      planted: 'a host that fails its differential tests',
+      codes: ['DETOUR_DIFFERS'],
+      occasion: tier !== 'light' && detours !== undefined && hasHostCode && transitions > 0,
+      changed: { ...system, detours: detours && failing(detours) },
+      options,
+    },
+    {
+      planted: 'a WAL that cannot be replayed at a crash point',
+      codes: ['NOT_RECOVERED'],
+      occasion: tier !== 'light' && (restore ?? understudy) !== undefined && sends && changes,
+      changed: withUnreadableWal(whole),
+      // This gives the nodes disks, but is too weak to restart one.
+      options: { faults: ['restart'], strengths: { restart: 1e-9 }, everyCrashPoint: true },
+    },
+  ];
+  return canaries.filter(({ occasion }) => occasion);
+};

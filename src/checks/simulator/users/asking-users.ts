@@ -1,0 +1,167 @@
+/**
+ * Simulated users for systems without sessions. They send random requests through the production client, and record the
+ * replies for the linearizability check.
+ */
+import { AskingCore, type AskingOutcome, type ClientWords } from '../../../client/asking.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { Packet } from '../../../spec/packet.js';
+import { E } from '../../../spec/prelude.js';
+import {
+  type Call,
+  type CallModel,
+  HistoryRecorder,
+  type HistoryVerdict,
+  judgeRecorded,
+  judgeRecordedBy,
+  type ModelName,
+  type Result,
+  spoil,
+} from '../../linearizability/index.js';
+import { selfTestError, uncheckedModel } from '../../linearizability/models/unchecked.js';
+import type { Progress } from '../checkers/progress.js';
+import type { Random } from '../random.js';
+import type { ClientHistory, ClientProgram, DrawOptions } from '../simulated-system.js';
+import { answersTo, type Ending, SimulatedUsers, type UserHabits } from './simulated-users.js';
+
+/** Describes a system's requests, and maps them to the operations of a linearizability model. */
+export interface AskingWords<M, Asked, Answer> {
+  readonly words: ClientWords<M, Asked, Answer>;
+  readonly model: ModelName;
+  /** A model of the system's own, which replaces `model`; see `checkedBy`. */
+  readonly ownModel?: CallModel<unknown, Call, Result>;
+  /** The requests from which users choose uniformly. */
+  readonly asks: readonly Asked[];
+  /** Maps a packet from any sender to a model operation. Return `undefined` if it is not a request. */
+  readonly call: (packet: Packet<M>) => Call | undefined;
+  /** Maps a reply to a model result. Return `undefined` if the request was rejected and will never take effect. */
+  readonly result: (answer: Answer) => Result | undefined;
+}
+
+/**
+ * The parts of a system's `clients` that check its histories against a model of its own: `...checkedBy(model)`. A
+ * service that is not linearizable passes `'none'`.
+ */
+export const checkedBy = <S, Op extends Call, Out extends Result>(
+  model: CallModel<S, Op, Out> | 'none',
+): Pick<AskingWords<unknown, unknown, unknown>, 'model' | 'ownModel'> => ({
+  // Never used, but the field is required, and programs of earlier releases read it as a name.
+  model: 'register',
+  ownModel: (model === 'none' ? uncheckedModel : model) as unknown as CallModel<unknown, Call, Result>,
+});
+
+/** Parts of a `SimulatedCluster`. */
+export interface AskingUsers<M> {
+  readonly clients: readonly ClientProgram<M>[];
+  readonly history: ClientHistory<M>;
+  /** The liveness goal: after the faults heal, every user gets one more reply. */
+  readonly progress: () => Progress;
+}
+
+/** Records what the users of one run asked, and the answers. */
+export class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
+  readonly #asking: AskingWords<M, Asked, Answer>;
+  readonly #recorder = new HistoryRecorder<Call, Result>(() => this.#nowMs * 1e6);
+  #nowMs = 0;
+  #strangers = 0;
+
+  constructor(asking: AskingWords<M, Asked, Answer>) {
+    this.#asking = asking;
+  }
+
+  /** Records the start of a request. Returns a function that records its outcome. */
+  asked(
+    me: EndPoint,
+    user: string,
+    asked: Asked,
+    nowMs: number,
+  ): (outcome: AskingOutcome<Answer>, ms: number) => Ending {
+    const { words, call, result } = this.#asking;
+    const asks = call({ source: me, target: words.targets[0] as EndPoint, message: words.request(asked, 0) });
+    if (asks === undefined)
+      throw new Error(
+        `"call" returned undefined for the client request ${String(asked)}: map every request that clients send to an operation of the linearizability model`,
+      );
+    this.#nowMs = nowMs;
+    const id = this.#recorder.call(user, asks);
+    return (outcome, laterMs) => {
+      this.#nowMs = laterMs;
+      if (E.isLeft(outcome)) {
+        const isKnown = outcome.left.known === 'not executed';
+        if (isKnown) this.#recorder.failed(id);
+        else this.#recorder.gaveUp(id);
+        return isKnown ? 'not executed' : 'unknown';
+      }
+      const told = result(outcome.right);
+      if (told === undefined) this.#recorder.failed(id);
+      else this.#recorder.returned(id, told);
+      return 'answered';
+    };
+  }
+
+  strangerSent(packet: Packet<M>): void {
+    const asks = this.#asking.call(packet);
+    if (asks !== undefined) this.#recorder.call(`${packet.source} ${++this.#strangers}`, asks);
+  }
+
+  spoil(): void {
+    const { model, ownModel, words, asks, call } = this.#asking;
+    if (ownModel === undefined) {
+      spoil(this.#recorder, model);
+      return;
+    }
+    // Nothing is known of such a model, except that it has no reason to expect this error.
+    const [target] = words.targets as readonly [EndPoint];
+    const asked = call({ source: target, target, message: words.request(asks[0] as Asked, 0) }) as Call;
+    this.#recorder.returned(this.#recorder.call('canary', asked), selfTestError);
+  }
+
+  /** An abandoned request may take effect at any later time. */
+  judge(): HistoryVerdict {
+    const { model, ownModel } = this.#asking;
+    return ownModel === undefined ? judgeRecorded(model, this.#recorder) : judgeRecordedBy(ownModel, this.#recorder);
+  }
+}
+
+/** Chooses the behavior of the users on one machine. `rate` is divided among all `machines`. */
+export const drawHabits = (
+  random: Random,
+  machines: number,
+  { rate, requests = Infinity }: DrawOptions,
+): UserHabits => ({
+  users: random.pick([1, 1, 2]),
+  startMsMax: 30,
+  thinkMsMax: rate === undefined ? random.pick([5, 15, 60]) : (2 * 1000 * machines) / rate,
+  timeoutMs: random.pick([50, 300, Infinity]),
+  unknownMax: 12,
+  requestsMax: requests,
+  changeShare: random.pick([0, 0, 0.05]),
+});
+
+/**
+ * Clients that stay with a node while it answers, each on its own machine, with their history and their liveness goal.
+ * `serviceUsers` finds more bugs.
+ */
+export const askingUsers = <M, Asked, Answer>(
+  random: Random,
+  options: DrawOptions,
+  asking: AskingWords<M, Asked, Answer>,
+): AskingUsers<M> => {
+  const { words, asks } = asking;
+  const history = new AskingHistory(asking);
+  const machines = options.clients ?? random.int(1, 4);
+  const clients = Array.from({ length: machines }, () => {
+    const retries = { retryMs: random.int(10, 60), retryMsMax: random.int(60, 200) };
+    return new SimulatedUsers<M, Asked, AskingOutcome<Answer>, AskingCore<M, Asked, Answer>>([
+      {
+        habits: drawHabits(random, machines, options),
+        client: (effects, own, before) => {
+          before?.close();
+          return new AskingCore(words, before?.nextId ?? 1, effects, { ...retries, random: () => own.next() });
+        },
+        next: (drawing) => drawing.pick(asks),
+        record: (io, user, asked) => history.asked(io.me, user, asked, io.nowMs()),
+      },
+    ]);
+  });
+  return { clients, history, progress: () => answersTo(clients) };
+};

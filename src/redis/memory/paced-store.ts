@@ -1,0 +1,208 @@
+/**
+ * Limits the bytes that a gateway has in its store at once. A short request can have a long reply, and the node would
+ * otherwise build the replies of all connections in one step.
+ */
+
+import type { Command, Outcome } from '../../key-value/commands.js';
+import { eventLoop } from '../../network/event-loop.js';
+import type { Gate } from '../../ports/memory/gate.js';
+import { type RespStore, type StoreFailure, type StoreSession, storeIsFull } from '../store.js';
+
+/** The memory overhead of a command, beyond its key and value. */
+const commandBytes = 256;
+
+/** A session with no more than this in flight never waits, so that large requests do not delay small ones. */
+const freeBytesMax = 4096;
+
+/** A session that has waited sends this much in its turn, so that a pipeline's commands still share requests. */
+const burstBytes = 64 * 1024;
+
+/** After a failure of the store, requests that have waited for this long fail too, instead of timing out in turn. */
+const waitMsMax = 5000;
+
+const notSent: StoreFailure = {
+  tag: 'failed',
+  error: { message: 'OVERLOADED: the store has not answered earlier commands, so this request was not sent; retry' },
+};
+
+/** The gate and size estimates that a store's sessions share. */
+class Pacer {
+  readonly store: RespStore;
+  readonly gate: Gate;
+  isFailing = false;
+  /** A decaying maximum of the values seen, as the estimate for those on other hosts. */
+  #recentBytes = burstBytes;
+
+  constructor(store: RespStore, gate: Gate) {
+    this.store = store;
+    this.gate = gate;
+  }
+
+  bytesOf(command: Command, readsValue: boolean): number {
+    const written = 'value' in command ? command.value.length : 0;
+    if (written > this.#recentBytes) this.#recentBytes = written;
+    const read = readsValue ? (this.store.sizeOf(command.key, commandBytes) ?? this.#recentBytes) : 0;
+    return commandBytes + command.key.length + written + read;
+  }
+
+  note(ended: StoreFailure | { readonly tag: string; readonly outcome?: Outcome }): void {
+    this.isFailing = ended.tag === 'failed' && ended !== storeIsFull;
+    if ('outcome' in ended && ended.outcome?.tag === 'value')
+      this.#recentBytes = Math.max(ended.outcome.value?.length ?? 0, Math.floor(0.99 * this.#recentBytes));
+  }
+}
+
+interface Queued {
+  /** Estimated when the request leaves, because values may have grown while it waited. */
+  readonly bytes: () => number;
+  readonly send: (bytes: number) => void;
+  readonly fail: (failure: StoreFailure) => void;
+  readonly sinceMs: number;
+  next: Queued | undefined;
+}
+
+/** Keeps the order of its requests. */
+class PacedSession implements StoreSession {
+  readonly #session: StoreSession;
+  readonly #pacer: Pacer;
+  #first: Queued | undefined;
+  #last: Queued | undefined;
+  #bytes = 0;
+  #isClosed = false;
+
+  constructor(session: StoreSession, pacer: Pacer) {
+    this.#session = session;
+    this.#pacer = pacer;
+  }
+
+  request(command: Command, settled: Parameters<StoreSession['request']>[1]): void {
+    this.#submit(
+      () => this.#pacer.bytesOf(command, command.tag === 'get'),
+      (bytes) => this.#session.request(command, this.#releasing(bytes, settled)),
+      settled,
+    );
+  }
+
+  all(...[commands, expected, settled]: Parameters<StoreSession['all']>): void {
+    const pacer = this.#pacer;
+    // A sharded store reads every key of a transaction.
+    const readsAll = pacer.store.apart === true;
+    const conditions = expected.reduce(
+      (sum, { key, value }) => sum + commandBytes + key.length + (value?.length ?? 0),
+      0,
+    );
+    this.#submit(
+      () => commands.reduce((sum, one) => sum + pacer.bytesOf(one, readsAll || one.tag === 'get'), conditions),
+      (bytes) => this.#session.all(commands, expected, this.#releasing(bytes, settled)),
+      settled,
+    );
+  }
+
+  versions(...[keys, settled]: Parameters<NonNullable<StoreSession['versions']>>): void {
+    if (this.#session.versions === undefined) eventLoop.nextTick(() => settled({ tag: 'versions', versions: null }));
+    else
+      this.#submit(
+        () => keys.reduce((sum, key) => sum + commandBytes + key.length, 0),
+        (bytes) => this.#session.versions?.(keys, this.#releasing(bytes, settled)),
+        settled,
+      );
+  }
+
+  keys(cursor: string, count: number): ReturnType<StoreSession['keys']> {
+    return this.#call(count * commandBytes, () => this.#session.keys(cursor, count), notSent.error.message);
+  }
+
+  randomKey(): ReturnType<StoreSession['randomKey']> {
+    return this.#call(burstBytes, () => this.#session.randomKey(), notSent.error.message);
+  }
+
+  clear(): ReturnType<StoreSession['clear']> {
+    return this.#call(burstBytes, () => this.#session.clear(), notSent.error.message);
+  }
+
+  countKeys(): ReturnType<StoreSession['countKeys']> {
+    return this.#call(commandBytes, () => this.#session.countKeys(), undefined);
+  }
+
+  close(): void {
+    this.#pacer.gate.cancel(this.#admitted);
+    this.#add(-this.#bytes);
+    this.#isClosed = true;
+    this.#first = undefined;
+    this.#last = undefined;
+    this.#session.close();
+  }
+
+  #call<A>(bytes: number, ask: () => Promise<A>, failed: A): Promise<A> {
+    return new Promise((resolve) =>
+      this.#submit(
+        () => bytes,
+        () => resolve(ask().finally(() => this.#add(-bytes))),
+        () => resolve(failed),
+      ),
+    );
+  }
+
+  #add(bytes: number): void {
+    if (this.#isClosed) return;
+    this.#bytes += bytes;
+    this.#pacer.gate.add(bytes);
+  }
+
+  #releasing<A extends { readonly tag: string }>(bytes: number, settled: (ended: A) => void): (ended: A) => void {
+    return (ended) => {
+      this.#add(-bytes);
+      this.#pacer.note(ended);
+      settled(ended);
+    };
+  }
+
+  #submit(estimate: Queued['bytes'], send: Queued['send'], fail: Queued['fail']): void {
+    if (this.#isClosed) return;
+    const { gate } = this.#pacer;
+    if (this.#last === undefined) {
+      const bytes = estimate();
+      if (gate.isOpen || this.#bytes + bytes <= freeBytesMax) {
+        this.#add(bytes);
+        send(bytes);
+        return;
+      }
+      gate.wait(this.#admitted);
+    }
+    const queued: Queued = { bytes: estimate, send, fail, sinceMs: eventLoop.nowMs(), next: undefined };
+    if (this.#last === undefined) this.#first = queued;
+    else this.#last.next = queued;
+    this.#last = queued;
+  }
+
+  readonly #admitted = (): void => {
+    const overdueMs = this.#pacer.isFailing ? eventLoop.nowMs() - waitMsMax : -Infinity;
+    for (let sent = 0; sent < burstBytes && this.#first !== undefined; ) {
+      const queued = this.#first;
+      this.#first = queued.next;
+      if (this.#first === undefined) this.#last = undefined;
+      if (queued.sinceMs < overdueMs) queued.fail(notSent);
+      else {
+        const bytes = queued.bytes();
+        sent += bytes;
+        this.#add(bytes);
+        queued.send(bytes);
+      }
+    }
+    if (this.#first !== undefined) this.#pacer.gate.wait(this.#admitted);
+  };
+}
+
+/** `store`, with sessions whose requests wait at `gate`. */
+export const pacedStore = (store: RespStore, gate: Gate): RespStore => {
+  const pacer = new Pacer(store, gate);
+  return {
+    keyBytesMax: store.keyBytesMax,
+    valueBytesMax: store.valueBytesMax,
+    apart: store.apart === true,
+    session: (onHeldBytes) => new PacedSession(store.session(onHeldBytes), pacer),
+    loading: () => store.loading?.(),
+    sizeOf: (key, slackBytes) => store.sizeOf(key, slackBytes),
+    close: () => store.close(),
+  };
+};

@@ -1,0 +1,235 @@
+/** The gateway's listening socket and its connections. */
+import { createServer, type Server, type Socket } from 'node:net';
+import type { GatewayAddress } from '../ports/address.js';
+import { ClientMemory } from '../ports/memory/client-memory.js';
+import type { Handshake } from '../ports/tls.js';
+import { joinAddress } from '../spec/endpoint.js';
+import { E } from '../spec/prelude.js';
+import { Backing } from './backing.js';
+import { type ConnectionLimits, connectionLimits, RespConnection } from './connection.js';
+import { connectionsMaxDefault, rejectConnection } from './connection-limit.js';
+import { KeyQueue } from './key-queues.js';
+import type { ScriptLimits } from './lua/jobs.js';
+import { Scripts } from './lua/scripts.js';
+import type { ScriptRunner } from './lua/workers.js';
+import { pacedStore } from './memory/paced-store.js';
+import type { RespStore } from './store.js';
+import type { Users } from './users.js';
+
+/** A gateway's identity, security settings, limits and callbacks. */
+export interface GatewayOptions {
+  /** The server version that INFO reports. */
+  readonly version?: string;
+  /** The cluster's name, which Sentinel clients use as the master name. */
+  readonly cluster?: string;
+  /** Further names to which it answers as a Sentinel. */
+  readonly formerNames?: readonly string[] | undefined;
+  /** A client at this address spoke HTTP, and its connection was ended. */
+  readonly onHttp?: (address: string) => void;
+  /** A connection that held this many bytes was closed to free memory. */
+  readonly onEvicted?: (bytes: number) => void;
+  /** The users that may connect. Without it, authentication is off. */
+  readonly users?: Users | undefined;
+  /** Receives each command's latency in milliseconds. */
+  readonly onAnswered?: ((ms: number) => void) | undefined;
+  /** Connections that may be open at once. Further clients get an error and are disconnected. */
+  readonly connectionsMax?: number;
+  /** Makes the port speak TLS, and nothing else. */
+  readonly handshake?: Handshake | undefined;
+  /** Overrides the default limits on Lua scripts. */
+  readonly scriptLimits?: Partial<ScriptLimits>;
+}
+
+/** A gateway's counters. */
+export interface GatewayCounts {
+  /** The open connections, and the total since the start. */
+  readonly connected: number;
+  readonly connections: number;
+  /** The limit on open connections, and the clients that were rejected because of it. */
+  readonly connectionsMax: number;
+  readonly rejected: number;
+  readonly commands: number;
+  readonly heldBytes: number;
+}
+
+/** A busy node accepts slowly. With Node's default of 511, a burst of new clients would get some of them reset. */
+const backlog = 4096;
+
+const listenAdvice: Readonly<Record<string, string>> = {
+  EADDRINUSE: 'stop the program that uses this port, or choose another port',
+  EADDRNOTAVAIL: 'choose an address of this machine',
+  EACCES: 'choose a port above 1023',
+};
+
+const listenFailure = (address: string, { code, message }: NodeJS.ErrnoException): string =>
+  `listening on ${address} failed (${code ?? message}); ${listenAdvice[code ?? ''] ?? 'check the address'}`;
+
+/** A TCP port, taken before there is a store: until then, commands that need one are answered with `LOADING`. */
+export class RespPort {
+  readonly #server: Server;
+  readonly #connections = new Map<Socket, RespConnection>();
+  /** The TCP sockets under TLS, including those whose handshake is still in flight. */
+  readonly #encrypted = new Set<Socket>();
+  readonly #backing = new Backing();
+  readonly #held: ClientMemory;
+  readonly #scripts: Scripts;
+  readonly #standing: { isCutOff: boolean };
+  /** A live view of the counters. */
+  readonly counts: GatewayCounts;
+
+  /** Serves the connections of `server`. Outside the simulator, use `take`. */
+  constructor(server: Server, limits: ConnectionLimits, options: GatewayOptions, runner?: ScriptRunner) {
+    const { version = '', cluster = 'ironkeel', onHttp, users, onAnswered } = options;
+    const { connectionsMax = connectionsMaxDefault } = options;
+    this.#server = server;
+    const held = new ClientMemory(limits.allHeldBytesMax, options.onEvicted);
+    this.#held = held;
+    const scripts = new Scripts(() => new KeyQueue(this.#backing.lastTurns), options.scriptLimits, runner);
+    this.#scripts = scripts;
+    const open = this.#connections;
+    const figures = {
+      ...{ serverVersion: version, cluster, connections: 0, commands: 0 },
+      formerNames: options.formerNames,
+      connectionsMax,
+      rejected: 0,
+      isCutOff: false,
+      get connected() {
+        return open.size;
+      },
+      get heldBytes() {
+        return held.bytes;
+      },
+    };
+    this.counts = figures;
+    this.#standing = figures;
+    const accept = (socket: Socket): void => {
+      socket.once('close', () => open.delete(socket));
+      const [backing, all, id] = [this.#backing, held, ++figures.connections];
+      // Read the address now, because a closed socket has none.
+      const address = socket.remoteAddress ?? '';
+      const reportHttp = (): void => onHttp?.(address);
+      // A spread would give each connection's object its own V8 shape.
+      const parts = { socket, backing, scripts, limits, all, id, figures, users, onAnswered, onHttp: reportHttp };
+      open.set(socket, new RespConnection(parts));
+    };
+    const secure = options.handshake?.(accept);
+    server.on('connection', (socket) => {
+      if (Math.max(open.size, this.#encrypted.size) >= connectionsMax) {
+        figures.rejected++;
+        // A TLS client could not read the error without a handshake, which would hold the descriptor.
+        if (secure === undefined) rejectConnection(socket);
+        else socket.destroy();
+      } else if (secure === undefined) accept(socket);
+      else {
+        this.#encrypted.add(socket.once('close', () => this.#encrypted.delete(socket)));
+        secure(socket);
+      }
+    });
+  }
+
+  /** Binds the port and accepts connections. Returns `Left` with the reason on failure. */
+  static async take(
+    { host, port }: GatewayAddress,
+    limits: ConnectionLimits = connectionLimits,
+    options: GatewayOptions = {},
+  ): Promise<E.Either<string, RespPort>> {
+    // A client may half-close after its last command, and still gets its replies.
+    const server = createServer({ allowHalfOpen: true });
+    const taken = new RespPort(server, limits, options);
+    const error = await new Promise<NodeJS.ErrnoException | undefined>((resolve) => {
+      // The listener stays: a failed accept is also an `error` event, and must not end the process.
+      server.on('error', resolve);
+      server.listen({ host, port, exclusive: true, backlog }, () => resolve(undefined));
+    });
+    if (error !== undefined) return E.left(listenFailure(joinAddress(host, port), error));
+    return E.right(taken);
+  }
+
+  /** The port that it listens on. */
+  get port(): number {
+    const address = this.#server.address();
+    return typeof address === 'object' && address !== null ? address.port : 0;
+  }
+
+  /** Bytes that its connections hold. */
+  get heldBytes(): number {
+    return this.#held.bytes;
+  }
+
+  /** Why commands are answered with `LOADING` now; `undefined` if they are executed. */
+  get whyLoading(): string | undefined {
+    const store = this.#backing.ready();
+    return E.isLeft(store) ? store.left : undefined;
+  }
+
+  /** Sets the reason in the `LOADING` error that clients get until there is a store. */
+  loading(sentence: string): void {
+    this.#backing.loading(sentence);
+  }
+
+  /**
+   * Reports that the node has lost or regained its quorum. At a loss, each connection ends after its last reply, so
+   * that its client chooses a gateway again. New connections are still served: the keys of other groups may be
+   * reachable.
+   */
+  quorumChanged(isReachable: boolean): void {
+    this.#standing.isCutOff = !isReachable;
+    if (!isReachable) for (const connection of this.#connections.values()) connection.drain();
+  }
+
+  /** Serves `store` to current and future connections, and takes ownership of it. Call it once. */
+  serve(store: RespStore): RespGateway {
+    this.#backing.serve(pacedStore(store, this.#held.requests));
+    return new RespGateway(this, store);
+  }
+
+  /**
+   * Stops listening, and refuses further store commands with `LOADING` and `sentence`. Each connection closes after its
+   * last reply. Resolves when all have.
+   */
+  async drain(sentence: string): Promise<void> {
+    this.#server.close();
+    this.#backing.stop(sentence);
+    const ended = [...this.#connections].map(async ([socket, connection]) => {
+      connection.drain();
+      if (!socket.writableFinished && !socket.destroyed)
+        await new Promise<void>((resolve) => socket.once('finish', resolve).once('close', () => resolve()));
+    });
+    await Promise.all(ended);
+  }
+
+  /** Closes all connections and stops listening. */
+  async close(): Promise<void> {
+    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    for (const socket of [...this.#connections.keys(), ...this.#encrypted]) socket.destroy();
+    await Promise.all([closed, this.#scripts.close()]);
+  }
+}
+
+/** A port with a store behind it. */
+export class RespGateway {
+  readonly #port: RespPort;
+  readonly #store: RespStore;
+
+  /** Takes over `port` and `store`; `RespPort.serve` is the way to make one. */
+  constructor(port: RespPort, store: RespStore) {
+    this.#port = port;
+    this.#store = store;
+  }
+
+  /** The port that it listens on. */
+  get port(): number {
+    return this.#port.port;
+  }
+
+  /** Bytes that its connections hold. */
+  get heldBytes(): number {
+    return this.#port.heldBytes;
+  }
+
+  /** Ends all connections, without their outstanding replies, and the store's sessions. */
+  async close(): Promise<void> {
+    await this.#port.close();
+    await this.#store.close();
+  }
+}

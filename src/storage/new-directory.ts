@@ -1,0 +1,59 @@
+/** Creates the data directory of a new node that starts from a given state, as in a restore. */
+import { join } from 'node:path';
+import { refusalWords, withoutLostAndFound } from '../host/directories.js';
+import type { Disk } from '../host/disk.js';
+import { baseVersion, versionField } from '../refinement/versions.js';
+import { E } from '../spec/prelude.js';
+import { type Identity, initialVersion, withVersions, writeIdentity } from './identity.js';
+import { type OriginHead, originFile, restoredFrom } from './origin.js';
+import { writeSnapshot } from './state-file.js';
+import { firstPlace, type StateHead, stateFile } from './wal-recovery.js';
+
+const removeFiles = (disk: Disk, directory: string): void => {
+  for (const name of withoutLostAndFound(disk.names(directory))) disk.remove(join(directory, name));
+};
+
+/**
+ * Durably creates the directory. `state` is a protocol state without its constant fields, in the format that
+ * `stateVersion` and `protocolVersion` name. Set `keepsOrigin` if the node may later have to rejoin from this state. A
+ * `Left` is a one-sentence error. A non-empty directory is refused and left unchanged.
+ */
+export const makeNodeFolder = (
+  disk: Disk,
+  directory: string,
+  identity: Omit<Identity, 'format' | 'version' | 'birth'>,
+  state: unknown,
+  stateVersion: number | undefined,
+  protocolVersion: number,
+  keepsOrigin = false,
+  writeOtherFiles?: () => void,
+): E.Either<string, void> => {
+  let wasEmpty = false;
+  try {
+    disk.makeFolder(directory);
+    if (withoutLostAndFound(disk.names(directory)).length > 0)
+      return E.left(`${directory} is not empty. Choose an empty or new directory`);
+    wasEmpty = true;
+    const name = stateFile(firstPlace);
+    const head: StateHead = {
+      nowMs: 0,
+      version: stateVersion,
+      life: identity.life,
+      name,
+      ...versionField(protocolVersion),
+    };
+    writeSnapshot(disk, join(directory, name), head, state, true);
+    const origin: OriginHead = { snapshots: restoredFrom(identity), ...versionField(protocolVersion) };
+    if (keepsOrigin) writeSnapshot(disk, join(directory, originFile), origin, state, true);
+    writeOtherFiles?.();
+    // Write the identity last. A directory without it is refused, so no node can start from a partial state.
+    const first: Identity = { format: 'ironkeel-node', version: initialVersion, ...identity, birth: null };
+    // The state may be from after a switchover, and then no later checkpoint may be written in an older form.
+    writeIdentity(disk, directory, withVersions(first, { pinned: protocolVersion, agreed: baseVersion }));
+    return E.right(undefined);
+  } catch (error) {
+    // A part of the data would fill the disk, and make the next attempt refuse the directory.
+    if (wasEmpty) E.tryCatch(() => removeFiles(disk, directory), String);
+    return E.left(`the data directory ${directory} cannot be written: ${refusalWords(error)}`);
+  }
+};

@@ -1,0 +1,388 @@
+/**
+ * Recovers a node's state from its last checkpoint and WAL. Recovery only reads, so tools can use the same code to
+ * inspect the data directory of a running node.
+ */
+import { basename, join } from 'node:path';
+import type { WalPosition } from '../bootstrap/rollback-witness.js';
+import { type Disk, isSystemError } from '../host/disk.js';
+import {
+  durableBlocks,
+  type HeaderFault,
+  type JournalHeader,
+  JournalReader,
+  journalFileName,
+  readJournalHeader,
+} from '../host/journal/index.js';
+import { BytePool } from '../network/codec/byte-pool.js';
+import type { SystemDefinition } from '../refinement/definition.js';
+import { actionIn } from '../refinement/host/action-text.js';
+import { refineStep } from '../refinement/host/macro-step.js';
+import type { HostTypes } from '../refinement/system-types.js';
+import { baseVersion, currentVersion, migrated, versionProblem } from '../refinement/versions.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { E } from '../spec/prelude.js';
+import { StopNode } from '../spec/stop-node.js';
+import { strangeField } from './checkpoint-shape.js';
+import { type Identity, otherVersion, type StoreOwner, snapshotTerm, startThat, versionsIn } from './identity.js';
+import type { Replay } from './replay.js';
+import { editAdvice, editIn } from './state-digests.js';
+import { damagedSnapshot, readSnapshot } from './state-file.js';
+import { type Damage, damaged, type StorageProblem } from './storage-problem.js';
+
+/** A WAL file's position in write order. `incarnation` counts process starts; it is not the incarnation ID. */
+export interface Place {
+  readonly incarnation: number;
+  readonly file: number;
+}
+
+/** The position of a node's first WAL file. */
+export const firstPlace: Place = { incarnation: 1, file: 1 };
+
+/** The name of the checkpoint that precedes the first step of a WAL file. */
+export const stateFile = ({ incarnation, file }: Place): string => `state.${incarnation}.${file}`;
+
+const placeIn = (name: string, pattern: RegExp): Place | undefined => {
+  const match = pattern.exec(name)?.groups;
+  return match && { incarnation: Number(match.incarnation), file: Number(match.file) };
+};
+
+/** Parses a checkpoint's file name. Returns `undefined` for any other name. */
+export const statePlace = (name: string): Place | undefined =>
+  placeIn(name, /^state\.(?<incarnation>\d+)\.(?<file>\d+)$/);
+const journalPlace = (name: string) => placeIn(name, /\.(?<incarnation>\d+)\.(?<file>\d{6,})\.journal$/);
+
+/** Parses the name of a checkpoint or a WAL file. Returns `undefined` for any other name. */
+export const placeOfFile = (name: string): Place | undefined => statePlace(name) ?? journalPlace(name);
+
+export const isBefore = (a: Place, b: Place): boolean =>
+  a.incarnation < b.incarnation || (a.incarnation === b.incarnation && a.file < b.file);
+
+/** The location and owner of a WAL. */
+export interface RecordsParts {
+  readonly disk: Disk;
+  readonly directory: string;
+  readonly owner: StoreOwner;
+}
+
+/** The inputs for replaying a WAL. */
+export interface FollowedParts<T extends HostTypes> extends RecordsParts {
+  readonly definition: SystemDefinition<T>;
+  /** A private copy, which must not be shared. */
+  readonly constants: T['constants'];
+  readonly me: EndPoint;
+  /** Whether the node may be running, and appending to the WAL. */
+  readonly mayRun?: boolean;
+  /** With it, a WAL whose state digests do not match is reported and replayed, not refused. */
+  readonly onStateChanged?: ((message: string) => void) | undefined;
+}
+
+/** The result of recovery. */
+export interface Recovered<S> {
+  /** `undefined` if there is no checkpoint and the node never took a step. */
+  readonly state: S | undefined;
+  /** The last stored clock reading. */
+  readonly lastMs: number;
+  /** The protocol version under which its files were written; `undefined` if it has none yet. */
+  readonly version: number | undefined;
+  /** The end of the WAL. */
+  readonly position: WalPosition;
+}
+
+/** The position of a node that has no WAL. */
+export const noPosition: WalPosition = { start: 0, step: 0 };
+
+/** Runs `read`. An I/O error is reported as a plain problem, so that the node stops instead of starting afresh. */
+const reading = <A>(directory: string, read: () => E.Either<StorageProblem, A>): E.Either<StorageProblem, A> => {
+  try {
+    return read();
+  } catch (error) {
+    if (!isSystemError(error)) throw error;
+    return E.left(`its data directory ${directory} cannot be read (${error.code})`);
+  }
+};
+
+/** A checkpoint's header. */
+export interface StateHead {
+  /** The node's clock when it was written. */
+  readonly nowMs: number;
+  /** The state's format version (`NodeDefinition.stateVersion`). Default 1. */
+  readonly version?: number | undefined;
+  /** The writer's incarnation ID, and the file's original name. Earlier builds wrote neither. */
+  readonly life?: number;
+  readonly name?: string;
+  /** The protocol version whose form the state has; absent: 1. */
+  readonly protocolVersion?: number;
+}
+
+/** The error text for a required file that is missing. */
+export const isMissing = 'is missing';
+
+const missing = (path: string): E.Either<Damage, never> => E.left(damaged(`${path} ${isMissing}`));
+
+/** Detects a renamed or foreign file. Incarnation IDs are random, so they also identify the cluster and the node. */
+const misplaced = (
+  path: string,
+  { life, name }: Pick<StateHead, 'life' | 'name'>,
+  identity: Identity,
+): Damage | undefined => {
+  if (life === undefined ? identity.version > 1 : life !== identity.life)
+    return damaged(`${path} was written by another node or incarnation`);
+  return name === undefined || name === basename(path) ? undefined : damaged(`${path} was written as ${name}`);
+};
+
+/** The position of the newest complete checkpoint. */
+const lastState = ({ disk, directory }: RecordsParts): Place | undefined => {
+  const places = disk.names(directory).flatMap((name) => statePlace(name) ?? []);
+  return places.reduce<Place | undefined>((a, b) => (a !== undefined && isBefore(b, a) ? a : b), undefined);
+};
+
+const journalAt = ({ directory, owner }: RecordsParts, { incarnation, file }: Place): string =>
+  join(directory, journalFileName(owner.node, incarnation, file));
+
+/** Reads a WAL header. Returns `undefined` if the file is missing, or was just created and has no durable block. */
+const headerOf = ({ disk }: RecordsParts, journal: string): E.Either<StorageProblem, JournalHeader | undefined> => {
+  if (!disk.exists(journal)) return E.right(undefined);
+  const header = readJournalHeader(journal, disk);
+  if (E.isRight(header) || durableBlocks(disk, journal, 0) !== undefined)
+    return E.mapLeft(({ why, isOtherVersion }: HeaderFault) =>
+      isOtherVersion ? `${journal}: ${why}` : damaged(`${journal}: ${why}`),
+    )(header);
+  return E.right(undefined);
+};
+
+/** The header of the WAL file at `place`. It may be `undefined` only if the node never joined a cluster. */
+const headerAt = (
+  parts: RecordsParts,
+  identity: Identity,
+  place: Place,
+): E.Either<StorageProblem, JournalHeader | undefined> => {
+  const journal = journalAt(parts, place);
+  const header = headerOf(parts, journal);
+  if (E.isLeft(header)) return header;
+  if (header.right !== undefined) {
+    const { node, incarnation, file } = header.right;
+    const foreign = misplaced(journal, { ...header.right, name: journalFileName(node, incarnation, file) }, identity);
+    return foreign === undefined ? header : E.left(foreign);
+  }
+  // A WAL file is created before its checkpoint, and before the node joins. After joining, a missing file is damage.
+  if (identity.birth === null) return header;
+  if (parts.disk.exists(journal)) return E.left(damaged(`${journal} is damaged: it has no header`));
+  const [later] = journalsAfter(parts, place);
+  return missing(
+    later === undefined || lastState(parts) !== undefined ? journal : join(parts.directory, stateFile(later)),
+  );
+};
+
+/** The positions of the WAL files after `place`, in order. */
+const journalsAfter = ({ disk, directory }: RecordsParts, place: Place): readonly Place[] =>
+  disk
+    .names(directory)
+    .flatMap((name) => journalPlace(name) ?? [])
+    .filter((other) => isBefore(place, other))
+    .sort((a, b) => (isBefore(a, b) ? -1 : 1));
+
+/** The first WAL file after `last` that has durable data. Replay did not reach it, so its checkpoint is missing. */
+const strayAfter = (parts: RecordsParts, last: Place): Place | undefined =>
+  journalsAfter(parts, last).find((place) => durableBlocks(parts.disk, journalAt(parts, place), 0) !== undefined);
+
+/**
+ * The header of the WAL to replay, which describes the cluster at the time of writing. Returns `undefined` if there is
+ * no WAL yet.
+ */
+export const headerIn = (
+  parts: RecordsParts,
+  identity: Identity,
+): E.Either<StorageProblem, JournalHeader | undefined> =>
+  reading(parts.directory, () => headerAt(parts, identity, lastState(parts) ?? firstPlace));
+
+/** A checkpoint in the form of the rules that replay the WAL after it. */
+interface Checkpoint {
+  readonly state: unknown;
+  readonly nowMs: number;
+  readonly protocolVersion: number;
+}
+
+/** The state after all steps that `reader` reads. */
+const runThrough = <T extends HostTypes>(
+  { definition, me, mayRun, onStateChanged }: FollowedParts<T>,
+  replay: Replay,
+  reader: JournalReader<unknown>,
+  initial: unknown,
+  sinceMs: number,
+): E.Either<StorageProblem, { readonly state: unknown; readonly lastMs: number }> => {
+  let state = initial;
+  let lastMs = sinceMs;
+  let firstEdit: string | undefined;
+  for (let item = reader.next(); item.tag !== 'nothing'; item = reader.next()) {
+    if (item.tag === 'fault') {
+      // A torn tail, after the last write known to be durable. The packets of those steps were never sent.
+      if (!reader.wasDurable) break;
+      // Check this second, so that it sees a write that completes between the two checks.
+      if (mayRun === true && reader.wasOverwritten) break;
+      return E.left(damaged(`${reader.path} is damaged: ${String(item.violation.evidence.why)}`));
+    }
+    // The repair of a step that stopped the node may add a field to the initial state. All later changes have matched.
+    if (item.tag === 'ended' && item.why.endsWith('was refused') && onStateChanged === undefined) firstEdit = undefined;
+    if (item.tag !== 'step') continue;
+    const { record } = item;
+    let verdict: ReturnType<typeof refineStep<HostTypes>>;
+    try {
+      verdict = refineStep(replay.refinement, me, state, record);
+    } catch (error) {
+      if (!(error instanceof StopNode)) throw error;
+      return E.left(
+        `step ${record.step} in ${reader.path} cannot be replayed until the code is fixed: ${error.message}`,
+      );
+    }
+    const after = E.isLeft(verdict) ? undefined : (verdict.right.at(-1)?.after ?? state);
+    const edit = editIn(definition, replay, me, record, state, after);
+    if (edit !== undefined) {
+      firstEdit ??= `step ${record.step} in ${reader.path} ${edit}`;
+      const mayGoOn = onStateChanged !== undefined || typeof record.stateDigest !== 'number';
+      if (after === undefined || !mayGoOn) return E.left(`${firstEdit}. ${editAdvice}`);
+    }
+    if (E.isLeft(verdict))
+      return E.left(
+        `step ${record.step} in ${reader.path} is not allowed by this build's protocol (${verdict.left.code} under version ${replay.version} of ${definition.name}): if the protocol has changed, declare the earlier rules in versions.earlier, or start the build that wrote the WAL and stop it with SIGTERM`,
+      );
+    state = after;
+    for (const event of record.events) if (event.tag === 'clock') lastMs = event.timeMs;
+  }
+  if (firstEdit !== undefined && onStateChanged === undefined) return E.left(`${firstEdit}. ${editAdvice}`);
+  if (firstEdit !== undefined) onStateChanged?.(`Acknowledged data may have changed: ${firstEdit}.`);
+  return E.right({ state, lastMs });
+};
+
+/** Migrates a state from the replay's version to this build's, and applies the current constants. */
+const ofNow = <T extends HostTypes>(
+  { definition, constants, me, directory }: FollowedParts<T>,
+  replay: Replay,
+  state: unknown,
+): E.Either<string, T['state']> => {
+  const { protocol, trace } = definition.refinement;
+  const current = currentVersion(definition);
+  const stored = migrated(definition, constants, replay.refinement.trace.strip(state), replay.version, current);
+  if (E.isLeft(stored)) return E.left(`the state in ${directory} cannot be read: ${stored.left}`);
+  const initial = protocol.init(constants, me);
+  const varying = replay.version < current ? definition.varying : undefined;
+  const strange = varying && strangeField(trace.strip(initial), stored.right, varying);
+  if (strange === undefined) return E.right(trace.restore(initial, stored.right));
+  return E.left(
+    `the state in ${directory} does not have the form of version ${current} after its migration (field ${strange}): fix migrate in versions.earlier`,
+  );
+};
+
+/** The state after the steps from `place` on. `checkpoint`: the one at `place`, if there is one. */
+const replayed = <T extends HostTypes>(
+  parts: FollowedParts<T>,
+  identity: Identity,
+  replay: Replay,
+  place: Place,
+  checkpoint: Checkpoint | undefined,
+): E.Either<StorageProblem, Recovered<T['state']>> => {
+  const recovered = (
+    state: unknown,
+    lastMs: number,
+    version: number,
+    position: WalPosition,
+  ): E.Either<string, Recovered<T['state']>> =>
+    E.map((now: T['state']) => ({ state: now, lastMs, version, position }))(ofNow(parts, replay, state));
+  const header = headerAt(parts, identity, place);
+  if (E.isLeft(header)) return header;
+  if (header.right === undefined)
+    return checkpoint === undefined
+      ? E.right({ state: undefined, lastMs: 0, version: undefined, position: noPosition })
+      : recovered(checkpoint.state, checkpoint.nowMs, checkpoint.protocolVersion, noPosition);
+  const version = Math.max(header.right.protocolVersion ?? baseVersion, checkpoint?.protocolVersion ?? baseVersion);
+  const initial = checkpoint?.state ?? replay.refinement.protocol.init(replay.constants, parts.me);
+  const reader = new JournalReader<unknown>([journalAt(parts, place)], actionIn, parts.disk);
+  try {
+    const last = runThrough(parts, replay, reader, initial, checkpoint?.nowMs ?? 0);
+    if (E.isLeft(last)) return last;
+    const stray = parts.mayRun === true ? undefined : strayAfter(parts, journalPlace(reader.path) ?? place);
+    if (stray !== undefined) return missing(join(parts.directory, stateFile(stray)));
+    const { state, lastMs } = last.right;
+    const isNew = checkpoint === undefined && reader.steps === 0;
+    const position = { start: place.incarnation, step: reader.steps };
+    return isNew
+      ? E.right({ state: undefined, lastMs, version, position })
+      : recovered(state, lastMs, version, position);
+  } finally {
+    reader.close();
+  }
+};
+
+const readCheckpoint = <T extends HostTypes>(
+  { disk, definition, constants, me }: FollowedParts<T>,
+  identity: Identity,
+  replay: Replay,
+  path: string,
+): E.Either<StorageProblem, Checkpoint> => {
+  const pool = definition.acceptsByteViews?.(constants) === true ? new BytePool() : undefined;
+  const { protocol, trace } = replay.refinement;
+  const initial = protocol.init(replay.constants, me);
+  const read = readSnapshot(disk, path, pool?.take.bind(pool), trace.strip(initial));
+  if (E.isLeft(read)) {
+    const finding = `${path}: ${read.left}`;
+    return E.left(read.left === damagedSnapshot ? damaged(finding) : finding);
+  }
+  const head = read.right.head as StateHead;
+  const { nowMs, version = 1, protocolVersion = baseVersion } = head;
+  const foreign = misplaced(path, head, identity);
+  if (foreign !== undefined) return E.left(foreign);
+  const { stateVersion = 1, varying } = definition;
+  if (version !== stateVersion) return E.left(`${path} ${otherVersion(version, stateVersion)}`);
+  const problem = versionProblem(definition, protocolVersion);
+  if (problem !== undefined) return E.left(`${path} ${problem}`);
+  // The build that wrote these files declared no rules for the WAL's version, and so moved on within one WAL.
+  if (protocolVersion > replay.version)
+    return E.left(
+      `${path} has protocol version ${protocolVersion}, but this build would replay its WAL under version ${replay.version}: restore versions.earlier[${replay.version}] to what was released`,
+    );
+  const stored = migrated(definition, constants, read.right.state, protocolVersion, replay.version);
+  if (E.isLeft(stored)) return E.left(`${path} cannot be read: ${stored.left}`);
+  const strange = varying && strangeField(trace.strip(initial), stored.right, varying);
+  if (strange === undefined) return E.right({ state: trace.restore(initial, stored.right), nowMs, protocolVersion });
+  if (protocolVersion === replay.version)
+    return E.left(
+      `${path} has the same version as this build's state, but a different structure (${strange}): ${startThat}`,
+    );
+  return E.left(
+    stored.right === read.right.state
+      ? `${path} has a different structure from this build's state, and versions.earlier has no migration for it (${strange}): ${startThat}`
+      : `${path} does not have the form of version ${replay.version} after its migration (field ${strange}): fix migrate in versions.earlier`,
+  );
+};
+
+/** Why this build is too old for the data directory; `undefined` if it is not. */
+export const pinProblem = <T extends HostTypes>(
+  { definition, directory }: Pick<FollowedParts<T>, 'definition' | 'directory'>,
+  identity: Identity,
+): string | undefined => {
+  const { pinned } = versionsIn(identity);
+  const current = currentVersion(definition);
+  return pinned <= current
+    ? undefined
+    : `the cluster of ${directory} has moved to version ${pinned} of the ${definition.name} protocol, and this build supports versions up to ${current}: use a newer build`;
+};
+
+/**
+ * Recovers the latest state of a stopped or running node, in this build's format. `replay` holds the rules and
+ * constants under which the WAL was written, since both may have changed.
+ */
+export const recoveredFrom = <T extends HostTypes>(
+  parts: FollowedParts<T>,
+  identity: Identity,
+  replay: Replay,
+): E.Either<StorageProblem, Recovered<T['state']>> =>
+  reading(parts.directory, () => {
+    const last = lastState(parts);
+    const path = join(parts.directory, stateFile(last ?? firstPlace));
+    if (last === undefined) {
+      const wasRestored = identity.terms.some(({ name }) => name === snapshotTerm);
+      const recovered = replayed(parts, identity, replay, firstPlace, undefined);
+      return wasRestored && E.isRight(recovered) ? missing(path) : recovered;
+    }
+    const checkpoint = readCheckpoint(parts, identity, replay, path);
+    return E.isLeft(checkpoint) ? checkpoint : replayed(parts, identity, replay, last, checkpoint.right);
+  });

@@ -1,0 +1,82 @@
+/** A node's memory budget, and its parts (docs/memory.md). */
+
+import { getHeapStatistics } from 'node:v8';
+import type { ParameterTable } from '../../spec/constants.js';
+import { queueParameters } from '../../spec/queue-parameters.js';
+
+const mebibyte = 2 ** 20;
+
+/** The node's code, sessions and recent log. */
+const reservedBytes = 48 * mebibyte;
+
+/**
+ * The host and the judge each have a copy of the data, and a state transfer builds two more. The fifth share is for
+ * the old entries that a checkpoint keeps alive, and for the garbage collector.
+ */
+const shares = 5;
+
+/** V8's heap limit includes the young generation, which holds no lasting data, and whose limit V8 does not report. */
+const oldSpaceBytes = (heapLimitBytes: number, nodeOptions: string): number => {
+  const mebibytes = Number([...nodeOptions.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1] ?? 0);
+  if (mebibytes > 0) return Math.min(heapLimitBytes, mebibytes * mebibyte);
+  return heapLimitBytes - Math.min(heapLimitBytes / 4, 192 * mebibyte);
+};
+
+/** The limits under which a process runs. */
+export interface ProcessLimits {
+  readonly heapLimitBytes: number;
+  readonly nodeOptions: string;
+  /** The limit of its cgroup, or `Infinity`. */
+  readonly containerBytes: number;
+}
+
+/** A node's memory limits, in bytes. */
+export interface MemoryBudget {
+  /** The resident memory that the node stays below. */
+  readonly residentBytes: number;
+  /** The default of `--max-memory`. */
+  readonly storeBytes: number;
+  /** The total for all connections of a gateway. */
+  readonly clientBytes: number;
+  /** Each queue between the socket and the log: the inbox, held requests and reads, and undecided batches. */
+  readonly queueBytes: number;
+  /** Large messages to UDP clients, and again those from them. */
+  readonly transferBytes: number;
+  readonly slabBytes: number;
+  /** The number of a gateway's connections. */
+  readonly connections: number;
+}
+
+const processLimits = (): ProcessLimits => ({
+  heapLimitBytes: getHeapStatistics().heap_size_limit,
+  nodeOptions: [process.env.NODE_OPTIONS, ...process.execArgv].join(' '),
+  containerBytes: process.constrainedMemory() || Infinity,
+});
+
+/** Divides the memory of this process, or of one with the given limits. */
+export const memoryBudget = (limits: ProcessLimits = processLimits()): MemoryBudget => {
+  // As in Node's own default, half of a container is left for code, buffers and garbage.
+  const bytes = Math.min(oldSpaceBytes(limits.heapLimitBytes, limits.nodeOptions), limits.containerBytes / 2);
+  const part = (divisor: number, mebibytesMin: number, mebibytesMax = Infinity): number =>
+    mebibyte * Math.min(mebibytesMax, Math.max(mebibytesMin, Math.floor(bytes / divisor / mebibyte)));
+  return {
+    residentBytes: 2 * bytes,
+    storeBytes: Math.max(mebibyte, Math.floor((bytes - reservedBytes) / shares)),
+    clientBytes: part(5, 24, 512),
+    queueBytes: part(32, 4, 64),
+    transferBytes: part(16, 16),
+    slabBytes: part(8, 4),
+    connections: Math.floor(bytes / (64 * 1024)),
+  };
+};
+
+/** Lower defaults for the queues of a replication engine with these parameters, if the budget requires any. */
+export const queueDefaults = (table: ParameterTable, { queueBytes }: MemoryBudget): Record<string, number> => {
+  const lowered: Record<string, number> = {};
+  // Another system may use one of the names for something else.
+  if (!('requestsHeldMax' in table)) return lowered;
+  for (const [name, [value, min, , , whose]] of Object.entries(table))
+    if (queueParameters.includes(name) && whose === 'own' && value > queueBytes)
+      lowered[name] = Math.max(min, queueBytes);
+  return lowered;
+};

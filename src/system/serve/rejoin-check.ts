@@ -1,0 +1,62 @@
+/**
+ * Detects lost state by querying the peers. Bootstrap alone cannot always detect it, because nodes that joined later
+ * are not in the bootstrap record (src/bootstrap/README.md, "Nodes that join later").
+ */
+
+import { systemDisk } from '../../host/disk.js';
+import { isNewAmong } from '../../node/rejoin-rules.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { E } from '../../spec/prelude.js';
+import { hasIdentity } from '../../storage/identity.js';
+import { askConditions } from '../clients/ask-conditions.js';
+import type { MemberOffice } from '../clients/membership-admin.js';
+import type { ClusterConfig } from '../cluster-file/cluster-file.js';
+import type { ServeOptions } from './serve-options.js';
+
+/** How to ask a system's nodes for their members, if those can change. */
+export interface WithMembers {
+  readonly members?: () => Promise<MemberOffice>;
+}
+
+const answerTimeoutMs = 1000;
+
+/**
+ * The ID of a running node that joined after bootstrap. If there is one, the cluster was bootstrapped with earlier
+ * incarnations of its initial nodes.
+ */
+const joinedThatRuns = async (config: ClusterConfig): Promise<string | undefined> => {
+  const nodes = config.nodes.filter(({ joined }) => joined === true);
+  const said = nodes.length === 0 ? E.right([]) : await askConditions({ ...config, nodes }, answerTimeoutMs);
+  return E.isLeft(said) ? undefined : nodes.find((_, i) => (said.right[i]?.birth ?? 0) !== 0)?.id;
+};
+
+const isMember = async (config: ClusterConfig, system: WithMembers, me: EndPoint): Promise<boolean> => {
+  const nodes = config.nodes.filter(({ address }) => address !== me);
+  const told = await (await system.members?.())?.ask({ ...config, nodes }, answerTimeoutMs);
+  return told !== undefined && E.isRight(told) && told.right.members.includes(me);
+};
+
+/**
+ * Returns an error with advice if the peers show that this node has lost its state. Returns `undefined` if the data
+ * directory has an identity, or if no such reply arrives within a second. Call it before the node initializes its data
+ * directory or starts to bootstrap.
+ */
+export const rememberedByOthers = async (
+  config: ClusterConfig,
+  system: WithMembers,
+  canRejoin: boolean,
+  { me, dataDir, join: joins }: Pick<ServeOptions, 'me' | 'dataDir' | 'join'>,
+): Promise<string | undefined> => {
+  const hasChanged = config.nodes.some(({ joined }) => joined === true);
+  if (!hasChanged || (dataDir !== undefined && hasIdentity(systemDisk, dataDir))) return undefined;
+  const forgotten = 'it has lost its state';
+  const advice = canRejoin ? 'Restart it with --join to rejoin' : 'Restart it with its original data directory';
+  if (isNewAmong(config.nodes, me)) {
+    // A node that can rejoin enters as a new incarnation, so its earlier membership does no harm.
+    if (canRejoin || !(await isMember(config, system, me))) return undefined;
+    return `it is already a member of cluster "${config.cluster}", but ${forgotten}. The other nodes continue without it. ${advice}`;
+  }
+  const other = joins ? undefined : await joinedThatRuns(config);
+  if (other === undefined) return undefined;
+  return `it is a founding member of cluster "${config.cluster}", which is already running on node ${other}, but ${forgotten}. The other nodes continue without it. ${advice}`;
+};
