@@ -1,6 +1,6 @@
 /**
- * The import rules of the project (ARCHITECTURE.md), type-only imports included. `test/imports.package.test.ts`
- * shows that each of them can fail.
+ * The import rules of the project (ARCHITECTURE.md), type-only imports included.
+ * `test/repository/imports.package.test.ts` shows that each of them can fail.
  */
 const { layerFiles } = require('./scripts/layer-files.cjs');
 const { entryPoints, systemGraph } = require('./scripts/system-graph.cjs');

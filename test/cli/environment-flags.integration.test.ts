@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { environmentValue } from '../../src/cli/environment-flags.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
-import { issue } from '../gateway/certificates.js';
+import { issue } from '../redis/certificates.js';
 import { Bench, lastJson, logLines } from './command-line.js';
 
 let bench: Bench;

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { E } from '../../src/spec/prelude.js';
 import { askStatus, KvClient, RsmClient } from '../../systems/ironrsm/index.js';
-import { keyPair } from '../network/sealed/keys.js';
+import { keyPair } from '../network/encryption/keys.js';
 import { Bench, lastJson, logLines } from './command-line.js';
 
 let bench: Bench;

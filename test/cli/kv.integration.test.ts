@@ -2,8 +2,17 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';
+import {
+  addressesIn,
+  keyNamed,
+  kvCluster,
+  load,
+  longPeriods,
+  patient,
+  rangesOf,
+  rebalance,
+} from '../cluster/kv-load.js';
 import { Bench, lastJson } from './command-line.js';
-import { addressesIn, keyNamed, kvCluster, load, longPeriods, patient, rangesOf, rebalance } from './kv-load.js';
 
 let bench: Bench;
 beforeEach(() => {

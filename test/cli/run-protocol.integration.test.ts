@@ -1,6 +1,6 @@
 /** Nodes that run their protocol by itself, as processes on UDP, and without host code. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { command, RawClient } from '../gateway/raw-client.js';
+import { command, RawClient } from '../redis/raw-client.js';
 import { Bench, lastJson, logLines } from './command-line.js';
 import { logModules } from './log-modules.js';
 

@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { RespPort } from '../../src/redis/server.js';
 import { E } from '../../src/spec/prelude.js';
-import { RawClient } from '../gateway/raw-client.js';
+import { RawClient } from '../redis/raw-client.js';
 
 const loopback = { host: '127.0.0.1', port: 0 };
 

@@ -6,8 +6,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import { portOf as udpPortOf } from '../../src/spec/endpoint.js';
 import { campaignOnly } from '../campaign-size.js';
-import { command, RawClient } from '../gateway/raw-client.js';
 import { expectHealthy, startStore } from '../quota/processes.js';
+import { command, RawClient } from '../redis/raw-client.js';
 import { patiently } from './client.js';
 import { connect, gatewaysForTest, ironkeel, portOf, scratch, tcpPorts } from './processes.js';
 

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { loadCluster } from '../../src/registry/cluster-config.js';
 import { checkEtcdFlags } from '../../src/server/etcd-port.js';
 import { trustedNetwork } from '../../src/server/trust.js';
-import { type Issued, issue } from '../gateway/certificates.js';
+import { type Issued, issue } from '../redis/certificates.js';
 import { patiently } from './client.js';
 import { connect, etcdctl, gatewaysForTest, ironkeel, isInstalled, portOf, scratch } from './processes.js';
 

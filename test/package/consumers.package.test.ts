@@ -6,7 +6,7 @@ import { packageRoot } from '../../src/harness/package-root.js';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
-import { command, RawClient } from '../gateway/raw-client.js';
+import { command, RawClient } from '../redis/raw-client.js';
 import { addressOf, chromiumPath, Pages } from '../web/browser.js';
 import { Outside } from './outside.js';
 import { blocksIn } from './read-document.js';

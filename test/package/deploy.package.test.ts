@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
-import { RawClient } from '../gateway/raw-client.js';
+import { RawClient } from '../redis/raw-client.js';
 import { type Ended, Outside } from './outside.js';
 
 const deploy = fileURLToPath(new URL('../../examples/deploy/', import.meta.url));

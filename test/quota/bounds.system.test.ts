@@ -21,7 +21,7 @@ import { memoryBudget, queueDefaults } from '../../src/system/serve/memory-limit
 import { ValueStore } from '../../systems/ironkv/host/value-store.js';
 import { ownCopy } from '../../systems/ironkv/protocol/values.js';
 import { defaultSizes } from '../../systems/ironkv/shared/sizes.js';
-import { unasked } from '../gateway/unasked.js';
+import { unasked } from '../redis/unasked.js';
 
 const MiB = 2 ** 20;
 const at = (port: number) => endPoint(`127.0.0.1:${port}`);

@@ -3,8 +3,8 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { Random } from '../../src/checks/simulator/random.js';
-import { PipelinedClient, type Words } from '../gateway/pipelined-client.js';
-import { command } from '../gateway/raw-client.js';
+import { PipelinedClient, type Words } from '../redis/pipelined-client.js';
+import { command } from '../redis/raw-client.js';
 
 /** The value of the key `page`. */
 export const page = 'x'.repeat(1_000_000);

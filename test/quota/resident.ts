@@ -8,7 +8,7 @@ import type { ProcessCluster } from '../../src/harness/processes/process-cluster
 import { KvClient, RsmClient } from '../../src/replication/client/client.js';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';
-import { PipelinedClient } from '../gateway/pipelined-client.js';
+import { PipelinedClient } from '../redis/pipelined-client.js';
 import { fill, page, pressures, type Target, type UdpClient } from './pressure.js';
 import { expectHealthy, patiently, startStore } from './processes.js';
 

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import { ironkeel } from '../etcd/processes.js';
-import { PipelinedClient, type Value, type Words } from '../gateway/pipelined-client.js';
+import { PipelinedClient, type Value, type Words } from '../redis/pipelined-client.js';
 import { expectHealthy, patiently, startStore } from './processes.js';
 import { asIn512MiB } from './resident.js';
 

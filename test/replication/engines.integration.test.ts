@@ -4,8 +4,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { CounterClient, RsmClient } from '../../src/replication/index.js';
 import { E } from '../../src/spec/prelude.js';
 import { Bench } from '../cli/command-line.js';
-import { DurableClusters, end } from '../cli/durable-clusters.js';
-import { addressesIn } from '../cli/kv-load.js';
+import { DurableClusters, end } from '../cluster/durable-clusters.js';
+import { addressesIn } from '../cluster/kv-load.js';
 
 let bench: Bench;
 let clusters: DurableClusters;

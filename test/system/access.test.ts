@@ -8,8 +8,8 @@ import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { aliasTable } from '../../src/system/access/alias-table.js';
 import { RemovalWatch } from '../../src/system/access/removal-watch.js';
 import { maySeeUserData } from '../../src/system/monitoring/report-server.js';
+import { keyPair, keysOf } from '../network/encryption/keys.js';
 import { blobCodec, calm, LossyNetwork } from '../network/lossy-network.js';
-import { keyPair, keysOf } from '../network/sealed/keys.js';
 
 const at = (i: number): EndPoint => endPoint(`10.0.0.${i}:1`);
 const [a, b, c, elsewhere] = [at(1), at(2), at(3), at(9)];

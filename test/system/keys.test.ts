@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { E } from '../../src/spec/prelude.js';
 import { parseConfig, type SystemShape } from '../../src/system/cluster-file/cluster-file.js';
-import { keyPair } from '../network/sealed/keys.js';
+import { keyPair } from '../network/encryption/keys.js';
 
 const shapes: readonly SystemShape[] = [{ name: 'ring', applications: [], parameters: {}, administrators: true }];
 const [a, b, web, ops] = ['a', 'b', 'web', 'ops'].map((name) => keyPair(name).publicKey.toString('base64')) as [

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { awaitKeyVersions, noticesSameValue } from '../../bench/upgrade/watch-probe.js';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
-import { PipelinedClient } from '../gateway/pipelined-client.js';
+import { PipelinedClient } from '../redis/pipelined-client.js';
 
 describe.each(['ironrsm', 'ironkv'] as const)('%s', (system) => {
   const started = async (options: Partial<ProcessClusterOptions>): Promise<ProcessCluster> => {

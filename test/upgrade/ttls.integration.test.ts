@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
-import { StoreNode, takeLock } from '../cli/store-node.js';
+import { StoreNode, takeLock } from '../cluster/store-node.js';
 
 const release = releases['0.2.0'];
 

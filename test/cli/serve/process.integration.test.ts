@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { command, RawClient } from '../../gateway/raw-client.js';
+import { counter, DurableClusters, end, ironkv } from '../../cluster/durable-clusters.js';
+import { command, RawClient } from '../../redis/raw-client.js';
 import { Bench, logLines, type Running, type RunOptions } from '../command-line.js';
-import { counter, DurableClusters, end, ironkv } from '../durable-clusters.js';
 
 let bench: Bench;
 const clients: RawClient[] = [];

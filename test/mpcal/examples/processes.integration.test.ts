@@ -17,7 +17,7 @@ import { E } from '../../../src/spec/prelude.js';
 import { withClient } from '../../../src/system/tools/answer.js';
 import { sized } from '../../campaign-size.js';
 import { Bench } from '../../cli/command-line.js';
-import { command, RawClient } from '../../gateway/raw-client.js';
+import { command, RawClient } from '../../redis/raw-client.js';
 import { type ExampleName, exampleFile } from './models.js';
 
 const timeoutMs = 120_000;

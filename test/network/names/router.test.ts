@@ -8,7 +8,7 @@ import { attemptMs, lookupPauseMs, refreshMs, silenceMs } from '../../../src/net
 import { ownLookupMs } from '../../../src/network/names/own-name.js';
 import type { TransportOptions } from '../../../src/network/transport.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
-import { keysOf } from '../sealed/keys.js';
+import { keysOf } from '../encryption/keys.js';
 import { type Named, openNamed, type Records } from './named-transports.js';
 
 const [a, b, c] = ['a:1', 'b:1', 'c:1'].map(endPoint) as [EndPoint, EndPoint, EndPoint];

@@ -14,7 +14,7 @@ import { unmapped } from '../../../src/ports/address.js';
 import { type EndPoint, endPoint, portOf } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
 import { RsmClient } from '../../../systems/ironrsm/index.js';
-import { keysOf, randomOf } from '../sealed/keys.js';
+import { keysOf, randomOf } from '../encryption/keys.js';
 import { type Named, openNamed, type Records } from './named-transports.js';
 
 const calls = loadSystemCalls();

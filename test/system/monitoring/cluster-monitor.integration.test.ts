@@ -10,7 +10,7 @@ import { openMonitor } from '../../../src/registry/tool-context.js';
 import type { ClusterMonitor } from '../../../src/system/monitoring/cluster-monitor.js';
 import type { ClusterView } from '../../../src/system/monitoring/cluster-view.js';
 import { Bench, lastJson } from '../../cli/command-line.js';
-import { command, RawClient } from '../../gateway/raw-client.js';
+import { command, RawClient } from '../../redis/raw-client.js';
 
 let bench: Bench;
 beforeEach(() => {

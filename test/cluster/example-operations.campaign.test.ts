@@ -1,0 +1,73 @@
+/** The steps of the operations guides, on the cluster configurations of examples/deploy. */
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { placeOfFile } from '../../src/storage/wal-recovery.js';
+import type { Running } from '../cli/command-line.js';
+import { end } from './durable-clusters.js';
+import { compose, deploy, kubernetes } from './example-deployment.js';
+import { hasNamespaces } from './private-network.js';
+
+it.skipIf(!hasNamespaces()).each([
+  ['Compose', compose],
+  ['Kubernetes', kubernetes],
+])(
+  'the %s example can be monitored, changed, repaired, backed up and restored',
+  { timeout: 600_000 },
+  async (_, load) => {
+    const example = load();
+    const { id, host } = example;
+    const { bench, machines, at, run, serve, serveAll } = await deploy(example);
+    const ok = async (i: number, ...words: readonly string[]): Promise<string> => {
+      const { code, stdout, stderr } = await run(i, ...words);
+      expect(code, `${words.join(' ')}: ${stderr}`).toBe(0);
+      return stdout;
+    };
+    const nodes = await serveAll();
+    const node = (i: number): Running => nodes[i] as Running;
+    const restart = async (i: number, meanwhile: (directory: string) => void, ...flags: readonly string[]) => {
+      await end([node(i)], 'SIGTERM');
+      meanwhile(at(id(i)));
+      nodes[i] = serve(i, ...flags);
+      await node(i).printed('"event":"ready"');
+    };
+    await ok(0, 'client', 'set', 'greeting', 'hello');
+    expect(await ok(0, 'status', '--timeout', '20000')).toContain('leader');
+    for (const page of ['livez', 'readyz', 'metrics'])
+      machines[0]?.sh(
+        `'${process.execPath}' -e "fetch('http://127.0.0.1:9464/${page}').then((r) => process.exit(r.ok ? 0 : 1))"`,
+      );
+    expect(await ok(1, 'parameter', 'set', 'sessionsMax', '20000')).toMatch(/sessionsMax +20000/);
+
+    await restart(0, () => undefined);
+    await restart(1, (directory) => {
+      for (const name of readdirSync(directory))
+        if (placeOfFile(name) !== undefined) writeFileSync(join(directory, name), 'damaged');
+    });
+    expect(node(1).stderr).toContain('"event":"storageSetAside"');
+    await restart(2, (directory) => rmSync(directory, { recursive: true }), '--join');
+
+    await end([node(2)], 'SIGKILL');
+    const entry = `  - { id: ${id(3)}, address: "${host(3)}:7001", joined: true }\n`;
+    bench.file('cluster.yaml', example.config.replace(`${host(2)}:7001" }\n`, `$&${entry}`));
+    nodes[3] = serve(3, '--join');
+    await expect.poll(() => node(3).stderr, { timeout: 60_000 }).toMatch(/"event":"(returning|waiting)"/);
+    await ok(0, 'member', 'replace', id(2), id(3));
+    // The other nodes know this machine only as a member, because they have not reloaded their configuration.
+    expect(await ok(3, 'snapshot', 'save', '--timeout', '4000', at('backup'))).toContain('has every write');
+    node(0).child.kill('SIGHUP');
+    await node(0).printed('"event":"reloaded"');
+    await ok(0, 'member', 'remove', id(3));
+    expect((await node(3).ended).code).toBe(0);
+    expect(await bench.run('snapshot', 'check', at('backup'))).toMatchObject({ code: 0 });
+
+    await end(nodes, 'SIGKILL');
+    bench.file('cluster.yaml', example.config.replace(/^cluster: .*/m, 'cluster: restored'));
+    for (const i of [0, 1, 2]) {
+      rmSync(at(id(i)), { recursive: true });
+      await ok(i, 'snapshot', 'restore', '--node', id(i), '--data-dir', at(id(i)), at('backup'));
+    }
+    await serveAll();
+    expect(await ok(2, 'client', 'get', 'greeting')).toBe('hello\n');
+  },
+);

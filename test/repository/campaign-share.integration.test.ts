@@ -1,0 +1,96 @@
+/** `npm run test:campaigns:share`, on a project with a few tiny test files. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { Rotation } from '../../scripts/campaign-share/rotation.mjs';
+import { exitCodeOf, runShare } from '../../scripts/campaign-share/share.mjs';
+import { packageRoot } from '../../src/harness/package-root.js';
+
+let project: string;
+
+const write = (path: string, content: string): void => {
+  mkdirSync(dirname(join(project, path)), { recursive: true });
+  writeFileSync(join(project, path), content);
+};
+
+beforeEach(() => {
+  project = mkdtempSync(join(tmpdir(), 'ironkeel-share-'));
+  write('vitest.config.mjs', 'export default { test: { globals: true, testTimeout: 600000 } };');
+  write('test/passes.campaign.test.ts', "it('passes', () => expect(import.meta.env.MODE).toBe('campaign'));");
+});
+afterEach(() => rmSync(project, { recursive: true, force: true }));
+
+const start = (...words: readonly string[]) => {
+  const child = spawn(process.execPath, [join(packageRoot, 'scripts/campaign-share.mjs'), ...words], { cwd: project });
+  const ended = Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]);
+  return { child, ended: ended.then(([[code], stdout, stderr]) => ({ code, stdout, stderr })) };
+};
+
+it('selects the campaign tier and the tests that depend on the campaign size', async () => {
+  write('test/deep/cases.ts', "import { sized } from '../campaign-size.js';");
+  write('test/deep/sized.test.ts', "import { cases } from './cases.js';");
+  write('test/plain.test.ts', '');
+  const { stdout } = await start('--list').ended;
+  expect(stdout.trim().split('\n').sort()).toEqual(['test/deep/sized.test.ts', 'test/passes.campaign.test.ts']);
+});
+
+it('refuses bad input', async () => {
+  const refusal = (words: string) => ({ code: 2, stderr: expect.stringContaining(words) });
+  expect(await start('--minutes', 'ten').ended).toMatchObject(refusal('--minutes takes a number'));
+  expect(await start('passes', 'typo').ended).toMatchObject(refusal('matches "typo"'));
+  write('.ironkeel/campaign-share.json', '{');
+  expect(await start().ended).toMatchObject(refusal('Delete it'));
+});
+
+it('tells passed, failed and skipped files apart', async () => {
+  write('test/fails.campaign.test.ts', "it('fails', () => expect(1).toBe(2));");
+  write('test/skips.campaign.test.ts', "it.skip('is skipped', () => undefined);");
+  const { code, stdout } = await start().ended;
+  expect(stdout).toMatch(/^skipped +test\/skips.*\npassed +test\/passes.*\nfailed +test\/fails/m);
+  expect(code).toBe(1);
+});
+
+it('is inconclusive if the first file uses all of the time, and starts with another file next time', async () => {
+  for (const name of 'ab') write(`test/hangs-${name}.campaign.test.ts`, 'await new Promise(() => undefined);');
+  const { code, stdout } = await start('--minutes', '0.001', 'hangs').ended;
+  expect(stdout).toContain('0 failed, 1 cut off, 0 passed, 0 skipped, 1 not run');
+  expect(code).toBe(4);
+  const [next] = (await start('--list', 'hangs').ended).stdout.split('\n');
+  expect(stdout).toContain(`not run  ${next}`);
+});
+
+it('resumes with a file that had only the rest of the time', async () => {
+  const [path, stop] = [join(project, 'turns.json'), new AbortController()];
+  const files = new Rotation(path).ordered(['a', 'b', 'c'], 'seed');
+  const run = async (file: string): Promise<string> => {
+    if (file === files[0]) return 'passed';
+    stop.abort('timeout');
+    return 'cut off';
+  };
+  expect(exitCodeOf(await runShare(files, new Rotation(path), run, stop.signal))).toBe(0);
+  expect(new Rotation(path).ordered(files, 'seed')).toEqual([files[1], files[2], files[0]]);
+});
+
+it("ends a test's processes, and does not pass a file of which only some tests ran", async ({ onTestFinished }) => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const connects = `require('net').connect(${(server.address() as AddressInfo).port}, '127.0.0.1').resume()`;
+  write(
+    'test/spawns.campaign.test.ts',
+    `import { spawn } from 'node:child_process';
+    it('passes', () => expect(1).toBe(1));
+    const options = { detached: process.platform === 'linux', stdio: 'ignore' };
+    it('hangs', () => new Promise(() => spawn(process.execPath, ['-e', "${connects}"], options)));`,
+  );
+  const { child, ended } = start('spawns');
+  const [socket] = await once(server, 'connection');
+  child.kill('SIGINT');
+  await once(socket.resume(), 'close');
+  expect(await ended).toMatchObject({ code: 130, stdout: expect.stringContaining('1 cut off, 0 passed') });
+});

@@ -1,0 +1,130 @@
+import { once } from 'node:events';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { Bench, logLines } from '../cli/command-line.js';
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const get = async (port: number, path: string) => {
+  const response = await fetch(`http://127.0.0.1:${port}${path}`);
+  return { status: response.status, text: await response.text() };
+};
+
+/** A figure of `/metrics`, by its name and labels. */
+const figureIn = (text: string, name: string): number =>
+  Number(
+    text
+      .split('\n')
+      .find((line) => line.startsWith(`${name} `))
+      ?.slice(name.length),
+  );
+
+const metricsPortOf = (stderr: string): number => Number(/"event":"metrics","port":(\d+)/.exec(stderr)?.[1]);
+
+describe('a node with --metrics', () => {
+  it("exports IronRSM's real metrics: client requests, steps, view and sessions", async () => {
+    const node = await bench.serve(await bench.cluster(1), 'a', '--metrics', '0', '--resp', '0');
+    const port = metricsPortOf(node.stderr);
+    const { createClient } = await import('redis');
+    const client = createClient({ url: `redis://127.0.0.1:${/"resp":(\d+)/.exec(node.stderr)?.[1]}` });
+    await client.connect();
+    for (let i = 0; i < 5; i++) await client.incr('n');
+    expect([await get(port, '/livez'), await get(port, '/readyz')]).toEqual([
+      { status: 200, text: 'alive\n' },
+      { status: 200, text: 'ready\n' },
+    ]);
+    const { text } = await get(port, '/metrics');
+    const figure = (name: string): number => figureIn(text, name);
+    expect(figure('ironkeel_ready')).toBe(1);
+    expect(figure('ironkeel_leader')).toBe(1);
+    expect(figure('ironkeel_view')).toBe(1);
+    expect(figure('ironkeel_sessions')).toBe(1);
+    // The opening of the session counts.
+    expect(figure('ironkeel_requests_executed_total')).toBe(6);
+    expect(figure('ironkeel_steps_total')).toBe(figure('ironkeel_steps_checked_total'));
+    expect(figure('ironkeel_step_seconds_count')).toBe(figure('ironkeel_steps_total'));
+    expect(figure('ironkeel_judge_seconds_bucket{le="+Inf"}')).toBe(figure('ironkeel_steps_total'));
+    expect(figure('ironkeel_gateway_connections')).toBe(1);
+    expect(figure('ironkeel_command_seconds_count')).toBe(figure('ironkeel_gateway_commands_total'));
+    client.destroy();
+  });
+
+  it("exports IronKV's ranges", async () => {
+    const node = await bench.serve(await bench.cluster(1, 'system: ironkv\n'), 'a', '--metrics', '0');
+    const { text } = await get(metricsPortOf(node.stderr), '/metrics');
+    expect([figureIn(text, 'ironkeel_ranges_owned'), figureIn(text, 'ironkeel_ready')]).toEqual([1, 1]);
+  });
+
+  it('exports the generic node metrics for a system that defines none', async () => {
+    const config = await bench.cluster(2, 'system: lock\n');
+    const [lock] = await bench.serveAll(config, ['a', 'b'], '--metrics', '0');
+    const port = metricsPortOf(lock?.stderr ?? '');
+    expect(await get(port, '/readyz')).toEqual({ status: 200, text: 'ready\n' });
+    const ofLock = await get(port, '/metrics');
+    expect(ofLock.text).toContain('ironkeel_info{version="0.4.0",cluster="test",system="lock",node="a"} 1');
+    expect(figureIn(ofLock.text, 'ironkeel_steps_total')).toBeGreaterThan(0);
+  });
+
+  it('is live but not ready while it waits for peers, and names them', async () => {
+    const node = bench.startNode(await bench.cluster(3), 'a', '--metrics', '0');
+    await node.printed('"event":"metrics"');
+    const port = metricsPortOf(node.stderr);
+    expect((await get(port, '/livez')).status).toBe(200);
+    expect(await get(port, '/readyz')).toEqual({
+      status: 503,
+      text: 'the cluster bootstraps once all its nodes are running: waiting for b, c\n',
+    });
+    expect((await get(port, '/metrics')).text).toContain('\nironkeel_ready 0\n');
+    expect((await get(port, '/')).status).toBe(404);
+    const posted = await fetch(`http://127.0.0.1:${port}/metrics`, { method: 'POST', body: 'x' });
+    expect(posted.status).toBe(405);
+  });
+
+  it('refuses a public address in one sentence, unless the network is trusted', async () => {
+    const flags = ['serve', '--config', await bench.cluster(1), '--node', 'a', '--in-memory', '--metrics'];
+    const refused = await bench.run(...flags, '0.0.0.0:0');
+    expect(refused.stderr).toBe(
+      "ironkeel: The metrics port has no authentication, and 0.0.0.0 is not a loopback address. Pass only a port to listen on 127.0.0.1, or pass --trust-network to accept that anyone who can reach the metrics port can read this node's status and peer list.\n",
+    );
+    expect(refused.code).toBe(2);
+    const trusting = bench.start(...flags, '0.0.0.0:0', '--trust-network');
+    await trusting.printed('"event":"ready"');
+    expect(trusting.stderr).toContain('"event":"trustNetwork"');
+  });
+
+  it.each(['nonsense', '70000'])('refuses the address %s in one sentence', async (address) => {
+    const flags = ['serve', '--config', await bench.cluster(1), '--node', 'a', '--in-memory', '--metrics'];
+    const { code, stderr } = await bench.run(...flags, address);
+    expect([code, stderr]).toEqual([
+      2,
+      `ironkeel: --metrics takes PORT, HOST:PORT or [IPV6]:PORT, not "${address}".\n`,
+    ]);
+  });
+});
+
+describe('a node that gets SIGTERM', () => {
+  it('answers the accepted commands, closes the connections, and exits with 0', async () => {
+    const node = await bench.serve(await bench.cluster(1), 'a', '--resp', '0');
+    const { RawClient, command } = await import('../redis/raw-client.js');
+    const client = new RawClient(Number(/"resp":(\d+)/.exec(node.stderr)?.[1]));
+    const count = 500;
+    client.socket.write(command('INCR', 'n').repeat(count));
+    // The first answer is there: the others are under way.
+    expect(await client.line()).toBe(':1');
+    node.child.kill('SIGTERM');
+    const answers = (await client.rest()).split('\r\n').slice(0, -1);
+    const executed = answers.filter((line) => line.startsWith(':'));
+    expect(executed).toEqual(executed.map((_, i) => `:${i + 2}`));
+    // What came too late was told so, and nothing was executed behind it.
+    for (const late of answers.slice(executed.length)) expect(late).toMatch(/^-LOADING this node is shutting down/);
+    if (client.socket.destroyed === false) await once(client.socket, 'close');
+    const { code, stderr } = await node.ended;
+    expect(code).toBe(0);
+    // A timer logs the stages of the version switch, so they have no fixed place.
+    const events = logLines(stderr).map(({ event }) => String(event));
+    expect(events.filter((event) => !event.startsWith('version'))).toEqual(['ready', 'stopping', 'stopped']);
+  });
+});
