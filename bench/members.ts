@@ -10,7 +10,7 @@ import { loadAsClient } from '../src/cli/client-flags.js';
 import type { NodeProcess } from '../src/harness/processes/node-process.js';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { E } from '../src/spec/prelude.js';
-import type { MemberChange, MemberOffice } from '../src/system/clients/membership-admin.js';
+import type { MemberChange, MembershipAdmin } from '../src/system/clients/membership-admin.js';
 import { Load, longestPauseMs, mistakeIn } from './restarts/load.js';
 
 const { values } = parseArgs({
@@ -33,7 +33,7 @@ const cluster = await ProcessCluster.start({
 });
 const key = cluster.administratorKey;
 const { config, system } = await loadAsClient({ config: cluster.configFile, ...(key && { key }) });
-const office = (await system.members?.()) as MemberOffice;
+const office = (await system.members?.()) as MembershipAdmin;
 const load = new Load();
 if (isLog) await load.open(cluster.name, cluster.replicas, cluster.keys);
 else await load.openKv(cluster.name, cluster.replicas, cluster.keys);

@@ -104,12 +104,12 @@ export type { ExploredHosts, ExploredProtocol, Models, ProtocolModel } from './s
 export type { ShortExploration } from './system/checks/short-exploration.js';
 export type { ShortSimulation } from './system/checks/short-simulation.js';
 export { type AskArguments, askedOf, wordsOf } from './system/clients/ask-words.js';
-export type { ClientParts, Told as AskResult } from './system/clients/asked-system.js';
+export type { AskResult, ClientParts } from './system/clients/asked-system.js';
 export type {
   ChangeEnd as MembershipChangeResult,
   MemberChange as MembershipChange,
-  MemberOffice as MembershipAdmin,
-  MembersTold as MembershipView,
+  MembershipAdmin,
+  MembershipView,
 } from './system/clients/membership-admin.js';
 export type { StatusFields, StatusWords as StatusMessages } from './system/clients/status.js';
 export { readClusterConfig } from './system/cluster-file/client-config.js';

@@ -8,11 +8,11 @@ import { equalBytes } from '../spec/bytes.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { add } from '../spec/nat.js';
 import type { Packet } from '../spec/packet.js';
-import { type BirthConstants, differingTerms, digestOfTerms } from './constants.js';
-import type { Birth, BirthMessage, Message, Understudy } from './messages.js';
+import { type BootstrapConstants, differingSettings, digestOfSettings } from './constants.js';
+import type { BootstrapMessage, BootstrapRecord, Message, Understudy } from './messages.js';
 
 /** An action that the host reports to the judge. */
-export type BirthAction =
+export type BootstrapAction =
   /**
    * `index` is the consumed packet's position in the step, from 0. `drawn` is the random number generated for it, or
    * null. `understudy` is the status reported in reply to an `inquire`.
@@ -28,7 +28,7 @@ export type BirthAction =
   | { readonly action: 'ask' };
 
 /** The content of an empty answer: the sender's incarnation ID and supported wire versions. */
-export interface Heard {
+export interface EmptyAnswer {
   readonly life: number;
   readonly oldest: number;
   readonly newest: number;
@@ -40,7 +40,7 @@ export interface Refusal {
   readonly by: number;
 }
 
-type Io = StepIo<BirthMessage, BirthAction>;
+type Io = StepIo<BootstrapMessage, BootstrapAction>;
 
 /** The parts of a member's state that change. */
 type Component =
@@ -65,16 +65,16 @@ const founder = 0;
  * The host of one member. Callers may read its state, but must not change it. Lists are replaced instead of mutated, so
  * a saved reference is a snapshot. A member's own entry in the per-peer lists never changes.
  */
-export class BirthHost implements Host<BirthMessage, BirthAction> {
+export class BootstrapHost implements Host<BootstrapMessage, BootstrapAction> {
   readonly life: number;
   /** Used only in status replies. */
   understudy: Understudy | null = null;
   question: number;
   answered = 0;
   asked: readonly number[];
-  heard: readonly (Heard | null)[];
+  heard: readonly (EmptyAnswer | null)[];
   found: readonly number[] | null = null;
-  birth: Birth | null;
+  birth: BootstrapRecord | null;
   joined: readonly boolean[];
   /** Whether the host of the system may run. */
   begun = false;
@@ -82,7 +82,7 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
   different: readonly (readonly string[])[];
   nextAskMs = 0;
 
-  readonly #constants: BirthConstants;
+  readonly #constants: BootstrapConstants;
   readonly #digest: Uint8Array;
   readonly #me: number;
   readonly #indices: ReadonlyMap<EndPoint, number>;
@@ -94,7 +94,7 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
    * `draw` must return a fresh random number from 1 to 2^53 - 1. Throws if `me` is not a member, or if a member is
    * listed twice.
    */
-  constructor(constants: BirthConstants, me: EndPoint, draw: () => number) {
+  constructor(constants: BootstrapConstants, me: EndPoint, draw: () => number) {
     const { members } = constants;
     this.#indices = new Map(members.map((member, i) => [member, i]));
     const twice = members.find((member, i) => this.#indices.get(member) !== i);
@@ -102,7 +102,7 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
     const index = this.#indices.get(me);
     if (index === undefined) throw new Error(`${me} is not a member of this cluster`);
     this.#constants = constants;
-    this.#digest = digestOfTerms(constants.terms);
+    this.#digest = digestOfSettings(constants.terms);
     this.#me = index;
     this.#others = members.filter((member) => member !== me);
     this.#draw = draw;
@@ -154,7 +154,7 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
     return this.birth === null && this.refused === null;
   }
 
-  #process(io: Io, { source, message }: Packet<BirthMessage>, index: number): void {
+  #process(io: Io, { source, message }: Packet<BootstrapMessage>, index: number): void {
     const i = this.#indices.get(source);
     const drawn = message.tag === 'ask' && i === founder && this.#mustAskAnew(message) ? this.#draw() : null;
     const told = message.tag === 'inquire' && this.understudy !== null ? { understudy: this.understudy } : {};
@@ -212,7 +212,7 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
   }
 
   #onDiffer(io: Io, sender: EndPoint, i: number, { terms, binding, returned }: Message<'differ'>): void {
-    const names = differingTerms(this.#constants.terms, terms);
+    const names = differingSettings(this.#constants.terms, terms);
     this.#change(io, { different: this.different.with(i, names) });
     const isMajority = this.different.filter((of) => of.length > 0).length > this.#constants.members.length / 2;
     if (names.length > 0 && (binding || isMajority) && this.#isUndecided()) {
@@ -277,14 +277,14 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
   }
 
   /** Applies the changes, and declares them to the judge. */
-  #change(io: Io, changes: Partial<Pick<BirthHost, Component>>): void {
+  #change(io: Io, changes: Partial<Pick<BootstrapHost, Component>>): void {
     Object.assign(this, changes);
     for (const component in changes) io.touch(component);
   }
 }
 
 /** The highest wire version that all support, or null. */
-const newestCommon = (all: readonly Pick<Heard, 'oldest' | 'newest'>[]): number | null => {
+const newestCommon = (all: readonly Pick<EmptyAnswer, 'oldest' | 'newest'>[]): number | null => {
   const newest = Math.min(...all.map((one) => one.newest));
   return all.every(({ oldest }) => oldest <= newest) ? newest : null;
 };

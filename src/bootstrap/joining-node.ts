@@ -6,13 +6,20 @@ import type { LoopTime } from '../host/main-loop.js';
 import { firstConfiguration } from '../network/incarnation-filter.js';
 import { equalBytes } from '../spec/bytes.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import { digestOfTerms } from './constants.js';
-import { AsideLane, type AsideTransport } from './control-channel.js';
+import { digestOfSettings } from './constants.js';
+import { ControlChannel, type ControlTransport } from './control-channel.js';
 import type { Refusal } from './host.js';
-import { type Birth, type BirthMessage, birthCodec, type Message, type Term, type Understudy } from './messages.js';
+import {
+  type BootstrapMessage,
+  type BootstrapRecord,
+  bootstrapCodec,
+  type Message,
+  type Term,
+  type Understudy,
+} from './messages.js';
 
-/** The dependencies of a `Newcomer`. */
-export interface NewcomerParts {
+/** The dependencies of a `JoiningNode`. */
+export interface JoiningNodeParts {
   /** The nodes to ask, initial members first. The node skips its own address. */
   readonly contacts: readonly EndPoint[];
   readonly terms: readonly Term[];
@@ -21,17 +28,17 @@ export interface NewcomerParts {
   readonly askPeriodMs: number;
   readonly life: number;
   /** The bootstrap record that this incarnation stored before a restart, or null. */
-  readonly birth: Birth | null;
+  readonly birth: BootstrapRecord | null;
   /** Whether to accept datagrams from any incarnation of a peer, instead of only those in the bootstrap record. */
   readonly hearsAllLives: boolean;
-  readonly transport: AsideTransport;
+  readonly transport: ControlTransport;
   readonly time: LoopTime;
   /** A random number from 1 to 2^53 - 1, never the same twice. */
   readonly draw: () => number;
   /** Called once when the node adopts a cluster ID, before it sends any message with that ID. */
-  readonly onTake: (birth: Birth) => void;
+  readonly onTake: (birth: BootstrapRecord) => void;
   /** The system's host may run. */
-  readonly onBegin: (birth: Birth) => void;
+  readonly onBegin: (birth: BootstrapRecord) => void;
   /** Called if a contact has different cluster-wide settings. `by` is that contact's index. */
   readonly onRefused: (refusal: Refusal) => void;
 }
@@ -40,26 +47,26 @@ export interface NewcomerParts {
 const confirmationPeriods = 10;
 
 /** Discovers the cluster ID, and answers status requests. */
-export class Newcomer {
+export class JoiningNode {
   /** Without stored state, the node starts as a non-voter until its system admits it. */
   readonly returns = true;
   /** Reported in status replies. */
   understudy: Understudy | null = null;
-  readonly #parts: NewcomerParts;
-  readonly #lane: AsideLane;
+  readonly #parts: JoiningNodeParts;
+  readonly #channel: ControlChannel;
   readonly #digest: Uint8Array;
   readonly #question: number;
-  #birth: Birth | undefined;
+  #birth: BootstrapRecord | undefined;
   #cancel: () => void = () => undefined;
   #stopped = false;
 
   /** Takes over the transport's control channel. */
-  constructor(parts: NewcomerParts) {
+  constructor(parts: JoiningNodeParts) {
     this.#parts = parts;
-    this.#digest = digestOfTerms(parts.terms);
+    this.#digest = digestOfSettings(parts.terms);
     this.#question = parts.draw();
-    this.#lane = new AsideLane(parts.transport);
-    this.#lane.onMessages(() => this.#receive());
+    this.#channel = new ControlChannel(parts.transport);
+    this.#channel.onMessages(() => this.#receive());
   }
 
   get life(): number {
@@ -98,11 +105,11 @@ export class Newcomer {
   }
 
   #receive(): void {
-    for (let datum = this.#lane.inbox.shift(); datum !== undefined; datum = this.#lane.inbox.shift()) {
+    for (let datum = this.#channel.inbox.shift(); datum !== undefined; datum = this.#channel.inbox.shift()) {
       const { source, message } = datum.packet;
       if (this.#stopped) continue;
       if (message.tag === 'inquire') this.#answer(source, message.question);
-      if (message.tag === 'ask') this.#tellBirth(source, message);
+      if (message.tag === 'ask') this.#replyWithBootstrap(source, message);
       if (message.tag === 'condition') this.#learn(source, message);
     }
   }
@@ -114,7 +121,7 @@ export class Newcomer {
   }
 
   /** Sends the stored record to an initial member, which can then detect whether it lost its state. */
-  #tellBirth(source: EndPoint, { question, terms }: Message<'ask'>): void {
+  #replyWithBootstrap(source: EndPoint, { question, terms }: Message<'ask'>): void {
     const { birth, contacts, life, wire } = this.#parts;
     if (birth?.lives[contacts.indexOf(source)] === undefined || !equalBytes(terms, this.#digest)) return;
     this.#send(source, { tag: 'answer', question, life, oldest: wire, newest: wire, birth });
@@ -133,12 +140,12 @@ export class Newcomer {
       onRefused({ reason: 'DIFFERENT_TERMS', by });
       return;
     }
-    const birth: Birth = { id, lives: [], wire };
+    const birth: BootstrapRecord = { id, lives: [], wire };
     onTake(birth);
     this.#begin(birth);
   }
 
-  #begin(birth: Birth): void {
+  #begin(birth: BootstrapRecord): void {
     if (this.#stopped) return;
     const { contacts, transport, life, hearsAllLives, onBegin } = this.#parts;
     this.#birth = birth;
@@ -149,7 +156,7 @@ export class Newcomer {
     transport.enter({ configuration: firstConfiguration, birth: birth.id, lives, hearsAllLives });
   }
 
-  #send(target: EndPoint, message: BirthMessage): void {
-    this.#lane.send(target, birthCodec.encode(message));
+  #send(target: EndPoint, message: BootstrapMessage): void {
+    this.#channel.send(target, bootstrapCodec.encode(message));
   }
 }

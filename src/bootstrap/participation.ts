@@ -9,11 +9,11 @@ import { firstConfiguration } from '../network/incarnation-filter.js';
 import { HostJudge, type Thoroughness } from '../refinement/host/host-judge.js';
 import type { Violation } from '../spec/check.js';
 import { E } from '../spec/prelude.js';
-import type { BirthConstants } from './constants.js';
-import { AsideLane, type AsideTransport } from './control-channel.js';
-import { type BirthAction, BirthHost, type Refusal } from './host.js';
-import { type Birth, type BirthMessage, birthCodec, type Understudy } from './messages.js';
-import { birthRefinement } from './refinement.js';
+import type { BootstrapConstants } from './constants.js';
+import { ControlChannel, type ControlTransport } from './control-channel.js';
+import { type BootstrapAction, BootstrapHost, type Refusal } from './host.js';
+import { type BootstrapMessage, type BootstrapRecord, bootstrapCodec, type Understudy } from './messages.js';
+import { bootstrapRefinement } from './refinement.js';
 
 const journalSteps = 32;
 
@@ -25,8 +25,8 @@ export interface Waiting {
 
 /** The dependencies of a `Participation`. */
 export interface ParticipationParts {
-  readonly constants: BirthConstants;
-  readonly transport: AsideTransport;
+  readonly constants: BootstrapConstants;
+  readonly transport: ControlTransport;
   readonly time: LoopTime;
   /** A random number from 1 to 2^53 - 1, never the same twice. */
   readonly draw: () => number;
@@ -34,12 +34,12 @@ export interface ParticipationParts {
   /** Whether to accept datagrams from any incarnation of a peer, because the system checks incarnations itself. */
   readonly hearsAllLives: boolean;
   /** Called once when the member adopts a bootstrap record, before any message reveals it. Throwing stops the node. */
-  readonly onTake?: ((birth: Birth) => void) | undefined;
+  readonly onTake?: ((birth: BootstrapRecord) => void) | undefined;
   /**
    * Called once when the system's host may run, before any message reveals that. Persist here any state that must
    * survive a restart. Throwing stops the node.
    */
-  readonly onBegin: (birth: Birth) => void;
+  readonly onBegin: (birth: BootstrapRecord) => void;
   /** Called once if this incarnation cannot join, after its pending replies have been sent. */
   readonly onRefused: (refusal: Refusal) => void;
   /** Called when the missing members or the differing settings change. */
@@ -53,30 +53,30 @@ type Seen = Waiting & { readonly begun: boolean; readonly refused: Refusal | nul
 /** Runs the bootstrap of one member, and keeps answering peers after the member has started. */
 export class Participation {
   readonly #parts: ParticipationParts;
-  readonly #host: BirthHost;
-  readonly #loop: MainLoop<BirthMessage, BirthAction>;
+  readonly #host: BootstrapHost;
+  readonly #loop: MainLoop<BootstrapMessage, BootstrapAction>;
   #seen: Seen;
-  #taken: Birth | null;
+  #taken: BootstrapRecord | null;
 
   /** Takes over the control channel of `transport`. Throws if its address is not a member's. */
   constructor(parts: ParticipationParts) {
     const { constants, transport, time, draw, thoroughness, onViolation } = parts;
     const { me } = transport;
-    const host = new BirthHost(constants, me, draw);
-    const judge = new HostJudge(birthRefinement, structuredClone(constants), me, thoroughness);
-    const lane = new AsideLane(transport);
+    const host = new BootstrapHost(constants, me, draw);
+    const judge = new HostJudge(bootstrapRefinement, structuredClone(constants), me, thoroughness);
+    const lane = new ControlChannel(transport);
     this.#parts = parts;
     this.#host = host;
     this.#seen = this.#now();
     this.#taken = constants.birth;
     const first = judge.compareAll(host);
     if (E.isLeft(first)) throw new Error(first.left.rule);
-    this.#loop = new MainLoop<BirthMessage, BirthAction>({
+    this.#loop = new MainLoop<BootstrapMessage, BootstrapAction>({
       host,
-      io: new PhasedStepIo<BirthMessage, BirthAction>({
+      io: new PhasedStepIo<BootstrapMessage, BootstrapAction>({
         me,
         inbox: lane.inbox,
-        codec: birthCodec,
+        codec: bootstrapCodec,
         nowMs: time.nowMs,
         ghost: true,
       }),
@@ -107,7 +107,7 @@ export class Participation {
   }
 
   /** The bootstrap record, or null until the member has adopted it. */
-  get birth(): Birth | null {
+  get birth(): BootstrapRecord | null {
     return this.#host.birth;
   }
 
@@ -153,7 +153,7 @@ export class Participation {
     if (refused !== null && before.refused === null) time.soon(() => onRefused(refused));
   }
 
-  #enter(birth: Birth): void {
+  #enter(birth: BootstrapRecord): void {
     const { constants, transport, onBegin, hearsAllLives } = this.#parts;
     const lives = new Map(constants.members.map((member, i) => [member, birth.lives[i] as number]));
     if (hearsAllLives) lives.set(transport.me, this.life);

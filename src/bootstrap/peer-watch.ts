@@ -4,8 +4,8 @@
  */
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import type { AsideTransport } from './control-channel.js';
-import { birthCodec, type Message } from './messages.js';
+import type { ControlTransport } from './control-channel.js';
+import { bootstrapCodec, type Message } from './messages.js';
 
 /** The last known status of a member. */
 export interface Peer {
@@ -18,7 +18,7 @@ export interface Peer {
   readonly isWaiting?: true;
 }
 
-interface Heard {
+interface LastContact {
   /** The number of polls since its last answer. */
   missed: number;
   /** Whether it ever answered. */
@@ -34,8 +34,8 @@ const missedMax = 3;
 
 /** Polls the other members over the node's control channel. */
 export class PeerWatch {
-  readonly #transport: Pick<AsideTransport, 'sendAside'>;
-  readonly #heard = new Map<EndPoint, Heard>();
+  readonly #transport: Pick<ControlTransport, 'sendAside'>;
+  readonly #heard = new Map<EndPoint, LastContact>();
   #question: number;
   #birth: number | undefined;
   #onOtherBirth: ((members: readonly EndPoint[]) => void) | undefined;
@@ -45,7 +45,7 @@ export class PeerWatch {
    * `onOtherBirth` is called once if a majority belongs to another cluster.
    */
   constructor(
-    transport: Pick<AsideTransport, 'sendAside'>,
+    transport: Pick<ControlTransport, 'sendAside'>,
     question: number,
     birth?: number,
     onOtherBirth?: (members: readonly EndPoint[]) => void,
@@ -67,7 +67,7 @@ export class PeerWatch {
   ask(peers: readonly EndPoint[]): void {
     for (const known of this.#heard.keys()) if (!peers.includes(known)) this.#heard.delete(known);
     this.#question++;
-    const message = birthCodec.encode({ tag: 'inquire', question: this.#question });
+    const message = bootstrapCodec.encode({ tag: 'inquire', question: this.#question });
     for (const peer of peers) {
       const heard = this.#heard.get(peer) ?? { missed: 0, answered: false, isUnderstudy: false, otherBirth: undefined };
       heard.missed++;
@@ -96,7 +96,7 @@ export class PeerWatch {
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const heard = this.#heard.get(source);
     if (heard === undefined) return false;
-    const message = birthCodec.decode(bytes);
+    const message = bootstrapCodec.decode(bytes);
     if (E.isLeft(message) || message.right.tag !== 'condition' || !this.#isOurs(message.right)) return false;
     heard.missed = 0;
     heard.answered = true;

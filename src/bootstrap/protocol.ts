@@ -5,11 +5,11 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { add } from '../spec/nat.js';
 import type { Packet } from '../spec/packet.js';
 import { O } from '../spec/prelude.js';
-import { type BirthConstants, differingTerms, digestOfTerms } from './constants.js';
-import type { Birth, BirthMessage, Message, Understudy } from './messages.js';
+import { type BootstrapConstants, differingSettings, digestOfSettings } from './constants.js';
+import type { BootstrapMessage, BootstrapRecord, Message, Understudy } from './messages.js';
 
 /** The content of an empty answer. */
-export interface Heard {
+export interface EmptyAnswer {
   readonly life: number;
   readonly oldest: number;
   readonly newest: number;
@@ -22,16 +22,16 @@ export interface Refusal {
 }
 
 export interface Member {
-  readonly constants: BirthConstants;
+  readonly constants: BootstrapConstants;
   readonly me: EndPoint;
   readonly index: number;
   readonly life: number;
   readonly question: number;
   readonly answered: number;
   readonly asked: readonly number[];
-  readonly heard: readonly (Heard | null)[];
+  readonly heard: readonly (EmptyAnswer | null)[];
   readonly found: readonly number[] | null;
-  readonly birth: Birth | null;
+  readonly birth: BootstrapRecord | null;
   readonly joined: readonly boolean[];
   readonly begun: boolean;
   readonly refused: Refusal | null;
@@ -46,7 +46,7 @@ export interface Member {
 export type MemberStep =
   | {
       readonly tag: 'process';
-      readonly packet: Packet<BirthMessage>;
+      readonly packet: Packet<BootstrapMessage>;
       readonly drawn: number | null;
       readonly understudy?: Understudy;
     }
@@ -54,11 +54,11 @@ export type MemberStep =
   | { readonly tag: 'begin' }
   | { readonly tag: 'ask'; readonly timeMs: number };
 
-type Effect = Successor<Member, BirthMessage>;
+type Effect = Successor<Member, BootstrapMessage>;
 
 const nothing = (state: Member): Effect => ({ state, sends: [] });
 
-const send = (s: Member, target: EndPoint, message: BirthMessage): Packet<BirthMessage> => ({
+const send = (s: Member, target: EndPoint, message: BootstrapMessage): Packet<BootstrapMessage> => ({
   source: s.me,
   target,
   message,
@@ -78,7 +78,7 @@ const askingAnew = (s: Member, drawn: number): Member => ({
   nextAskMs: 0,
 });
 
-const answerTo = (s: Member, question: number): BirthMessage => {
+const answerTo = (s: Member, question: number): BootstrapMessage => {
   const { oldest, newest } = s.constants;
   return { tag: 'answer', question, life: s.life, oldest, newest, birth: s.birth };
 };
@@ -86,7 +86,7 @@ const answerTo = (s: Member, question: number): BirthMessage => {
 const processAsk = (s: Member, i: number, m: Message<'ask'>, drawn: number | null): Effect | undefined => {
   const target = s.constants.members[i] as EndPoint;
   const { terms } = s.constants;
-  if (!equalBytes(m.terms, digestOfTerms(terms))) {
+  if (!equalBytes(m.terms, digestOfSettings(terms))) {
     if (drawn !== null) return undefined;
     return { state: s, sends: [send(s, target, { tag: 'differ', terms, binding: s.birth !== null, returned: false })] };
   }
@@ -120,13 +120,13 @@ const processAnswer = (s: Member, i: number, m: Message<'answer'>): Member => {
 
 const processDiffer = (s: Member, i: number, m: Message<'differ'>): Effect => {
   const { terms, members } = s.constants;
-  const names = differingTerms(terms, m.terms);
+  const names = differingSettings(terms, m.terms);
   const different = put(s.different, i, names);
   const isOutvoted = 2 * different.filter((of) => of.length > 0).length > members.length;
   const isRefused = isUndecided(s) && names.length > 0 && (m.binding || isOutvoted);
   const state: Member = { ...s, different, refused: isRefused ? { reason: 'DIFFERENT_TERMS', by: i } : s.refused };
   if (m.returned) return nothing(state);
-  const back: BirthMessage = { tag: 'differ', terms, binding: s.birth !== null, returned: true };
+  const back: BootstrapMessage = { tag: 'differ', terms, binding: s.birth !== null, returned: true };
   return { state, sends: [send(s, members[i] as EndPoint, back)] };
 };
 
@@ -140,11 +140,11 @@ const process = (s: Member, { packet, drawn, understudy }: MemberStep & { tag: '
   if (target !== s.me) return undefined;
   if (m.tag === 'inquire') {
     if (drawn !== null) return undefined;
-    const condition: BirthMessage = {
+    const condition: BootstrapMessage = {
       tag: 'condition',
       question: m.question,
       birth: s.begun ? (s.birth?.id ?? 0) : 0,
-      terms: digestOfTerms(s.constants.terms),
+      terms: digestOfSettings(s.constants.terms),
       missing: missing(s),
       understudy: understudy ?? null,
     };
@@ -160,10 +160,10 @@ const process = (s: Member, { packet, drawn, understudy }: MemberStep & { tag: '
 };
 
 const found = (s: Member, drawn: number): Effect | undefined => {
-  const all = others(s).map(([, i]) => s.heard[i] as Heard | null);
+  const all = others(s).map(([, i]) => s.heard[i] as EmptyAnswer | null);
   if (s.constants.forgotten) return undefined;
   if (s.index !== 0 || !isUndecided(s) || all.includes(null)) return undefined;
-  const known = all as readonly Heard[];
+  const known = all as readonly EmptyAnswer[];
   const wire = Math.min(s.constants.newest, ...known.map(({ newest }) => newest));
   if (wire < Math.max(s.constants.oldest, ...known.map(({ oldest }) => oldest))) return undefined;
   const lives = [s.life, ...known.map(({ life }) => life)];
@@ -185,7 +185,7 @@ const begin = (s: Member): Effect | undefined => {
 const ask = (s: Member, now: number): Effect | undefined => {
   if (s.begun || s.refused !== null || now < s.nextAskMs) return undefined;
   const { terms, askPeriodMs } = s.constants;
-  const question: BirthMessage = { tag: 'ask', question: s.question, life: s.life, terms: digestOfTerms(terms) };
+  const question: BootstrapMessage = { tag: 'ask', question: s.question, life: s.life, terms: digestOfSettings(terms) };
   return {
     state: { ...s, nextAskMs: add(now, askPeriodMs) },
     sends: others(s).map(([member]) => send(s, member, question)),
@@ -199,7 +199,7 @@ const effect = (s: Member, step: MemberStep): Effect | undefined => {
 };
 
 /** A member's initial state. Throws if `me` is not a member. */
-const init = (constants: BirthConstants, me: EndPoint): Member => {
+const init = (constants: BootstrapConstants, me: EndPoint): Member => {
   const index = constants.members.indexOf(me);
   if (index < 0) throw new Error(`${me} is not a member of this cluster`);
   return {
@@ -222,7 +222,7 @@ const init = (constants: BirthConstants, me: EndPoint): Member => {
 };
 
 /** The protocol of a member. */
-export const birthProtocol: ProtocolHost<BirthConstants, Member, BirthMessage, MemberStep> = {
+export const bootstrapProtocol: ProtocolHost<BootstrapConstants, Member, BootstrapMessage, MemberStep> = {
   name: 'birth',
   init,
   step: (s, step) => O.fromNullable(effect(s, step)),

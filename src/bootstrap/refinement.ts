@@ -3,22 +3,25 @@ import type { Component, HostRefinement, StepContext } from '../refinement/host/
 
 import type { HostTypes } from '../refinement/system-types.js';
 import { holds, violated } from '../spec/check.js';
-import type { BirthConstants } from './constants.js';
-import type { BirthAction, BirthHost } from './host.js';
-import { type BirthMessage, birthCodec } from './messages.js';
-import { birthProtocol, type Member, type MemberStep } from './protocol.js';
+import type { BootstrapConstants } from './constants.js';
+import type { BootstrapAction, BootstrapHost } from './host.js';
+import { type BootstrapMessage, bootstrapCodec } from './messages.js';
+import { bootstrapProtocol, type Member, type MemberStep } from './protocol.js';
 
 /** The types of the bootstrap's host and protocol. */
-export interface BirthTypes extends HostTypes {
-  readonly constants: BirthConstants;
-  readonly host: BirthHost;
+export interface BootstrapTypes extends HostTypes {
+  readonly constants: BootstrapConstants;
+  readonly host: BootstrapHost;
   readonly state: Member;
-  readonly message: BirthMessage;
+  readonly message: BootstrapMessage;
   readonly step: MemberStep;
-  readonly action: BirthAction;
+  readonly action: BootstrapAction;
 }
 
-const witness = (action: BirthAction, { received, timeMs }: StepContext<BirthMessage>): MemberStep | undefined => {
+const witness = (
+  action: BootstrapAction,
+  { received, timeMs }: StepContext<BootstrapMessage>,
+): MemberStep | undefined => {
   if (action.action === 'found') return { tag: 'found', drawn: action.drawn };
   if (action.action === 'begin') return { tag: 'begin' };
   if (action.action === 'ask') return timeMs === undefined ? undefined : { tag: 'ask', timeMs };
@@ -43,13 +46,13 @@ const names = [
 ] as const;
 
 const components = names.map(
-  (name): Component<BirthHost, Member> => ({ kind: 'whole', name, host: (h) => h[name], protocol: (s) => s[name] }),
+  (name): Component<BootstrapHost, Member> => ({ kind: 'whole', name, host: (h) => h[name], protocol: (s) => s[name] }),
 );
 
 /** The refinement that the bootstrap's judge checks. */
-export const birthRefinement: HostRefinement<BirthTypes> = {
-  protocol: birthProtocol,
-  codec: birthCodec,
+export const bootstrapRefinement: HostRefinement<BootstrapTypes> = {
+  protocol: bootstrapProtocol,
+  codec: bootstrapCodec,
   witness,
   components,
   stepInvariants: [

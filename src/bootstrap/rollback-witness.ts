@@ -10,7 +10,7 @@ import { codecOf } from '../network/codec/message-codec.js';
 import { schema } from '../network/codec/schema.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import type { AsideTransport } from './control-channel.js';
+import type { ControlTransport } from './control-channel.js';
 
 /** A position in the WAL of an incarnation. */
 export interface WalPosition {
@@ -99,7 +99,7 @@ export interface RollbackEvidence {
 
 /** What a `Witness` needs. */
 export interface WitnessParts {
-  readonly transport: Pick<AsideTransport, 'me' | 'sendAside'>;
+  readonly transport: Pick<ControlTransport, 'me' | 'sendAside'>;
   /** The nodes in the cluster configuration. */
   readonly contacts: readonly EndPoint[];
   readonly time: Pick<LoopTime, 'nowMs' | 'at'>;

@@ -1,6 +1,6 @@
 /** Finds out whether a cluster refuses this program's key. Without it, an admin command would wait for its timeout. */
 import { drawNumber } from '../bootstrap/draw.js';
-import { birthCodec } from '../bootstrap/messages.js';
+import { bootstrapCodec } from '../bootstrap/messages.js';
 import { openClientSocket } from '../client/session-port.js';
 import type { KeyNews } from '../network/encryption/sealing.js';
 import type { EndPoint } from '../spec/endpoint.js';
@@ -28,10 +28,10 @@ const isRefused = async (config: ClusterConfig, timeoutMs: number, source?: EndP
     deadline = setTimeout(resolve, acceptanceMs, true);
   };
   const options = { ...clientSocketFor(config), keys: { ...config.keys, onNews } };
-  const opened = await openClientSocket(config.wireName ?? config.system, birthCodec, options, source);
+  const opened = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, options, source);
   if (E.isLeft(opened)) return undefined;
   const socket = opened.right;
-  const probe = birthCodec.encode({ tag: 'inquire', question: drawNumber() });
+  const probe = bootstrapCodec.encode({ tag: 'inquire', question: drawNumber() });
   const probeAll = (): void => {
     for (const { address } of config.nodes) socket.sendAside(address, probe);
   };

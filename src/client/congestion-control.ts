@@ -12,7 +12,7 @@ const smoothing = { up: 1 / 2, down: 1 / 8 };
 const hopelessFactor = 3;
 
 /** One client's congestion control state. */
-export class Pace {
+export class CongestionControl {
   readonly #slowMs: number;
   readonly #waitMsMax: number;
   /** The congestion window. It starts at 1, because a request may be a megabyte, and at first doubles every round. */

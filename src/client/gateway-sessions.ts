@@ -9,7 +9,7 @@ import { eventLoop, loopNowMs } from '../network/event-loop.js';
 import type { Transport } from '../network/transport.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import { UnderWay } from './pending-requests.js';
+import { PendingRequests } from './pending-requests.js';
 import type { ClientEffects, ClientMachine } from './session-port.js';
 import { type Naming, type Seat, SharedSocket } from './shared-socket.js';
 
@@ -48,7 +48,7 @@ const tickMs = 10;
 /** A session and the callbacks of its pending requests. */
 interface Lane<M, A, O> {
   readonly core: ClientMachine<M, A>;
-  readonly waiting: UnderWay<(outcome: O) => void>;
+  readonly waiting: PendingRequests<(outcome: O) => void>;
   readonly seat: Seat<M>;
 }
 
@@ -103,7 +103,7 @@ export class GatewaySessions<M, A, O> {
   }
 
   #newLane(): Lane<M, A, O> {
-    const waiting: Lane<M, A, O>['waiting'] = new UnderWay();
+    const waiting: Lane<M, A, O>['waiting'] = new PendingRequests();
     const seat = this.#socket.seat({
       onPacket: (source, message, nowMs) => core.onPacket(source, message, nowMs),
       flush: (nowMs) => core.flush?.(nowMs),

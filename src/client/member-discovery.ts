@@ -5,7 +5,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 export const lookMsDefault = 10_000;
 
 /** Chooses the server for each membership poll, round-robin to spread the load. */
-export class Lookout {
+export class MemberDiscovery {
   #turn = 0;
   #isAnswered = true;
 

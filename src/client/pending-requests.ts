@@ -8,7 +8,7 @@ const placesMax = 1024;
  * A map keyed by request ID. IDs ascend and most requests finish in order, so it uses a ring buffer: a `Map` that keeps
  * filling and emptying would keep reallocating. Once the ring cannot grow, collisions go to an overflow map.
  */
-export class UnderWay<T> {
+export class PendingRequests<T> {
   #ids: number[] = [-1];
   #values: (T | undefined)[] = [undefined];
   readonly #others = new TurnoverMap<number, T>();

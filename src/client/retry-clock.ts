@@ -1,6 +1,6 @@
 /** Retry timing: exponential backoff with jitter, adapted to recent latency. */
 
-import { Pace } from './congestion-control.js';
+import { CongestionControl } from './congestion-control.js';
 
 /** A client's retry settings. */
 export interface RetryOptions {
@@ -30,7 +30,7 @@ const smoothing = 1 / 8;
 /** One client's retry timing and next wake-up time. */
 export class RetryClock {
   readonly #options: RetryOptions;
-  readonly #pace: Pace | undefined;
+  readonly #congestion: CongestionControl | undefined;
   /** The moving average of reply latency, measured from the first transmission. */
   #usualMs = 0;
   /** The jitter factor. Requests sent together share it, so their retries fit in one bundle. */
@@ -39,7 +39,7 @@ export class RetryClock {
 
   constructor(options: RetryOptions) {
     this.#options = options;
-    this.#pace = options.paced === true ? new Pace(options.retryMs, options.retryMsMax) : undefined;
+    this.#congestion = options.paced === true ? new CongestionControl(options.retryMs, options.retryMsMax) : undefined;
     this.#spread = this.#drawSpread();
   }
 
@@ -61,29 +61,29 @@ export class RetryClock {
   /** An answer took `ms`. Congestion control (`paced`) counts only answers that come with `nowMs`. */
   answeredAfter(ms: number, nowMs?: number): void {
     this.#usualMs += (ms - this.#usualMs) * smoothing;
-    if (nowMs !== undefined) this.#pace?.answeredAfter(ms, nowMs);
+    if (nowMs !== undefined) this.#congestion?.answeredAfter(ms, nowMs);
   }
 
   /** Whether another request may be sent while `underWay` requests are in flight. */
   allows(underWay: number, nowMs: number): boolean {
-    if (this.#pace?.allows(underWay, nowMs) ?? true) return true;
-    this.wakeBy(this.#pace?.roomAtMs ?? Infinity);
+    if (this.#congestion?.allows(underWay, nowMs) ?? true) return true;
+    this.wakeBy(this.#congestion?.roomAtMs ?? Infinity);
     return false;
   }
 
   /** Records that `count` requests in flight were abandoned. */
   gaveUp(count: number, nowMs: number): void {
-    this.#pace?.gaveUp(count, nowMs);
+    this.#congestion?.gaveUp(count, nowMs);
   }
 
   /** Whether congestion control is delaying requests. */
   get holdsBack(): boolean {
-    return this.#pace?.holdsBack ?? false;
+    return this.#congestion?.holdsBack ?? false;
   }
 
   /** How long before its deadline a queued request is dropped under overload; 0 without congestion control. */
   hopelessMs(timeoutMs: number): number {
-    return this.#pace?.hopelessMs(timeoutMs) ?? 0;
+    return this.#congestion?.hopelessMs(timeoutMs) ?? 0;
   }
 
   /**
@@ -92,7 +92,7 @@ export class RetryClock {
    */
   get firstWaitMs(): number {
     const { retryMs, retryMsMax } = this.#options;
-    return this.#pace?.waitMs ?? Math.min(Math.max(retryMs, 2 * this.#usualMs), retryMsMax);
+    return this.#congestion?.waitMs ?? Math.min(Math.max(retryMs, 2 * this.#usualMs), retryMsMax);
   }
 
   /** Adds jitter to `waitMs`, schedules a wake-up for the end of the wait, and returns that time. */
@@ -104,7 +104,7 @@ export class RetryClock {
 
   /** Increases the delay of `retry`, and schedules its next attempt. */
   backOff(retry: Retry, nowMs: number): void {
-    this.#pace?.silentFor(retry.waitMs, nowMs);
+    this.#congestion?.silentFor(retry.waitMs, nowMs);
     retry.waitMs = Math.min(retry.waitMs * backOff, this.#options.retryMsMax);
     retry.retryAtMs = this.after(nowMs, retry.waitMs);
   }

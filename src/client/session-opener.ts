@@ -19,7 +19,7 @@ const pauseMaxInWaits = 8;
 export class SessionOpener<M, T> {
   readonly #options: RetryOptions;
   readonly #clock: RetryClock;
-  #underWay: Opening<M, T> | undefined;
+  #inFlight: Opening<M, T> | undefined;
   #pauseMs = 0;
   #notBeforeMs = 0;
   /** The number of consecutive sessions that expired soon after they were opened. */
@@ -32,12 +32,12 @@ export class SessionOpener<M, T> {
 
   /** The pending open request, if any. */
   get underWay(): Opening<M, T> | undefined {
-    return this.#underWay;
+    return this.#inFlight;
   }
 
   /** When to retry the pending request, or `Infinity` if there is none. */
   get retryAtMs(): number {
-    return this.#underWay?.retryAtMs ?? Infinity;
+    return this.#inFlight?.retryAtMs ?? Infinity;
   }
 
   /**
@@ -45,20 +45,20 @@ export class SessionOpener<M, T> {
    * pending, or during a backoff, for whose end it schedules a wake-up.
    */
   begin(nowMs: number, target: T, message: () => M): M | undefined {
-    if (this.#underWay !== undefined) return undefined;
+    if (this.#inFlight !== undefined) return undefined;
     if (nowMs < this.#notBeforeMs) {
       this.#clock.wakeBy(this.#notBeforeMs);
       return undefined;
     }
     const waitMs = this.#options.retryMs;
     const retryAtMs = this.#clock.after(nowMs, waitMs);
-    this.#underWay = { message: message(), target, waitMs, retryAtMs, tries: 0 };
-    return this.#underWay.message;
+    this.#inFlight = { message: message(), target, waitMs, retryAtMs, tries: 0 };
+    return this.#inFlight.message;
   }
 
   /** Returns the pending request if its retry is due. The caller resends it. */
   due(nowMs: number): Opening<M, T> | undefined {
-    return nowMs >= this.retryAtMs ? this.#underWay : undefined;
+    return nowMs >= this.retryAtMs ? this.#inFlight : undefined;
   }
 
   /** Counts an unanswered attempt, and backs off. */
@@ -69,7 +69,7 @@ export class SessionOpener<M, T> {
 
   /** Clears the pending request, once it is answered or no longer needed. */
   end(): void {
-    this.#underWay = undefined;
+    this.#inFlight = undefined;
   }
 
   /**

@@ -53,10 +53,10 @@ export type SessionChoices = Pick<SessionClientOptions, 'ordered' | 'window' | '
 
 /** Emits a process warning, once per socket, if a node uses another wire version and so cannot serve this client. */
 const warnOfOtherBuild = (): ((source: EndPoint, version: number) => void) => {
-  let isTold = false;
+  let isReported = false;
   return (source, version) => {
-    if (isTold || version === wireVersion) return;
-    isTold = true;
+    if (isReported || version === wireVersion) return;
+    isReported = true;
     process.emitWarning(otherWireWords({ source, version }));
   };
 };

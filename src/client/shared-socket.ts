@@ -141,7 +141,7 @@ export class SharedSocket<M> {
   readonly #flush = (): void => {
     if (this.#isClosed) return;
     const nowMs = loopNowMs();
-    if (this.#news.size > 0) this.#tellNews(nowMs);
+    if (this.#news.size > 0) this.#reportNews(nowMs);
     // The loop also visits clients that call `defer` while it runs, even for a second time.
     for (const tenancy of this.#deferred) {
       tenancy.isDeferred = false;
@@ -152,7 +152,7 @@ export class SharedSocket<M> {
     this.transport.flush();
   };
 
-  #tellNews(nowMs: number): void {
+  #reportNews(nowMs: number): void {
     const news = [...this.#news.values()];
     this.#news.clear();
     for (const [source, message] of news) for (const { tenant } of this.#all) tenant.onPacket(source, message, nowMs);

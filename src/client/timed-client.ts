@@ -1,6 +1,6 @@
 /** Adds a timer and per-request callbacks to a port. The application-facing clients are built on it. */
 import { monotonicNowMs } from '../host/real-time.js';
-import { UnderWay } from './pending-requests.js';
+import { PendingRequests } from './pending-requests.js';
 
 /** `setTimeout` replaces a longer delay with 1 ms. */
 const timerMsMax = 2 ** 31 - 1;
@@ -18,7 +18,7 @@ export interface TimedPort<A, O> {
 /** A client with its socket and timer. `A` is the request type, and `O` the outcome type. */
 export class TimedClient<A, O> {
   readonly #port: TimedPort<A, O>;
-  readonly #settles = new UnderWay<(outcome: O) => void>();
+  readonly #settles = new PendingRequests<(outcome: O) => void>();
   #timer: NodeJS.Timeout | undefined;
   #timerAtMs = Infinity;
   #closed = false;

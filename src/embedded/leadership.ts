@@ -22,7 +22,7 @@ export class Leadership {
 
   subscribe(listener: Listener): () => void {
     this.#listeners.add(listener);
-    if (this.#isLeader) this.#tell(listener, true);
+    if (this.#isLeader) this.#notify(listener, true);
     return () => void this.#listeners.delete(listener);
   }
 
@@ -64,11 +64,11 @@ export class Leadership {
   #set(isLeader: boolean): void {
     if (isLeader === this.#isLeader) return;
     this.#isLeader = isLeader;
-    for (const listener of this.#listeners) this.#tell(listener, isLeader);
+    for (const listener of this.#listeners) this.#notify(listener, isLeader);
   }
 
   /** A listener that throws must not interrupt the node. */
-  #tell(listener: Listener, isLeader: boolean): void {
+  #notify(listener: Listener, isLeader: boolean): void {
     queueMicrotask(() => this.#listeners.has(listener) && listener(isLeader));
   }
 }

@@ -10,7 +10,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { Host } from './host.js';
 import { Journal } from './journal/journal.js';
-import { DooredTransport, type DoorListener, type LocalDoor } from './local-connections.js';
+import { type LocalConnectionListener, LocalConnectionTransport, type LocalDoor } from './local-connections.js';
 import { type LoopTime, MainLoop, type ReleaseGate, type StepJudge, type Understudy } from './main-loop.js';
 import { realTime } from './real-time.js';
 import { PhasedStepIo } from './step/phased-step-io.js';
@@ -58,20 +58,20 @@ export class RunningNode<M, W> {
   readonly journal: Journal<W>;
   readonly #loop: MainLoop<M, W>;
   readonly #transport: Transport<M>;
-  readonly #doors: DooredTransport<M>;
+  readonly #localConnections: LocalConnectionTransport<M>;
 
   /** Takes ownership of `transport` and starts the main loop. */
   constructor(parts: HostParts<M, W> | NodeParts<M, W>, transport: Transport<M>) {
     this.me = parts.me;
     this.journal = new Journal(parts.journalStepsMax, parts.journalBytesMax);
     this.#transport = transport;
-    this.#doors = new DooredTransport(transport, process.nextTick);
+    this.#localConnections = new LocalConnectionTransport(transport, process.nextTick);
     const { inbox } = transport;
     const { me, codec, ghost, time = realTime } = parts;
     this.#loop = new MainLoop({
       host: parts.host,
       io: new PhasedStepIo<M, W>({ me, inbox, codec, ghost, nowMs: time.nowMs }),
-      transport: this.#doors,
+      transport: this.#localConnections,
       journal: this.journal,
       time,
       judge: parts.judge,
@@ -108,8 +108,8 @@ export class RunningNode<M, W> {
    * Opens an in-process connection for `client`. This process must have bound that endpoint, so that no other client
    * can have it. `listener` receives the messages for `client` after each step.
    */
-  openDoor(client: EndPoint, listener: DoorListener): LocalDoor<M> {
-    return this.#doors.open(client, listener, this.#loop.wake);
+  openDoor(client: EndPoint, listener: LocalConnectionListener): LocalDoor<M> {
+    return this.#localConnections.open(client, listener, this.#loop.wake);
   }
 
   /** Stops stepping and sending. The socket stays open, so that no other process can take the node's address yet. */

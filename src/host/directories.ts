@@ -97,7 +97,7 @@ export const makeFolder = (
 };
 
 /** Creates the directory `path` if needed. Returns why it is not writable, or `undefined` if it is. */
-export const folderProblem = (path: string): string | undefined => {
+export const directoryProblem = (path: string): string | undefined => {
   try {
     makeFolder(path);
     // Try a real write, because permission bits do not show whether the file system allows it.

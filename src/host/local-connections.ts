@@ -14,13 +14,16 @@ export interface LocalDoor<M> {
 }
 
 /** Receives, in order, the messages that the node sent to an in-process client. */
-export type DoorListener = (messages: readonly Uint8Array[]) => void;
+export type LocalConnectionListener = (messages: readonly Uint8Array[]) => void;
 
 /** Wraps a transport so that messages to in-process clients bypass the socket. */
-export class DooredTransport<M> implements LoopTransport {
+export class LocalConnectionTransport<M> implements LoopTransport {
   readonly #transport: Transport<M>;
   readonly #soon: (callback: () => void) => void;
-  readonly #doors = new Map<EndPoint, { readonly listener: DoorListener; messages: Uint8Array[] }>();
+  readonly #localConnections = new Map<
+    EndPoint,
+    { readonly listener: LocalConnectionListener; messages: Uint8Array[] }
+  >();
 
   /** `soon` must defer its callback until the main loop has finished the current step. */
   constructor(transport: Transport<M>, soon: (callback: () => void) => void) {
@@ -33,7 +36,7 @@ export class DooredTransport<M> implements LoopTransport {
   }
 
   send(target: EndPoint, bytes: Uint8Array): void {
-    const door = this.#doors.size === 0 ? undefined : this.#doors.get(target);
+    const door = this.#localConnections.size === 0 ? undefined : this.#localConnections.get(target);
     if (door === undefined) {
       this.#transport.send(target, bytes);
       return;
@@ -53,9 +56,9 @@ export class DooredTransport<M> implements LoopTransport {
   }
 
   /** Connects `client`, and throws if it is already connected. `wake` schedules a step of the node. */
-  open(client: EndPoint, listener: DoorListener, wake: () => void): LocalDoor<M> {
-    if (this.#doors.has(client)) throw new Error(`${client} is already connected in this process`);
-    this.#doors.set(client, { listener, messages: [] });
+  open(client: EndPoint, listener: LocalConnectionListener, wake: () => void): LocalDoor<M> {
+    if (this.#localConnections.has(client)) throw new Error(`${client} is already connected in this process`);
+    this.#localConnections.set(client, { listener, messages: [] });
     const { inbox, me } = this.#transport;
     return {
       put: (message, bytes) => {
@@ -64,7 +67,7 @@ export class DooredTransport<M> implements LoopTransport {
         return true;
       },
       close: () => {
-        this.#doors.delete(client);
+        this.#localConnections.delete(client);
       },
     };
   }

@@ -1,9 +1,9 @@
 /** Whether a library's configuration is that of its cluster. With fewer servers in it, it would count wrong quorums. */
 
-import { digestOfTerms } from '../bootstrap/constants.js';
-import { AsideLane } from '../bootstrap/control-channel.js';
+import { digestOfSettings } from '../bootstrap/constants.js';
+import { ControlChannel } from '../bootstrap/control-channel.js';
 import { drawNumber } from '../bootstrap/draw.js';
-import { birthCodec, type Term } from '../bootstrap/messages.js';
+import { bootstrapCodec, type Term } from '../bootstrap/messages.js';
 import { askAll } from '../client/ask-all.js';
 import { openClientSocket } from '../client/session-port.js';
 import { equalBytes } from '../spec/bytes.js';
@@ -19,11 +19,11 @@ export const clusterAgrees = async (
   config: ClusterConfig,
   terms: readonly Term[],
 ): Promise<E.Either<string, boolean | undefined>> => {
-  const opened = await openClientSocket(wireName, birthCodec, clientSocketFor(config));
+  const opened = await openClientSocket(wireName, bootstrapCodec, clientSocketFor(config));
   if (E.isLeft(opened)) return opened;
   const question = drawNumber();
   const targets = config.nodes.map(({ address }) => address);
-  const answers = await askAll(new AsideLane(opened.right), birthCodec, {
+  const answers = await askAll(new ControlChannel(opened.right), bootstrapCodec, {
     targets,
     message: { tag: 'inquire', question },
     answerIn: (m) => (m.tag === 'condition' && m.question === question && m.birth !== 0 ? m.terms : undefined),
@@ -32,5 +32,5 @@ export const clusterAgrees = async (
   });
   await opened.right.close();
   const [digest] = answers.values();
-  return E.right(digest && equalBytes(digest, digestOfTerms(terms)));
+  return E.right(digest && equalBytes(digest, digestOfSettings(terms)));
 };

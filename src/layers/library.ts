@@ -15,7 +15,7 @@ import { libraryCaller } from '../spec/library.js';
 import { E } from '../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
 import type { TypedSystem } from '../system/define-system.js';
-import { termsOf } from '../system/serve/cluster-settings.js';
+import { clusterSettingsOf } from '../system/serve/cluster-settings.js';
 import { clusterAgrees } from './agreement.js';
 
 /** What a program tells `openLibrary`. */
@@ -178,7 +178,7 @@ export const openLibrary = async <T extends ActionTypes & SystemTypes>(
   if (E.isLeft(host)) return E.left(host.left.join('; '));
   if (E.isLeft(judge)) return E.left(judge.left.join('; '));
   const wireName = parts.wireName ?? name;
-  const ask = () => clusterAgrees(wireName, config, termsOf(config, system, definition.agreed(judge.right)));
+  const ask = () => clusterAgrees(wireName, config, clusterSettingsOf(config, system, definition.agreed(judge.right)));
   // The settings of a restored cluster include the digest of its snapshots, which no configuration has.
   const agrees = parts.snapshots === undefined ? await ask() : E.right(true);
   if (E.isLeft(agrees)) return agrees;

@@ -40,7 +40,7 @@ export const otherVersionIn = (datagram: Uint8Array): number | undefined => {
 const bundleKind = 1;
 const chunkKind = 2;
 const ackKind = 3;
-const asideKind = 4;
+const controlKind = 4;
 
 /** The offset at which a frame's checksummed part starts. */
 const checkedFrom = 12;
@@ -49,7 +49,7 @@ const checkedFrom = 12;
 export const frameHeaderBytes = 32;
 
 /** The size of the sender's incarnation ID, which is the header's last field. */
-const lifeBytes = 8;
+const incarnationBytes = 8;
 
 /** The overhead of each message in a bundle. */
 export const bundledMessageHeaderBytes = 4;
@@ -148,7 +148,7 @@ export const isSpokenBy = (datagram: Uint8Array, head: FrameHead): boolean => is
 
 /** Like `isSpokenBy`, but ignores the incarnation ID. */
 export const isSpokenIn = (datagram: Uint8Array, head: FrameHead): boolean =>
-  isAlike(datagram, head, frameHeaderBytes - lifeBytes);
+  isAlike(datagram, head, frameHeaderBytes - incarnationBytes);
 
 /** The sender identity in a datagram that `readFrame` accepted. Numbers beyond the safe integers are rounded. */
 export const speakerIn = (datagram: Uint8Array): Speaker => {
@@ -253,10 +253,10 @@ export const readFrame = (
   if (datagram[2] !== wireVersion) return drops.droppedVersion;
   if (uint32(datagram, 4) !== clusterId) return drops.droppedCluster;
   const kind = datagram[3];
-  if (kind === undefined || kind < bundleKind || kind > asideKind) return drops.droppedKind;
+  if (kind === undefined || kind < bundleKind || kind > controlKind) return drops.droppedKind;
   if (checksum(datagram, clusterId, kind) !== uint32(datagram, 8)) return drops.droppedChecksum;
   if (kind === bundleKind) return readBundle(datagram, messagesMax);
-  if (kind === asideKind) return E.right({ tag: 'aside', message: datagram.subarray(frameHeaderBytes) });
+  if (kind === controlKind) return E.right({ tag: 'aside', message: datagram.subarray(frameHeaderBytes) });
   return kind === chunkKind ? readChunk(datagram) : readAck(datagram);
 };
 
@@ -310,8 +310,8 @@ export const writeAck = (ack: Omit<Ack, 'tag'>, head: FrameHead): Buffer => {
 };
 
 /** Writes a control-channel message as a datagram. */
-export const writeAside = (message: Uint8Array, head: FrameHead): Buffer => {
+export const writeControl = (message: Uint8Array, head: FrameHead): Buffer => {
   const datagram = Buffer.allocUnsafe(frameHeaderBytes + message.length);
   datagram.set(message, frameHeaderBytes);
-  return seal(datagram, head, asideKind);
+  return seal(datagram, head, controlKind);
 };

@@ -13,7 +13,7 @@ import { clusterIdOf, type FrameHead, frameHeadOf, isSpokenBy, isSpokenIn, outsi
 export const firstConfiguration = 1;
 
 /** A member's view of its cluster: the protocol version, the cluster ID (`birth`) and the incarnation IDs. */
-export interface Standing {
+export interface MembershipStatus {
   /** The agreed protocol version, below 2^32. Members with different values drop each other's datagrams. */
   readonly configuration: number;
   readonly birth: number;
@@ -24,12 +24,12 @@ export interface Standing {
 }
 
 /** Checks the sender identity of datagrams. It accepts no protocol messages until the cluster ID is known. */
-export class Membership {
+export class IncarnationFilter {
   readonly #clusterId: number;
   readonly #outsider: FrameHead;
   /** The header of a client that has learned this cluster ID. */
   #client: FrameHead;
-  #standing: Standing | undefined;
+  #standing: MembershipStatus | undefined;
   #heads = new Map<EndPoint, FrameHead>();
   /** Members added after bootstrap whose incarnation ID is not known yet. */
   readonly #admitted = new Set<EndPoint>();
@@ -45,7 +45,7 @@ export class Membership {
   }
 
   /** Starts accepting datagrams that match `standing`. */
-  enter(standing: Standing): void {
+  enter(standing: MembershipStatus): void {
     const { configuration, birth, lives } = standing;
     this.#standing = standing;
     this.#client = frameHeadOf(this.#clusterId, { configuration, birth, life: outsider.life });

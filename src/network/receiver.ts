@@ -23,7 +23,7 @@ import {
   wireVersion,
 } from './frame.js';
 import { decodedBytesOf, type Inbox } from './inbox.js';
-import type { Membership } from './incarnation-filter.js';
+import type { IncarnationFilter } from './incarnation-filter.js';
 import { Reassembler, type ReassemblyLimits } from './large-messages/reassembly.js';
 import { envelopeBytes } from './names/envelope.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
@@ -31,7 +31,7 @@ import type { TransportTime } from './transport-time.js';
 import { isWire2Probe } from './wire-2-probe.js';
 
 /** A valid datagram that is not for the control channel. */
-interface Heard {
+interface ValidDatagram {
   readonly source: EndPoint;
   readonly datagram: Uint8Array;
   readonly frame: Exclude<Frame, { readonly tag: 'aside' }>;
@@ -62,7 +62,7 @@ export interface ReceiverParts<M> {
   /** As in `TransportOptions`. */
   readonly sourceFor?: ((source: EndPoint, message: M) => EndPoint | null) | undefined;
   /** The filter on sender identities. Only members have one. */
-  readonly membership: Membership | undefined;
+  readonly membership: IncarnationFilter | undefined;
   /** On a client, called for each valid datagram that carries a cluster ID. */
   readonly heardSpeaker: (source: EndPoint, speaker: Speaker) => void;
   /** Sends a client a minimal reply, whose header shows the right cluster ID and wire version. */
@@ -87,7 +87,7 @@ export class Receiver<M> {
   readonly #reassembler: Reassembler;
   readonly #sources = new Map<string, Map<number, EndPoint>>();
   #sourcesCount = 0;
-  readonly #early: Heard[] = [];
+  readonly #early: ValidDatagram[] = [];
   /**
    * The host gets its own copy of each message, so that it cannot alter the journaled bytes that the judge reads.
    * Neither copy may keep a much larger datagram alive, because the inbox and the journal count only message sizes.
@@ -167,13 +167,13 @@ export class Receiver<M> {
   }
 
   /** Processes the datagrams buffered before the cluster ID was known. Returns whether the inbox gained a packet. */
-  hearEarly(): boolean {
+  receiveEarly(): boolean {
     let gained = false;
     for (const early of this.#early.splice(0)) gained = this.#hear(early) || gained;
     return gained;
   }
 
-  #hear(heard: Heard): boolean {
+  #hear(heard: ValidDatagram): boolean {
     const { counters, membership } = this.#parts;
     const { source, datagram, frame } = heard;
     // Buffer datagrams from members that finished bootstrap slightly earlier, because not every protocol retransmits.

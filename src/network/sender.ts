@@ -13,14 +13,14 @@ import {
   frameHeadOf,
   type Speaker,
   writeAck,
-  writeAside,
   writeBundle,
   writeChunk,
+  writeControl,
 } from './frame.js';
 import { chunkAt, chunkableBytesMax } from './large-messages/chunk.js';
 import type { Sent } from './large-messages/flight.js';
 import { Outgoing } from './large-messages/outgoing.js';
-import type { Lane, PacingLimits } from './large-messages/peer-queue.js';
+import type { PacingLimits, PeerQueue } from './large-messages/peer-queue.js';
 import { SendOrder } from './large-messages/send-order.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import type { TransportTime } from './transport-time.js';
@@ -105,7 +105,7 @@ export class Sender {
   }
 
   /** The bytes in flight to `target`, and the size of its congestion window. */
-  windowTo(target: EndPoint): Lane['window'] | undefined {
+  windowTo(target: EndPoint): PeerQueue['window'] | undefined {
     return this.#outgoing.windowTo(target);
   }
 
@@ -154,7 +154,7 @@ export class Sender {
 
   /** Sends a control-channel message immediately. */
   sendAside(target: EndPoint, message: Uint8Array): void {
-    this.#emit(this.#outboxTo(target), writeAside(message, this.#head));
+    this.#emit(this.#outboxTo(target), writeControl(message, this.#head));
   }
 
   /** Sets the sender identity of all later frames. */

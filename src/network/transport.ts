@@ -15,8 +15,8 @@ import type { OpenQuietPort } from './encryption/quiet-ports.js';
 import { Sealing, type TransportKeys } from './encryption/sealing.js';
 import { outsider, type Speaker, wireVersion } from './frame.js';
 import { Inbox } from './inbox.js';
-import { Membership, type Standing } from './incarnation-filter.js';
-import type { Lane, PacingLimits } from './large-messages/peer-queue.js';
+import { IncarnationFilter, type MembershipStatus } from './incarnation-filter.js';
+import type { PacingLimits, PeerQueue } from './large-messages/peer-queue.js';
 import type { ReassemblyLimits } from './large-messages/reassembly.js';
 import { envelopeBytes } from './names/envelope.js';
 import type { NameOptions } from './names/options.js';
@@ -138,7 +138,7 @@ export class Transport<M> {
   readonly #options: TransportOptions<M>;
   readonly #receiver: Receiver<M>;
   readonly #sender: Sender;
-  readonly #membership: Membership | undefined;
+  readonly #membership: IncarnationFilter | undefined;
   readonly #sealing: Sealing | undefined;
   #onMessages: () => void = () => undefined;
   #onAside: (source: EndPoint, message: Uint8Array) => void = () => undefined;
@@ -193,7 +193,7 @@ export class Transport<M> {
       sealing === undefined ? this.#emit : (frame, _port, _address, target) => sealing.send(target, frame);
     const sender = new Sender({ emit, ...common, datagramBytesMax, messageBytesMax, pacing });
     this.#sender = sender;
-    this.#membership = options.member === true ? new Membership(options.clusterName) : undefined;
+    this.#membership = options.member === true ? new IncarnationFilter(options.clusterName) : undefined;
     this.#receiver = new Receiver({
       me,
       ...common,
@@ -210,8 +210,8 @@ export class Transport<M> {
       membership: this.#membership,
       heardSpeaker: this.#heardSpeaker,
       correct: (source) => sender.sendAside(source, anything),
-      otherBuild: this.#heardOtherBuild,
-      aside: this.#receiveAside,
+      otherBuild: this.#receivedOtherBuild,
+      aside: this.#receiveControl,
       answer: (source, ack) => sender.answer(source, ack),
       acknowledge: (source, ack) => sender.acknowledge(source, ack),
     });
@@ -275,7 +275,7 @@ export class Transport<M> {
     };
   }
 
-  readonly #receiveAside = (source: EndPoint, message: Uint8Array): void => {
+  readonly #receiveControl = (source: EndPoint, message: Uint8Array): void => {
     if ((this.#clientTunnel ?? this.#nodeTunnel)?.receive(source, message) !== true) this.#onAside(source, message);
   };
 
@@ -310,7 +310,7 @@ export class Transport<M> {
     return this.#otherWire?.messagesBefore === this.counters.messagesReceived ? this.#otherWire : undefined;
   }
 
-  readonly #heardOtherBuild = (source: EndPoint, version: number): void => {
+  readonly #receivedOtherBuild = (source: EndPoint, version: number): void => {
     if (version !== wireVersion) this.#otherWire = { source, version, messagesBefore: this.counters.messagesReceived };
     this.#options.onOtherBuild?.(source, version);
   };
@@ -351,7 +351,7 @@ export class Transport<M> {
   }
 
   /** The bytes in flight to `target`, and its congestion window; `undefined` without recent large messages. */
-  windowTo(target: EndPoint): Lane['window'] | undefined {
+  windowTo(target: EndPoint): PeerQueue['window'] | undefined {
     return this.#sender.windowTo(target);
   }
 
@@ -403,13 +403,13 @@ export class Transport<M> {
   }
 
   /** For members: starts sending and accepting frames with the cluster ID and incarnation IDs of `standing`. */
-  enter(standing: Standing): void {
+  enter(standing: MembershipStatus): void {
     const life = standing.lives.get(this.me);
     if (this.#membership === undefined || life === undefined) throw new Error(`${this.me} is not a member`);
     this.#membership.enter(standing);
     this.#speaker = { configuration: standing.configuration, birth: standing.birth, life };
     this.#sender.speakAs(this.#speaker);
-    if (this.#receiver.hearEarly()) this.#onMessages();
+    if (this.#receiver.receiveEarly()) this.#onMessages();
   }
 
   /** After `enter`, switches to a later agreed protocol version. Datagrams of nodes below it are then dropped. */

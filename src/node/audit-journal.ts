@@ -7,7 +7,7 @@ import type { HostTypes } from '../refinement/system-types.js';
 import { versionField } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import type { KeptNode } from '../storage/durable-node.js';
+import type { DurableNode } from '../storage/durable-node.js';
 import { restoredFrom } from '../storage/origin.js';
 import { journalIdentity, type NamedCluster } from './node-journal.js';
 
@@ -18,10 +18,10 @@ export interface AuditJournalParts<T extends HostTypes> {
   readonly directory: string;
   readonly protocolVersion: number;
   /** The node's recovered storage; `undefined` for a node in memory. */
-  readonly kept: KeptNode<T> | undefined;
+  readonly kept: DurableNode<T> | undefined;
 }
 
-const recoveredBy = <T extends HostTypes>({ store, cameBack }: KeptNode<T>): Recovery['from'] => {
+const recoveredBy = <T extends HostTypes>({ store, cameBack }: DurableNode<T>): Recovery['from'] => {
   if (restoredFrom(store) !== undefined) return 'snapshot';
   // A node takes no step before it has its cluster ID, so a checkpoint from that time holds the initial state.
   return cameBack && store.birth !== null ? { wal: store.recovered.start, step: store.recovered.step } : 'initial';

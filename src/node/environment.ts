@@ -1,6 +1,6 @@
 /** Everything that differs between a real node and a simulated one (docs/adr/0051-one-node.md). */
 
-import type { Birth } from '../bootstrap/messages.js';
+import type { BootstrapRecord } from '../bootstrap/messages.js';
 import type { OwnProgress } from '../bootstrap/rollback-witness.js';
 import type { JournalHeader } from '../host/journal/index.js';
 import type { LoopParts, LoopTime } from '../host/main-loop.js';
@@ -8,7 +8,7 @@ import type { Transport } from '../network/transport.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { Packet } from '../spec/packet.js';
 import type { E } from '../spec/prelude.js';
-import type { KeptNode, KeptParts } from '../storage/durable-node.js';
+import type { DurableNode, DurableParts } from '../storage/durable-node.js';
 import type { Replay } from '../storage/replay.js';
 import type { GuardParts } from '../storage/storage-guard.js';
 import type { StorageProblem } from '../storage/storage-problem.js';
@@ -32,7 +32,7 @@ export const every = (timers: Timers, periodMs: number, work: () => void): (() =
 
 /** A data directory, on a real or a simulated disk. */
 export interface NodeStorage<T extends HostTypes> extends Pick<GuardParts, 'mayRejoin' | 'overwrite' | 'syncDelayMs'> {
-  readonly parts: Omit<KeptParts<T>, 'keeper' | 'onFailure'>;
+  readonly parts: Omit<DurableParts<T>, 'keeper' | 'onFailure'>;
   /** Whether an earlier process used the directory. Only then can the peers know of a rollback. */
   readonly hasPast: boolean;
   /** Loads the rules under which the WAL with this header was written. */
@@ -48,7 +48,7 @@ export interface NodeStorage<T extends HostTypes> extends Pick<GuardParts, 'mayR
 /** How recovery ended. */
 export interface Recovered<T extends HostTypes> {
   /** `Left`: why the node cannot start. */
-  readonly kept: E.Either<string, KeptNode<T>>;
+  readonly kept: E.Either<string, DurableNode<T>>;
   /** `undefined` if the node never took a step. */
   readonly state: T['state'] | undefined;
   /** The defect of the files that the node set aside or refused. */
@@ -63,11 +63,11 @@ export interface ShortStart<T extends HostTypes> {
   /** Whether the founders' bootstrap runs. Otherwise the host starts at once. */
   readonly bootstraps: boolean;
   /** The cluster ID under which the storage is guarded against data loss. Without it, there is no guard. */
-  readonly guardedAs: Birth | undefined;
+  readonly guardedAs: BootstrapRecord | undefined;
   /** The state from which a node without storage continues. By default, the initial state. */
   readonly state?: T['state'] | undefined;
   /** Replaces the durable clock. */
-  readonly time: (kept: KeptNode<T> | undefined) => LoopTime;
+  readonly time: (kept: DurableNode<T> | undefined) => LoopTime;
 }
 
 /** Points at which a node can be measured or checked from outside. A probe may close the node. */
@@ -78,7 +78,7 @@ export interface Probes<T extends HostTypes> {
   /** The node is about to store `state` as the first state of a new incarnation. */
   readonly onRejoin?: (state: T['state']) => void;
   /** The state from which the node continues is durable now. */
-  readonly onWalBegun?: (kept: KeptNode<T>) => void;
+  readonly onWalBegun?: (kept: DurableNode<T>) => void;
   /** Wraps the parts of the main loop. */
   readonly aroundLoop?: (parts: LoopParts<T['message'], T['action']>) => LoopParts<T['message'], T['action']>;
   /** The node is about to give its own protocol this input. */
@@ -86,7 +86,7 @@ export interface Probes<T extends HostTypes> {
   /** The node is about to use this protocol version. */
   readonly onAgreed?: (version: number) => void;
   /** The host's first step is scheduled. `birth` is absent without a bootstrap. */
-  readonly onRunning?: (birth: Birth | undefined) => void;
+  readonly onRunning?: (birth: BootstrapRecord | undefined) => void;
 }
 
 /** Checks a user's code against the code that the cluster has run so far. `Left`: why the node cannot start. */
@@ -118,7 +118,9 @@ export interface Environment<T extends HostTypes> {
   /** How much the process can store. Without it, the node sets no memory quota. */
   readonly memoryLimit?: MemoryLimit;
   /** Opens the audit journal, if the node writes one. */
-  readonly openJournal?: ((kept: KeptNode<T> | undefined) => E.Either<string, AuditJournal<T['action']>>) | undefined;
+  readonly openJournal?:
+    | ((kept: DurableNode<T> | undefined) => E.Either<string, AuditJournal<T['action']>>)
+    | undefined;
   readonly codeCheck?: CodeCheck | undefined;
   readonly shortStart?: ShortStart<T> | undefined;
   readonly probes: Probes<T>;

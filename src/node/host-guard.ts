@@ -13,13 +13,13 @@ export type HostGuard = <A extends readonly unknown[], R>(
 export const hostGuard =
   (onThrown: ((message: string) => void) | undefined): HostGuard =>
   (question, otherwise) => {
-    let isTold = false;
+    let isReported = false;
     return (...args) => {
       try {
         return question(...args);
       } catch (error) {
-        if (!isTold) onThrown?.(error instanceof Error ? (error.stack ?? error.message) : String(error));
-        isTold = true;
+        if (!isReported) onThrown?.(error instanceof Error ? (error.stack ?? error.message) : String(error));
+        isReported = true;
         return otherwise;
       }
     };

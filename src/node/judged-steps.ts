@@ -1,5 +1,5 @@
 /** Lets code in a node's process read its state without revealing steps that are unchecked or not yet durable. */
-import type { SyncGate } from '../storage/group-commit.js';
+import type { GroupCommit } from '../storage/group-commit.js';
 
 /** The steps of a running node. */
 export interface JudgedSteps {
@@ -28,7 +28,7 @@ export class CommitWait {
     this.#sendsEveryVote = sendsEveryVote;
   }
 
-  wait(gate: SyncGate, callback: () => void): void {
+  wait(gate: GroupCommit, callback: () => void): void {
     const needsSync = this.#needsSync;
     this.#needsSync = false;
     // A step's packets reach the gate only after its listeners have run.

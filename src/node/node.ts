@@ -3,18 +3,18 @@
  * `ironkeel serve` and the simulator both run this class, each on its own `Environment`.
  */
 
-import type { Newcomer } from '../bootstrap/joining-node.js';
-import { type Birth, type Term, type Understudy, violationMax } from '../bootstrap/messages.js';
+import type { JoiningNode } from '../bootstrap/joining-node.js';
+import { type BootstrapRecord, type Term, type Understudy, violationMax } from '../bootstrap/messages.js';
 import type { Participation } from '../bootstrap/participation.js';
 import { type Peer, PeerWatch } from '../bootstrap/peer-watch.js';
 import { type RollbackEvidence, Witness } from '../bootstrap/rollback-witness.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import { Journal } from '../host/journal/journal.js';
-import { DooredTransport, type DoorListener, type LocalDoor } from '../host/local-connections.js';
+import { type LocalConnectionListener, LocalConnectionTransport, type LocalDoor } from '../host/local-connections.js';
 import { type LoopParts, type LoopTime, MainLoop } from '../host/main-loop.js';
 import { PhasedStepIo } from '../host/step/phased-step-io.js';
 import type { StepRecord } from '../host/step/step-io.js';
-import type { Standing } from '../network/incarnation-filter.js';
+import type { MembershipStatus } from '../network/incarnation-filter.js';
 import { type ClusterDescription, letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
 import type { NodeHealth } from '../refinement/health.js';
 import type { RunningService } from '../refinement/running-service.js';
@@ -25,7 +25,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 import { E } from '../spec/prelude.js';
 import { versionSource } from '../spec/version-source.js';
-import type { KeptNode } from '../storage/durable-node.js';
+import type { DurableNode } from '../storage/durable-node.js';
 import { restoredFrom } from '../storage/origin.js';
 import type { AuditJournal } from './audit-journal.js';
 import { DurableClock } from './durable-clock.js';
@@ -83,7 +83,7 @@ export class Node<T extends HostTypes> {
   readonly #environment: Environment<T>;
   readonly #listener: NodeListener;
   readonly #contacts: readonly EndPoint[];
-  readonly #doors: DooredTransport<T['message']>;
+  readonly #localConnections: LocalConnectionTransport<T['message']>;
   readonly #lastSteps: Journal<T['action']>;
   readonly #witness: Witness;
   readonly #healthOfHost: () => NodeHealth | undefined;
@@ -92,7 +92,7 @@ export class Node<T extends HostTypes> {
   readonly #commitWait: CommitWait;
   #phase: Phase = 'recovering';
   #recovery: Recovery<T> | undefined;
-  #kept: KeptNode<T> | undefined;
+  #durable: DurableNode<T> | undefined;
   #clock: DurableClock | undefined;
   #journal: AuditJournal<T['action']> | undefined;
   #versions: NodeVersions<T> | undefined;
@@ -103,7 +103,7 @@ export class Node<T extends HostTypes> {
   #service: NodeService<T['message']> | undefined;
   #peers: PeerWatch | undefined;
   #memberWatch: MemberWatch<T> | undefined;
-  #participation: Participation | Newcomer | undefined;
+  #participation: Participation | JoiningNode | undefined;
   #toParticipation: ((source: EndPoint, bytes: Uint8Array) => void) | undefined;
   #stopAsking: (() => void) | undefined;
   #loop: MainLoop<T['message'], T['action']> | undefined;
@@ -118,7 +118,7 @@ export class Node<T extends HostTypes> {
     this.#environment = environment;
     this.#listener = listener;
     this.#contacts = cluster.nodes.map(({ address }) => address);
-    this.#doors = new DooredTransport(transport, afterStep);
+    this.#localConnections = new LocalConnectionTransport(transport, afterStep);
     this.#commitWait = new CommitWait(afterStep);
     this.#lastSteps = new Journal(trace.stepsMax, trace.bytesMax);
     this.#witness = new Witness({ transport, contacts: this.#contacts, time: timers, periodMs: askPeriodMs });
@@ -172,8 +172,8 @@ export class Node<T extends HostTypes> {
   }
 
   /** Connects a client in the node's own process. The endpoint `client` must not be in use. */
-  openDoor(client: EndPoint, listener: DoorListener): LocalDoor<T['message']> {
-    return this.#doors.open(client, listener, () => this.#loop?.wake());
+  openDoor(client: EndPoint, listener: LocalConnectionListener): LocalDoor<T['message']> {
+    return this.#localConnections.open(client, listener, () => this.#loop?.wake());
   }
 
   /** For a gateway that reads the state of this node. */
@@ -182,13 +182,13 @@ export class Node<T extends HostTypes> {
       onStep: (listener) => void this.#stepListeners.push(listener),
       afterSync: (callback) => {
         if (this.isStopped) return;
-        if (this.#kept === undefined) callback();
-        else this.#kept.gate.hold(callback);
+        if (this.#durable === undefined) callback();
+        else this.#durable.gate.hold(callback);
       },
       afterCommit: (callback) => {
         if (this.isStopped) return;
-        if (this.#kept === undefined) callback();
-        else this.#commitWait.wait(this.#kept.gate, callback);
+        if (this.#durable === undefined) callback();
+        else this.#commitWait.wait(this.#durable.gate, callback);
       },
     };
   }
@@ -274,7 +274,7 @@ export class Node<T extends HostTypes> {
 
   /** Whether a request that the node accepted is still unanswered. */
   get owes(): boolean {
-    return this.#kept?.gate.holds === true || (this.health?.owed ?? 0) > 0;
+    return this.#durable?.gate.holds === true || (this.health?.owed ?? 0) > 0;
   }
 
   /** Asks the host to transfer its leadership in the next step. Returns whether it has any. */
@@ -289,7 +289,7 @@ export class Node<T extends HostTypes> {
     if (this.isStopped) return holds;
     const last = this.judge.compareAll();
     if (E.isLeft(last)) this.#violations++;
-    else this.#kept?.rest();
+    else this.#durable?.rest();
     this.#recovery?.guard?.flush();
     this.#stop('the node was stopped');
     return last;
@@ -306,7 +306,7 @@ export class Node<T extends HostTypes> {
     this.#service?.stop();
     this.#stopComparing?.();
     this.#witness.stop();
-    this.#kept?.gate.close();
+    this.#durable?.gate.close();
     this.#recovery?.guard?.close();
   }
 
@@ -327,7 +327,7 @@ export class Node<T extends HostTypes> {
     this.#environment.transport.silence();
     if (reason === undefined) return;
     this.#journal?.end(reason);
-    this.#kept?.end(reason);
+    this.#durable?.end(reason);
   }
 
   get #me(): EndPoint {
@@ -368,7 +368,7 @@ export class Node<T extends HostTypes> {
     const kept = recovered.kept.right;
     const { store, gate, recoveredClock } = kept;
     const { disk, directory } = storage.parts;
-    this.#kept = kept;
+    this.#durable = kept;
     // A directory with a cluster ID stays unchanged for now, because the peers may turn out to be another cluster.
     if (store.birth === null && !this.#passed(kept.begin())) return;
     if (shortStart === undefined) {
@@ -382,14 +382,14 @@ export class Node<T extends HostTypes> {
     if (!this.isStopped) this.#resume(start, recovered.state);
   }
 
-  #storageProblem({ joins }: NodeStart<T>, storage: NodeStorage<T>, birth: Birth | null): string | undefined {
+  #storageProblem({ joins }: NodeStart<T>, storage: NodeStorage<T>, birth: BootstrapRecord | null): string | undefined {
     if (birth !== null) return storage.writeProblem?.();
     if (joins || !isNewAmong(this.#setup.cluster.nodes, this.#me)) return undefined;
     return 'it is not a founding node, and has no state. Start it with --join, and then run ironkeel member add unless it is already a member';
   }
 
   #beginWal(): void {
-    const kept = this.#kept;
+    const kept = this.#durable;
     if (kept === undefined || !this.#passed(this.#recovery?.guard?.begin(kept) ?? kept.begin())) return;
     this.#environment.probes.onWalBegun?.(kept);
     const { recoveredVersion: from, writtenVersion: to } = kept.store;
@@ -400,7 +400,7 @@ export class Node<T extends HostTypes> {
   /** Brings the host into the recovered state, and begins to enter the cluster. */
   #resume(start: NodeStart<T>, state: T['state'] | undefined): void {
     const { machine, openJournal, shortStart, codeCheck } = this.#environment;
-    const kept = this.#kept;
+    const kept = this.#durable;
     this.#startHost(state);
     if (this.isStopped) return;
     if (codeCheck && !this.#passed(codeCheck.admit(this.#isAloneIn(state), kept?.store.recovered.step ?? 0))) return;
@@ -460,7 +460,7 @@ export class Node<T extends HostTypes> {
     const { definition, judge } = this.#setup;
     const { transport, timers, askPeriodMs, draw } = this.#environment;
     const listener = this.#listener;
-    const store = this.#kept?.store;
+    const store = this.#durable?.store;
     const activeInHost = hostGuard(listener.onHostThrew)(() => definition.activeVersion?.(judge.host), undefined);
     this.#versions = new NodeVersions({
       definition,
@@ -489,7 +489,7 @@ export class Node<T extends HostTypes> {
     this.receiveInput(packet);
   }
 
-  #keepQuota({ id }: Birth): void {
+  #keepQuota({ id }: BootstrapRecord): void {
     const { transport, timers, askPeriodMs, memoryLimit } = this.#environment;
     const input = this.#setup.definition.versions?.switchover?.quota;
     if (input === undefined || memoryLimit === undefined || this.#quota !== undefined) return;
@@ -504,7 +504,7 @@ export class Node<T extends HostTypes> {
     this.#stopQuota = every(timers, askPeriodMs, () => this.#quota?.tick());
   }
 
-  #guardService({ id: birth }: Birth): void {
+  #guardService({ id: birth }: BootstrapRecord): void {
     const { definition, judge } = this.#setup;
     const { transport, timers, askPeriodMs, shortStart, probes } = this.#environment;
     const inState = definition.versions?.switchover?.runningService;
@@ -529,7 +529,7 @@ export class Node<T extends HostTypes> {
     });
   }
 
-  #startService({ id }: Birth): void {
+  #startService({ id }: BootstrapRecord): void {
     if (this.#versions === undefined) return;
     this.#service ??= startService({
       access: this.#setup.definition.versions?.switchover?.service,
@@ -545,9 +545,9 @@ export class Node<T extends HostTypes> {
   #enter({ mayRejoin, hasLostState }: NodeStart<T>, time: LoopTime, origin: T['state'] | undefined): void {
     const { definition, cluster, terms } = this.#setup;
     const { transport, draw } = this.#environment;
-    const store = this.#kept?.store;
+    const store = this.#durable?.store;
     const { life = draw(), birth = null } = store ?? {};
-    const isNewIncarnation = ({ lives }: Birth): boolean => lives[this.#contacts.indexOf(this.#me)] !== life;
+    const isNewIncarnation = ({ lives }: BootstrapRecord): boolean => lives[this.#contacts.indexOf(this.#me)] !== life;
     this.#participation = participationOf({
       environment: this.#environment,
       time,
@@ -587,12 +587,12 @@ export class Node<T extends HostTypes> {
     this.#startHost(state);
     if (this.isStopped) return;
     this.#environment.probes.onRejoin?.(state);
-    this.#kept?.beginIn(state);
+    this.#durable?.beginIn(state);
     this.#journal?.returned(life);
     this.#memberWatch?.rejoins();
   }
 
-  #speakAs(standing: Standing): void {
+  #speakAs(standing: MembershipStatus): void {
     if (this.isStopped) return;
     const configuration = this.#versions?.agreed ?? standing.configuration;
     this.#peers?.enter(standing.birth);
@@ -600,7 +600,7 @@ export class Node<T extends HostTypes> {
     this.#versions?.start(standing.birth);
   }
 
-  #run(birth: Birth | undefined): void {
+  #run(birth: BootstrapRecord | undefined): void {
     if (this.isStopped) return;
     const { transport, probes } = this.#environment;
     this.#stopAsking?.();
@@ -644,14 +644,14 @@ export class Node<T extends HostTypes> {
     const { definition, judge, allowsUnderstudy } = this.#setup;
     const { transport, probes } = this.#environment;
     const { me, inbox } = transport;
-    const kept = this.#kept;
+    const kept = this.#durable;
     const journal = this.#journal;
     // The WAL and the audit journal also need the host's action records.
     const ghost = judge.compares || kept !== undefined || journal !== undefined;
     const own: LoopParts<T['message'], T['action']> = {
       host: { next: (io) => judge.actor.next(io), wakeAtMs: () => judge.actor.wakeAtMs() },
       io: new PhasedStepIo({ me, inbox, codec: definition.refinement.codec, ghost, nowMs: time.nowMs }),
-      transport: this.#doors,
+      transport: this.#localConnections,
       journal: this.#lastSteps,
       time,
       judge: (record) => judge.judge(record),

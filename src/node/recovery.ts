@@ -3,7 +3,7 @@ import type { RollbackEvidence, Witness } from '../bootstrap/rollback-witness.js
 import type { HostTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import { KeptNode, type KeptParts } from '../storage/durable-node.js';
+import { DurableNode, type DurableParts } from '../storage/durable-node.js';
 import { NodeStore } from '../storage/node-store.js';
 import { currentReplay, type Replay } from '../storage/replay.js';
 import { type SetAside, StorageGuard } from '../storage/storage-guard.js';
@@ -25,7 +25,7 @@ export interface RecoveryParts<T extends HostTypes> {
   readonly onFailure: (error: Error) => void;
 }
 
-type Attempted<T extends HostTypes> = (kept: E.Either<StorageProblem, KeptNode<T>>) => void;
+type Attempted<T extends HostTypes> = (kept: E.Either<StorageProblem, DurableNode<T>>) => void;
 
 /** The recovery of one process. It does not touch the host, because the peers may still reject the state. */
 export class Recovery<T extends HostTypes> {
@@ -34,7 +34,7 @@ export class Recovery<T extends HostTypes> {
   /** Whether this process set files aside, and so is the first of a new incarnation. */
   isRenewed = false;
   readonly #parts: RecoveryParts<T>;
-  readonly #keptParts: KeptParts<T>;
+  readonly #durableParts: DurableParts<T>;
   #state: T['state'] | undefined;
 
   constructor(parts: RecoveryParts<T>) {
@@ -53,9 +53,9 @@ export class Recovery<T extends HostTypes> {
       parts.onSetAside(setAside);
     };
     this.#parts = parts;
-    this.#keptParts = { ...storage.parts, keeper, onFailure };
+    this.#durableParts = { ...storage.parts, keeper, onFailure };
     const isGuarded = shortStart === undefined || shortStart.guardedAs !== undefined;
-    this.guard = isGuarded ? new StorageGuard(this.#keptParts, { ...storage, time: timers, onSetAside }) : undefined;
+    this.guard = isGuarded ? new StorageGuard(this.#durableParts, { ...storage, time: timers, onSetAside }) : undefined;
   }
 
   /** The state that was read, until recovery has ended. */
@@ -65,7 +65,7 @@ export class Recovery<T extends HostTypes> {
 
   /** Calls `done` once, unless the witness is stopped first. An intact directory stays as it is. */
   run(done: (recovered: Recovered<T>) => void): void {
-    const finish = (kept: E.Either<StorageProblem, KeptNode<T>>, problem?: StorageProblem): void => {
+    const finish = (kept: E.Either<StorageProblem, DurableNode<T>>, problem?: StorageProblem): void => {
       const state = this.#state;
       // This object lives as long as the node, and the state may be large.
       this.#state = undefined;
@@ -80,7 +80,7 @@ export class Recovery<T extends HostTypes> {
   }
 
   #attempt(waitsForPeers: boolean, done: Attempted<T>): void {
-    const parts = this.#keptParts;
+    const parts = this.#durableParts;
     const opened = this.#open();
     if (E.isLeft(opened)) {
       done(opened);
@@ -89,7 +89,7 @@ export class Recovery<T extends HostTypes> {
     const store = opened.right;
     const resume = (replay: E.Either<StorageProblem, Replay>): void => {
       if (E.isLeft(replay)) done(replay);
-      else if (this.guard === undefined) done(KeptNode.resume(store, parts, replay.right));
+      else if (this.guard === undefined) done(DurableNode.resume(store, parts, replay.right));
       else this.#askPeers(this.guard, this.guard.resume(store, replay.right), waitsForPeers, done);
     };
     const header = store.recordsHeader();
@@ -100,7 +100,7 @@ export class Recovery<T extends HostTypes> {
 
   #open(): E.Either<StorageProblem, NodeStore<T>> {
     const { storage, joins } = this.#parts;
-    const store = this.guard?.open() ?? NodeStore.open(this.#keptParts);
+    const store = this.guard?.open() ?? NodeStore.open(this.#durableParts);
     if (E.isLeft(store)) return store;
     storage.onOpened?.();
     if (!joins || store.right.birth === null) return store;
@@ -111,7 +111,7 @@ export class Recovery<T extends HostTypes> {
 
   #askPeers(
     guard: StorageGuard<T>,
-    kept: E.Either<StorageProblem, KeptNode<T>>,
+    kept: E.Either<StorageProblem, DurableNode<T>>,
     waitsForPeers: boolean,
     done: Attempted<T>,
   ): void {

@@ -10,7 +10,7 @@ import type { Transaction } from './transaction.js';
 import type { Users } from './users.js';
 
 /** A gateway's identity, and its counters since it started. */
-export interface GatewayFigures {
+export interface GatewayMetrics {
   /** The version of this package. */
   readonly serverVersion: string;
   /** The cluster's name, which Sentinel clients use as the master name. */
@@ -37,7 +37,7 @@ export interface ConnectionState extends Caller {
   /** The client tried to select another database. Key commands then fail, instead of silently using database 0. */
   isElsewhere: boolean;
   readonly transaction: Transaction<ServedCommand>;
-  readonly figures: GatewayFigures;
+  readonly figures: GatewayMetrics;
   readonly scripts: Scripts;
   readonly pipeline: ScriptPipeline;
   /** The local address at which the client reached the gateway. */

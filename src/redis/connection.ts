@@ -10,7 +10,7 @@ import { unmapped } from '../ports/address.js';
 import type { ClientMemory } from '../ports/memory/client-memory.js';
 import { Upload, uploadBytesMin } from '../ports/memory/upload.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
-import type { ConnectionState, GatewayFigures } from './connection-state.js';
+import type { ConnectionState, GatewayMetrics } from './connection-state.js';
 import { courseOf, runsScript } from './dispatch.js';
 import { type ExecutionIo, execute, executeTogether, isOfOne, refusalOf, replyOfOne } from './execution.js';
 import { ScriptPipeline } from './lua/pipeline.js';
@@ -60,7 +60,7 @@ export interface ConnectionParts {
   /** The memory accounting of all connections. */
   readonly all: ClientMemory;
   readonly id: number;
-  readonly figures: GatewayFigures & { commands: number };
+  readonly figures: GatewayMetrics & { commands: number };
   /** Absent if authentication is off. */
   readonly users: Users | undefined;
   /** The client spoke HTTP, and its connection was ended. */

@@ -14,7 +14,7 @@ const others: Readonly<Record<string, ExplorationEntry>> = {
   birth: entry({
     size: { what: 'cluster members', min: 2, max: 5, default: 3 },
     bound: { what: 'state losses', min: 0, max: 5, default: 2 },
-    make: async (size, bound) => (await import('../bootstrap/checks/model.js')).birthModel(size, bound),
+    make: async (size, bound) => (await import('../bootstrap/checks/model.js')).bootstrapModel(size, bound),
   }),
   'two-phase-commit': entry({
     size: { what: 'resource managers', min: 1, max: 12, default: 3 },

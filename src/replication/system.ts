@@ -84,7 +84,7 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
           ? undefined
           : `the application ${application} has no Redis gateway: --resp requires the application kv`,
     },
-    members: async () => (await import('./client/admin-client.js')).serviceOffice,
+    members: async () => (await import('./client/admin-client.js')).serviceMembershipAdmin,
     simulationOptions: {
       changes: { type: 'boolean', description: 'add, remove and replace members throughout; by default in some runs' },
       handOvers: handOversOption,

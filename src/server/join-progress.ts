@@ -11,7 +11,12 @@ import { snapshotTerm } from '../storage/identity.js';
 import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
 import type { Log } from '../system/monitoring/events.js';
-import { type LifeRecord, leaveLife, readLife, removeLife } from '../system/serve/incarnation-file.js';
+import {
+  type IncarnationRecord,
+  readIncarnation,
+  removeIncarnation,
+  writeIncarnation,
+} from '../system/serve/incarnation-file.js';
 import type { ServeOptions, TakenPart } from '../system/serve/serve.js';
 
 type Waiting = Parameters<ServeOptions['onWaiting']>[0];
@@ -23,7 +28,7 @@ type OutdatedPeer = Parameters<NonNullable<ServeOptions['onOutdatedPeer']>>[0];
 const patienceMs = 1000;
 
 /** Rate-limits the warning about an incompatible build, because its sender may retry forever. */
-const otherBuildTellMs = 60_000;
+const otherBuildLogMs = 60_000;
 
 /** What to do about a node, or the client at `client`, that speaks `version` of the wire. */
 const otherBuildAdvice = (client: EndPoint | undefined, version: number): string => {
@@ -59,7 +64,7 @@ const otherSystem = (other: string | undefined, { system }: ClusterConfig): stri
 
 const beginAnew = 'To start a new, empty cluster, stop every node and restart each with --forget';
 
-const foldersAnew =
+const newClusterAdvice =
   'Restart it with its original data directory. To start a new, empty cluster instead, remove the data directories of all nodes';
 
 /** The error message for a node that the cluster rejects. */
@@ -72,7 +77,7 @@ export const exclusionSentence = (
   const teller = config.nodes[refusal.by]?.id;
   const cannot = `Node ${id} cannot join cluster "${config.cluster}"`;
   if (refusal.reason === 'FORGOTTEN') {
-    return `${cannot}: node ${teller} reports that it is already a member, but it has lost its state. The other nodes continue without it. ${mayJoin ? 'Restart it with --join to rejoin' : inMemory ? beginAnew : foldersAnew}.`;
+    return `${cannot}: node ${teller} reports that it is already a member, but it has lost its state. The other nodes continue without it. ${mayJoin ? 'Restart it with --join to rejoin' : inMemory ? beginAnew : newClusterAdvice}.`;
   }
   if (refusal.reason === 'OTHER_WIRE') {
     return `${cannot}: the cluster uses a wire version that this build does not support. Run the same build as node ${teller}.`;
@@ -88,7 +93,7 @@ export const exclusionSentence = (
 };
 
 /** Logs a node's progress in joining its cluster, and manages the marker file of an in-memory node. */
-export class TakingPart {
+export class JoinProgress {
   readonly #name: NodeName;
   readonly #log: Log;
   readonly #path: string;
@@ -121,8 +126,8 @@ export class TakingPart {
    * first, for an operator who is starting a new cluster.
    */
   objection(forget: boolean): string | undefined {
-    if (forget) removeLife(this.#path);
-    const before = readLife(this.#path);
+    if (forget) removeIncarnation(this.#path);
+    const before = readIncarnation(this.#path);
     this.#hasForgotten = before !== undefined;
     this.#waitLonger();
     return before && this.#forgotten(before);
@@ -146,9 +151,15 @@ export class TakingPart {
     clearTimeout(this.#timer);
     const { config, id, inMemory } = this.#name;
     if (!inMemory) return;
-    const record: LifeRecord = { cluster: config.cluster, node: id, birth, life, since: new Date().toISOString() };
+    const record: IncarnationRecord = {
+      cluster: config.cluster,
+      node: id,
+      birth,
+      life,
+      since: new Date().toISOString(),
+    };
     try {
-      leaveLife(this.#path, record);
+      writeIncarnation(this.#path, record);
     } catch (error) {
       const message = `cannot record the incarnation ID on disk, so after a restart only the other nodes can detect that this node has lost its state: ${String(error)}`;
       this.#log('warn', 'lifeNotKept', { message });
@@ -184,7 +195,7 @@ export class TakingPart {
     // Clients share one entry per version: each has a port of its own, and their number has no bound.
     const sender = id === undefined ? `clients of version ${version}` : who;
     const last = this.#otherBuilds.get(sender);
-    if (last?.words === words && nowMs - last.toldMs < otherBuildTellMs) return;
+    if (last?.words === words && nowMs - last.toldMs < otherBuildLogMs) return;
     this.#otherBuilds.set(sender, { words, toldMs: nowMs });
     const message = `${words}; ${otherBuildAdvice(id === undefined ? source : undefined, version)}`;
     this.#log('warn', 'otherBuild', { source, version, message });
@@ -259,7 +270,7 @@ export class TakingPart {
     }, patienceMs);
   }
 
-  #forgotten({ since }: LifeRecord): string {
+  #forgotten({ since }: IncarnationRecord): string {
     const when = since === '' ? '' : ` (since ${since})`;
     return `it was a member of cluster "${this.#name.config.cluster}"${when} with --in-memory, and has lost its state (recorded in ${this.#path}). Nodes that are still running continue without it. If any of them joined later, add them to this node's configuration. ${beginAnew}`;
   }

@@ -6,7 +6,7 @@ import { joinAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 
 /** Supplies the content of the endpoints. */
-export interface Told {
+export interface MetricsSource {
   /** Why the node cannot serve now, or `undefined` if it is ready. */
   unready(): string | undefined;
   metrics(): Promise<{ readonly text: string; readonly contentType: string }>;
@@ -18,7 +18,7 @@ interface Answer {
   readonly contentType?: string;
 }
 
-const answerTo = async (path: string, told: Told): Promise<Answer> => {
+const answerTo = async (path: string, told: MetricsSource): Promise<Answer> => {
   switch (path) {
     // Any response shows that the process is alive.
     case '/livez':
@@ -61,7 +61,7 @@ export class MetricsPort {
   /** Starts listening. `Left` is an error message. */
   static async take(
     { host, port }: GatewayAddress,
-    told: Told,
+    told: MetricsSource,
     connectionsMax: number,
   ): Promise<E.Either<string, MetricsPort>> {
     const limits = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, maxHeaderSize: 8 * 1024 };

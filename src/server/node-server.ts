@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EtcdPort } from '../etcd/server/port.js';
 import { packageVersion } from '../harness/package-root.js';
-import { folderProblem, privateFileMode, reportsResourceFault } from '../host/directories.js';
+import { directoryProblem, privateFileMode, reportsResourceFault } from '../host/directories.js';
 import { systemDisk } from '../host/disk.js';
 import type { RespGateway, RespPort } from '../redis/server.js';
 import { dataDirOf, type LoadedCluster, nodeIn } from '../registry/cluster-config.js';
@@ -32,7 +32,7 @@ import { openEtcdPort, versionMinOf } from './etcd-port.js';
 import { respTimeoutMsDefault, type ServeFlags } from './flags.js';
 import { openGatewayPort } from './gateway-port.js';
 import { assertDistinctAddresses, logNameEvents } from './host-names.js';
-import { TakingPart, withPlaces } from './join-progress.js';
+import { JoinProgress, withPlaces } from './join-progress.js';
 import { openMetricsPort } from './metrics-flag.js';
 import type { MetricsPort } from './metrics-port.js';
 import { trustedNetwork } from './trust.js';
@@ -80,7 +80,7 @@ export class NodeServer {
   #etcd: EtcdPort | undefined;
   #observer: NodeObserver | undefined;
   #metrics: MetricsPort | undefined;
-  #takingPart: TakingPart | undefined;
+  #joinProgress: JoinProgress | undefined;
   #stopping = false;
   #ending = false;
   #end: (code: ExitCode) => void = () => undefined;
@@ -109,9 +109,9 @@ export class NodeServer {
     const inMemory = this.#flags.inMemory === true;
     const dataDir = inMemory ? undefined : dataDirOf(this.#flags, config.cluster);
     const hasData = dataDir !== undefined && hasIdentity(systemDisk, dataDir);
-    const takingPart = new TakingPart({ config, file, id: node.id, inMemory, system }, this.#log, hasData);
-    this.#takingPart = takingPart;
-    const observer = this.#observe(loaded, node, dataDir, takingPart);
+    const joinProgress = new JoinProgress({ config, file, id: node.id, inMemory, system }, this.#log, hasData);
+    this.#joinProgress = joinProgress;
+    const observer = this.#observe(loaded, node, dataDir, joinProgress);
     this.#warn(loaded, node, trusted);
     const { times } = observer;
     const descriptors = processDescriptors();
@@ -120,7 +120,7 @@ export class NodeServer {
     const gatewayParts = { loaded, dataDir, runner: this.#runner, descriptors, log: this.#log, onAnswered };
     const port = await openGatewayPort(this.#flags, gatewayParts);
     this.#port = port;
-    port?.loading(takingPart.waitingWords);
+    port?.loading(joinProgress.waitingWords);
     try {
       this.#etcd = await openEtcdPort(this.#flags, gatewayParts, node.address);
       if (metrics !== undefined) {
@@ -139,18 +139,18 @@ export class NodeServer {
         dataDir,
         understudy: this.#flags.onViolation === 'understudy',
         onRefused: (refused) => this.#refused(refused),
-        objection: () => takingPart.objection(forget === true),
+        objection: () => joinProgress.objection(forget === true),
         onBirth: (taken) => {
-          takingPart.enter(taken);
+          joinProgress.enter(taken);
           // Deferred, because the node may still be starting during this callback.
           setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
         },
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
         onLeft: () => this.#stop('removed from the cluster, which no longer needs this node'),
         onParameters: (now) => this.#compareParameters(loaded, now),
-        ...this.#bootstrapOptions(takingPart),
+        ...this.#bootstrapOptions(joinProgress),
         memoryBytesMax: this.#flags.maxMemory,
-        ...this.#versionOptions(takingPart),
+        ...this.#versionOptions(joinProgress),
         versionMin: versionMinOf(config.application),
         ...this.#storageOptions(),
         onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
@@ -161,11 +161,11 @@ export class NodeServer {
         throw new UsageError(`The node "${node.id}" cannot start: ${withPlaces(started.left, system)}.`);
       this.#node = started.right;
     } catch (error) {
-      takingPart.end();
+      joinProgress.end();
       observer.stop();
       await Promise.all([port?.close(), this.#etcd?.close(), this.#metrics?.close()]);
       if (!(error instanceof InitViolation)) throw error;
-      this.#tell(`Node ${node.id} did not start`, error.violation, 0);
+      this.#logViolation(`Node ${node.id} did not start`, error.violation, 0);
       return exitCodes.violation;
     }
     this.#announce(this.#node, loaded);
@@ -183,7 +183,7 @@ export class NodeServer {
     { config }: LoadedCluster,
     node: ClusterNode,
     dataDir: string | undefined,
-    takingPart: TakingPart,
+    joinProgress: JoinProgress,
   ): NodeObserver {
     this.#observer = new NodeObserver({
       nodes: config.nodes,
@@ -191,32 +191,32 @@ export class NodeServer {
       release: packageVersion(),
       dataDir,
       events: this.#owner.events,
-      waitingFor: () => takingPart.waitingWords,
+      waitingFor: () => joinProgress.waitingWords,
       gatewayLoading: () => this.#port?.whyLoading ?? this.#etcd?.whyUnready,
     });
     return this.#observer;
   }
 
   #bootstrapOptions(
-    takingPart: TakingPart,
+    joinProgress: JoinProgress,
   ): Pick<ServeOptions, 'onReturning' | 'onExcluded' | 'onWaiting'> & Partial<ServeOptions> {
-    const updateGateway = (): void => this.#port?.loading(takingPart.waitingWords);
+    const updateGateway = (): void => this.#port?.loading(joinProgress.waitingWords);
     return {
       onRecovered: (isRestart) => {
-        takingPart.recovered(isRestart);
+        joinProgress.recovered(isRestart);
         updateGateway();
       },
       onReturning: () => {
-        takingPart.returning();
+        joinProgress.returning();
         updateGateway();
       },
       onWaiting: (waiting) => {
-        takingPart.waiting(waiting);
+        joinProgress.waiting(waiting);
         updateGateway();
       },
-      onExcluded: (refusal, mayJoin) => this.#excluded(takingPart.excluded(refusal, mayJoin)),
-      onOtherBirth: (members) => this.#excluded(takingPart.ofOtherBirth(members)),
-      onOtherBuild: (source, version) => takingPart.otherBuild(source, version),
+      onExcluded: (refusal, mayJoin) => this.#excluded(joinProgress.excluded(refusal, mayJoin)),
+      onOtherBirth: (members) => this.#excluded(joinProgress.ofOtherBirth(members)),
+      onOtherBuild: (source, version) => joinProgress.otherBuild(source, version),
     };
   }
 
@@ -240,14 +240,14 @@ export class NodeServer {
     };
   }
 
-  #versionOptions(takingPart: TakingPart): Partial<ServeOptions> {
+  #versionOptions(joinProgress: JoinProgress): Partial<ServeOptions> {
     return {
       holdVersion: this.#flags.holdVersion,
       acceptChangedCode: this.#flags.acceptChangedCode,
       onCodeChanged: (message) => this.#log('warn', 'codeChanged', { message }),
       onMigrated: (versions) => this.#log('info', 'migrated', versions),
-      onTooOld: (found) => this.#excluded(takingPart.tooOld(found)),
-      onOutdatedPeer: (found) => takingPart.outdatedPeer(found),
+      onTooOld: (found) => this.#excluded(joinProgress.tooOld(found)),
+      onOutdatedPeer: (found) => joinProgress.outdatedPeer(found),
     };
   }
 
@@ -289,7 +289,7 @@ export class NodeServer {
   /** Checks `--trace-dir` at startup. Otherwise a bad directory would be noticed only when a trace is lost. */
   #assertTraces(): void {
     const { traceDir } = this.#flags;
-    const problem = this.#check === 'off' ? undefined : folderProblem(traceDir);
+    const problem = this.#check === 'off' ? undefined : directoryProblem(traceDir);
     if (problem === undefined) return;
     throw new UsageError(
       `Cannot write violation traces to ${traceDir}: ${problem}. Choose another directory with --trace-dir.`,
@@ -309,7 +309,7 @@ export class NodeServer {
     this.#gateway = port.serve(store.right);
   }
 
-  #tell(what: string, violation: Violation, step: number, trace?: string): void {
+  #logViolation(what: string, violation: Violation, step: number, trace?: string): void {
     const { code, rule, evidence } = violation;
     const message = `${what}: ${violationWords(violation)}.`;
     this.#log('error', 'violation', { message, code, rule, step, evidence, trace });
@@ -319,14 +319,14 @@ export class NodeServer {
     const then = goesOn ? '; the protocol takes over from the host code, and the node keeps serving' : '';
     const { node } = this.#flags;
     if (step === 0)
-      this.#tell(
+      this.#logViolation(
         `Node ${node} could not ${violation.code === 'JOURNAL_NOT_WRITTEN' ? 'store' : 'restore'} its state${then}`,
         violation,
         step,
       );
     else {
       const what = `Step ${step} of node ${node} was refused, and none of its packets were sent${then}`;
-      this.#tell(what, violation, step, this.#saved(step, trace));
+      this.#logViolation(what, violation, step, this.#saved(step, trace));
     }
     if (goesOn) return;
     // A disk failure is not a bug in the host code, so it has a different exit code.
@@ -381,7 +381,7 @@ export class NodeServer {
     const last = node.halt();
     if (E.isLeft(last)) {
       const what = `The final state comparison of node ${this.#flags.node} failed`;
-      this.#tell(what, last.left, node.stats().steps);
+      this.#logViolation(what, last.left, node.stats().steps);
     }
     this.#finish(node.stats().violations > 0 ? exitCodes.violation : exitCodes.ok);
   }
@@ -389,7 +389,7 @@ export class NodeServer {
   #finish(code: ExitCode): void {
     if (this.#ending) return;
     this.#ending = true;
-    this.#takingPart?.end();
+    this.#joinProgress?.end();
     this.#observer?.stop();
     const stats = this.#node?.stats();
     this.#log(code === exitCodes.ok ? 'info' : 'error', 'stopped', { exitCode: code, ...stats });

@@ -32,7 +32,7 @@ export interface SinceState {
  * A checkpoint is due once the WAL reaches both `least` bytes and twice the state's size. If enough time has passed, it
  * is due early: once the WAL reaches both 128 KiB and a quarter of the state's size.
  */
-export const isStateDue = ({ stateBytes, recordBytes, passedMs }: SinceState, least: number): boolean => {
+export const isCheckpointDue = ({ stateBytes, recordBytes, passedMs }: SinceState, least: number): boolean => {
   if (recordBytes >= Math.max(least, 2 * stateBytes)) return true;
   const hasTime = passedMs >= Math.max(pauseMsMin, stateBytes / stateBytesPerMs);
   return hasTime && recordBytes >= Math.max(recordBytesMin, stateBytes / 4);

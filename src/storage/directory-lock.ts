@@ -32,7 +32,7 @@ const lock = (fd: number, load: () => Koffi): 'taken' | 'held' | 'unknown' => {
 };
 
 /** An exclusive lock on a data directory. */
-export class FolderLock {
+export class DirectoryLock {
   readonly #onUnlocked: ((message: string) => void) | undefined;
   readonly #load: () => Koffi;
   #fd: number | undefined;

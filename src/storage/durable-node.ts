@@ -7,7 +7,7 @@ import { actionText } from '../refinement/host/action-text.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { versionField } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
-import { SyncGate, type Syncing } from './group-commit.js';
+import { GroupCommit, type Syncing } from './group-commit.js';
 import type { Identity } from './identity.js';
 import type { StoredClock } from './node-clock.js';
 import { NodeStore, type StoreParts } from './node-store.js';
@@ -24,7 +24,7 @@ export interface StateKeeper<S> {
 }
 
 /** The dependencies of a durable node. */
-export interface KeptParts<T extends HostTypes> extends StoreParts<T> {
+export interface DurableParts<T extends HostTypes> extends StoreParts<T> {
   readonly keeper: StateKeeper<T['state']>;
   readonly identity: Omit<JournalIdentity, 'incarnation'>;
   /** The user's part of the state after the last step. With it, each step in the WAL gets a digest. */
@@ -47,29 +47,29 @@ export interface KeptParts<T extends HostTypes> extends StoreParts<T> {
 }
 
 /** A node's durable storage, from the start of a process to its exit. */
-export class KeptNode<T extends HostTypes> {
+export class DurableNode<T extends HostTypes> {
   readonly store: NodeStore<T>;
   /** Holds back packets until their steps are durable. */
-  readonly gate: SyncGate;
+  readonly gate: GroupCommit;
   /** Whether the node resumes from a recovered state instead of the protocol's initial state. */
   readonly cameBack: boolean;
   /** What recovery found out about the node's clock. */
   readonly recoveredClock: Omit<StoredClock, 'anchor'>;
-  readonly #parts: KeptParts<T>;
+  readonly #parts: DurableParts<T>;
   /** The recovered state, held until `begin` has checkpointed it. */
   #first: T['state'] | undefined;
   #records: JournalWriter<T['action']> | undefined;
   #lastStep = 0;
   #digestOf = stepDigests(undefined);
 
-  private constructor(parts: KeptParts<T>, store: NodeStore<T>, recovered: T['state'] | undefined) {
+  private constructor(parts: DurableParts<T>, store: NodeStore<T>, recovered: T['state'] | undefined) {
     this.store = store;
     this.cameBack = recovered !== undefined;
     const mayLeap = recovered !== undefined && parts.definition.toleratesClockLeap?.(recovered) === true;
     this.recoveredClock = { ...store.clock, mayLeap };
     const { afterStep, wallMs: nowMs, waits, heldMax, onFailure } = parts;
     const syncing: Syncing = { sync: (done, waiting) => this.#sync(done, waiting) };
-    this.gate = new SyncGate(syncing, { afterStep, nowMs, waits, heldMax }, onFailure);
+    this.gate = new GroupCommit(syncing, { afterStep, nowMs, waits, heldMax }, onFailure);
     this.#parts = parts;
     this.#first = recovered;
     if (recovered !== undefined) this.#digestFrom(recovered);
@@ -81,21 +81,21 @@ export class KeptNode<T extends HostTypes> {
    */
   static resume<T extends HostTypes>(
     store: NodeStore<T>,
-    parts: KeptParts<T>,
+    parts: DurableParts<T>,
     replay: Replay,
-  ): E.Either<StorageProblem, KeptNode<T>> {
+  ): E.Either<StorageProblem, DurableNode<T>> {
     const recovered = store.recover(replay);
     if (E.isLeft(recovered)) return recovered;
     if (recovered.right !== undefined) parts.keeper.resume(recovered.right);
-    return E.right(new KeptNode(parts, store, recovered.right));
+    return E.right(new DurableNode(parts, store, recovered.right));
   }
 
   /**
    * Durably writes the first WAL file and checkpoint of the incarnation `identity`, in a directory that has none.
    * Throws a `JournalWriteError`.
    */
-  static seed<T extends HostTypes>(parts: KeptParts<T>, identity: Identity, state: T['state']): void {
-    const node = new KeptNode(parts, new NodeStore(parts, identity), undefined);
+  static seed<T extends HostTypes>(parts: DurableParts<T>, identity: Identity, state: T['state']): void {
+    const node = new DurableNode(parts, new NodeStore(parts, identity), undefined);
     const begun = node.begin();
     if (E.isLeft(begun)) throw new JournalWriteError(begun.left);
     node.beginIn(state);
@@ -106,7 +106,7 @@ export class KeptNode<T extends HostTypes> {
    * Opens this process's WAL, checkpoints any recovered state and deletes older files. Idempotent. Call it before the
    * node stores a bootstrap record or takes a step. A `Left` is the rest of an error sentence; no data is lost.
    */
-  begin(): E.Either<string, KeptNode<T>> {
+  begin(): E.Either<string, DurableNode<T>> {
     if (this.#records !== undefined) return E.right(this);
     const { disk, directory, definition, constants, me, heldBytesMax, preallocatedBytes } = this.#parts;
     const fileBytesMax = Number.MAX_SAFE_INTEGER; // The WAL rotates at each checkpoint, not by size.

@@ -34,7 +34,7 @@ export interface GateTime {
 }
 
 /** A node's group commit. */
-export class SyncGate implements ReleaseGate {
+export class GroupCommit implements ReleaseGate {
   readonly #journal: Syncing;
   readonly #time: GateTime;
   readonly #onFailure: (error: Error) => void;

@@ -1,8 +1,8 @@
 /** `node.json`, which identifies the owner of a data directory. A node reads it before its WAL and checkpoints. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { differingTerms } from '../bootstrap/constants.js';
-import type { Birth, Term } from '../bootstrap/messages.js';
+import { differingSettings } from '../bootstrap/constants.js';
+import type { BootstrapRecord, Term } from '../bootstrap/messages.js';
 import { refusalWords, withoutLostAndFound } from '../host/directories.js';
 import { type Disk, readUpTo, writeAll } from '../host/disk.js';
 import { JournalWriteError } from '../host/journal/index.js';
@@ -33,7 +33,7 @@ export interface Identity extends StoreOwner {
   /** The cluster-wide settings at the time the directory was created. */
   readonly terms: readonly Term[];
   /** The bootstrap record, or null until the node has joined a cluster. */
-  readonly birth: Birth | null;
+  readonly birth: BootstrapRecord | null;
   /** When the node's clock read 0, in milliseconds since 1970. */
   readonly clockSinceMs: number;
   /** Absent while both are 1. */
@@ -157,7 +157,7 @@ export const identityMismatch = (
   const differs = (['system', 'cluster', 'node'] as const).find((name) => found[name] !== owner[name]);
   if (differs !== undefined)
     return `${directory} belongs to the ${differs} "${found[differs]}", not to "${owner[differs]}". Choose another directory with --data-dir`;
-  const changed = differingTerms(
+  const changed = differingSettings(
     found.terms.filter(({ name }) => name !== snapshotTerm),
     terms,
   );

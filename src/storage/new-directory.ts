@@ -18,7 +18,7 @@ const removeFiles = (disk: Disk, directory: string): void => {
  * `stateVersion` and `protocolVersion` name. Set `keepsOrigin` if the node may later have to rejoin from this state. A
  * `Left` is a one-sentence error. A non-empty directory is refused and left unchanged.
  */
-export const makeNodeFolder = (
+export const makeDataDirectory = (
   disk: Disk,
   directory: string,
   identity: Omit<Identity, 'format' | 'version' | 'birth'>,

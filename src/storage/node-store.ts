@@ -3,7 +3,7 @@
  * (docs/adr/0014-wal-recovery.md). On restart, the node replays those steps through its protocol.
  */
 import { join } from 'node:path';
-import type { Birth, Term } from '../bootstrap/messages.js';
+import type { BootstrapRecord, Term } from '../bootstrap/messages.js';
 import type { WalPosition } from '../bootstrap/rollback-witness.js';
 import { refusalWords } from '../host/directories.js';
 import type { Disk } from '../host/disk.js';
@@ -12,7 +12,7 @@ import type { StepRecord } from '../host/step/step-io.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { reverted, versionField, writtenVersion } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
-import { isStateDue, recordBytesDefault, smallStateBytesMax } from './checkpoint-policy.js';
+import { isCheckpointDue, recordBytesDefault, smallStateBytesMax } from './checkpoint-policy.js';
 import {
   type Identity,
   openIdentity,
@@ -108,7 +108,7 @@ export class NodeStore<T extends HostTypes> {
     return this.#identity.life;
   }
 
-  get birth(): Birth | null {
+  get birth(): BootstrapRecord | null {
     return this.#identity.birth;
   }
 
@@ -123,7 +123,7 @@ export class NodeStore<T extends HostTypes> {
   }
 
   /** Durably stores the bootstrap record. */
-  take(birth: Birth): void {
+  take(birth: BootstrapRecord): void {
     this.#writeIdentity({ ...this.#identity, birth });
   }
 
@@ -201,7 +201,7 @@ export class NodeStore<T extends HostTypes> {
       recordBytes: writer.fileBytes,
       passedMs: this.#lastMs - this.#stateAtMs,
     };
-    if (this.#isWriting || !isStateDue(since, this.#recordBytesMax)) return;
+    if (this.#isWriting || !isCheckpointDue(since, this.#recordBytesMax)) return;
     const now = state();
     if (now === undefined) return;
     const place = { incarnation: writer.incarnation, file: writer.turnPage(step) };

@@ -12,7 +12,7 @@ import { JournalWriteError } from '../host/journal/index.js';
 import { wireVersion } from '../network/frame.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
-import { KeptNode, type KeptParts } from './durable-node.js';
+import { DurableNode, type DurableParts } from './durable-node.js';
 import {
   type Identity,
   identityDamage,
@@ -55,7 +55,7 @@ const positionText = ({ start, step }: WalPosition): string => `step ${step} of 
 export class StorageGuard<T extends HostTypes> {
   /** What this node remembers of its peers, once `open` has succeeded. */
   readonly peerMarks: PeerMarks;
-  readonly #parts: KeptParts<T>;
+  readonly #parts: DurableParts<T>;
   readonly #guard: GuardParts;
   readonly #markParts: MarkFileParts;
   /** The identity of the files that were examined last, if it can be trusted. */
@@ -63,7 +63,7 @@ export class StorageGuard<T extends HostTypes> {
   #progress: (Omit<OwnProgress, 'reached'> & { reached: ProgressMark | null }) | undefined;
   #highWater: MarkFile | undefined;
 
-  constructor(parts: KeptParts<T>, guard: GuardParts) {
+  constructor(parts: DurableParts<T>, guard: GuardParts) {
     const { disk, directory, onFailure } = parts;
     this.#parts = { ...parts, onDurable: (step) => this.#advance(step) };
     this.#guard = guard;
@@ -96,16 +96,16 @@ export class StorageGuard<T extends HostTypes> {
     });
   }
 
-  /** Like `KeptNode.resume`, but also checks the end of the WAL against the high-water mark. Writes nothing. */
-  resume(store: NodeStore<T>, replay: Replay): E.Either<StorageProblem, KeptNode<T>> {
+  /** Like `DurableNode.resume`, but also checks the end of the WAL against the high-water mark. Writes nothing. */
+  resume(store: NodeStore<T>, replay: Replay): E.Either<StorageProblem, DurableNode<T>> {
     const { directory, draw } = this.#parts;
-    return this.#attempt<StorageProblem, KeptNode<T>>(() => {
+    return this.#attempt<StorageProblem, DurableNode<T>>(() => {
       const verdict = this.#ownMark(rolledBackFile, store.life);
       if (verdict !== undefined) {
         const finding = `${directory} is an older copy: a peer saw this node reach ${positionText(verdict)}, as ${join(directory, rolledBackFile)} records`;
         return E.left({ cause: 'rolledBack', finding, birth: verdict.birth });
       }
-      const kept = KeptNode.resume(store, this.#parts, replay);
+      const kept = DurableNode.resume(store, this.#parts, replay);
       if (E.isLeft(kept)) return kept;
       const { life, recovered } = store;
       const mark = this.#ownMark(highWaterFile, life);
@@ -151,7 +151,7 @@ export class StorageGuard<T extends HostTypes> {
   }
 
   /** Begins the WAL and the marks. Call it once, before the first step, when the store has its cluster ID. */
-  begin(kept: KeptNode<T>): E.Either<string, KeptNode<T>> {
+  begin(kept: DurableNode<T>): E.Either<string, DurableNode<T>> {
     const begun = kept.begin();
     if (E.isLeft(begun)) return begun;
     const { disk, directory } = this.#parts;
@@ -220,7 +220,9 @@ export class StorageGuard<T extends HostTypes> {
     if (definition.returning === undefined)
       return E.left(`${definition.name} cannot readmit a node that lost its state`);
     const state = definition.returning.from(origin.right, next.life);
-    const directory = finishSetAside(disk, this.#parts.directory, next, () => KeptNode.seed(this.#parts, next, state));
+    const directory = finishSetAside(disk, this.#parts.directory, next, () =>
+      DurableNode.seed(this.#parts, next, state),
+    );
     this.#guard.onSetAside({ cause, finding, directory });
     return E.right(undefined);
   }

@@ -55,8 +55,8 @@ import { withOwnProofs } from './checks/own-proofs.js';
 import { type ShortExploration, shortExploration } from './checks/short-exploration.js';
 import type { ShortSimulation } from './checks/short-simulation.js';
 import { type AskArguments, isAsk } from './clients/ask-words.js';
-import { askOnceOf, type ClientParts, type Told } from './clients/asked-system.js';
-import type { MemberOffice } from './clients/membership-admin.js';
+import { type AskResult, askOnceOf, type ClientParts } from './clients/asked-system.js';
+import type { MembershipAdmin } from './clients/membership-admin.js';
 import { askStatus, type StatusFields, type StatusWords } from './clients/status.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { type MessageDecoder, refusingEarlier, type StoredMessages, whyNotJudged } from './earlier-files.js';
@@ -145,7 +145,7 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   /** How to save snapshots and restore a new cluster from them. Omit it if the system has no snapshots. */
   readonly snapshots?: SnapshotParts<T['state']>;
   /** Loads the admin commands for membership changes. Omit it if the membership is fixed. */
-  readonly members?: () => Promise<MemberOffice>;
+  readonly members?: () => Promise<MembershipAdmin>;
   /**
    * Guarantees that no other part shows (`deadlines`, `ttls`), and exceptions with their reasons. `contractSuite` tests
    * every capability.
@@ -225,7 +225,7 @@ export interface System extends SystemShape, StoredMessages {
     timeoutMs: number,
   ) => Promise<E.Either<string, readonly (StatusFields | undefined)[]>>;
   /** Sends one request. `Left` says why it could not be sent. Absent if the system has no `clients` part. */
-  readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, Told>>;
+  readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, AskResult>>;
   /** The service that it implements, if it declares one. */
   readonly api?: AnyService;
   /** The names of the requests that `ask` takes. */
@@ -247,7 +247,7 @@ export interface System extends SystemShape, StoredMessages {
   /** For a system with groups: its codec, as far as administrators of groups use it. */
   readonly groupCodec?: Codec<GroupMessage>;
   /** Loads the membership commands. Absent if the membership is fixed. With groups, each group is one member. */
-  readonly members?: () => Promise<MemberOffice>;
+  readonly members?: () => Promise<MembershipAdmin>;
   /**
    * Loads the simulation. `application` is the absolute path of the module to replicate, for systems that take one.
    * Throws a `ModuleFault` if that module exports no application.
@@ -475,10 +475,10 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   }
 
   async scenario(text: string): Promise<string> {
-    const { tellScenario } = await import('../checks/scenarios/runner.js');
+    const { runScenario } = await import('../checks/scenarios/runner.js');
     const { plain = this.parts.plain, ...system } = await this.simulated();
     const { clients, said } = this.parts;
-    return tellScenario<T>(
+    return runScenario<T>(
       {
         system,
         parts: this.parts,
@@ -603,8 +603,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     // A user's application is only ever given pieces of its own states, so it need not survive altered ones.
     if (!this.hosted || application !== undefined || simulated.exceptions?.differentialTests !== undefined)
       return simulated;
-    const { defaultDetours } = await import('../checks/simulator/differential/default-tests.js');
-    return { ...simulated, detours: simulated.detours ?? defaultDetours(simulated.definition) };
+    const { defaultDifferentialTests } = await import('../checks/simulator/differential/default-tests.js');
+    return { ...simulated, detours: simulated.detours ?? defaultDifferentialTests(simulated.definition) };
   }
 }
 

@@ -8,7 +8,7 @@ import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { E } from '../spec/prelude.js';
-import { inThreadHooks, ownFolder } from './modules/hooks.js';
+import { inThreadHooks, ownDirectory } from './modules/hooks.js';
 import { registerModuleHooks } from './modules/in-thread.js';
 import { noticingSloppyFiles } from './modules/strict-mode.js';
 import { importChecked } from './modules/twin.js';
@@ -53,18 +53,21 @@ export const whyOf = (error: unknown): string => {
   // Remove the message first, because a path in it could be mistaken for a stack frame.
   const stack = error.stack?.replace(error.message, '') ?? '';
   const [, file = '', at] = /(?:file:\/\/|\(|at )(\/[^\s()?:]+)(?:\?[^\s():]*)?:(\d+)/.exec(stack) ?? [];
-  const isTheirs = file !== '' && !file.includes('/node_modules/') && !pathToFileURL(file).href.startsWith(ownFolder);
+  const isTheirs =
+    file !== '' && !file.includes('/node_modules/') && !pathToFileURL(file).href.startsWith(ownDirectory);
   return isTheirs && !line.includes(file) ? `${line} (${file}:${at})` : line;
 };
 
 const load = async (href: string, path: string): Promise<E.Either<string, Exports>> => {
-  if (!isRegistered && !href.startsWith(ownFolder)) {
+  if (!isRegistered && !href.startsWith(ownDirectory)) {
     registerModuleHooks(inThreadHooks, new URL('./modules/hooks.js', import.meta.url));
     isRegistered = true;
   }
   try {
     return E.right(
-      (await (href.startsWith(ownFolder) ? import(href) : noticingSloppyFiles(() => importChecked(href)))) as Exports,
+      (await (href.startsWith(ownDirectory)
+        ? import(href)
+        : noticingSloppyFiles(() => importChecked(href)))) as Exports,
     );
   } catch (error) {
     return E.left(`${path} cannot be loaded: ${whyOf(error)}`);

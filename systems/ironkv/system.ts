@@ -26,7 +26,7 @@ export const ironkv = defineSystem({
   proofs: async () => (await import('./proof/link.js')).proofs,
   gateway: { open: async (parts) => (await import('./client/resp-store.js')).kvRespStore(parts) },
   snapshots: ironkvSnapshots,
-  members: async () => (await import('./client/admin-client.js')).ironkvOffice,
+  members: async () => (await import('./client/admin-client.js')).ironkvMembershipAdmin,
   simulation: async () => (await import('./checks/simulation/simulation.js')).ironkvSimulation,
   plain: plainIronkv,
   said,

@@ -26,7 +26,7 @@ import type { GroupMemberState } from './protocol/groups/member.js';
 import { groupProtocol } from './protocol/groups/protocol.js';
 import { groupsCluster } from './refinement/groups/cluster.js';
 import type { HostedMachine } from './refinement/groups/host.js';
-import { type MemberView, memberHealth, standingBy } from './refinement/groups/reports.js';
+import { type MemberView, memberHealth, membershipStatusBy } from './refinement/groups/reports.js';
 import { groupSnapshots } from './refinement/groups/snapshots.js';
 import type { ReplicatedTypes } from './refinement/groups/types.js';
 import { groupVersions, innerVersions, startVersionOf } from './refinement/groups/versions.js';
@@ -248,7 +248,7 @@ const nodeParts = (parts: InnerParts, inner: Inner) => {
     fixed: [],
     stored: storedMember(storedInner(parts)),
     varying: ['inner', 'lastBatch'],
-    returning: { ...standingBy(viewOf), from: (initial, life) => ({ ...initial, life }) },
+    returning: { ...membershipStatusBy(viewOf), from: (initial, life) => ({ ...initial, life }) },
     stepInvariants: raftStepInvariants,
     service: entryCheck(inner, parts),
     health: (s) => memberHealth(viewOf(s), s.queue.items.size + s.reads.items.size, health?.(s.machine.inner)),

@@ -3,8 +3,8 @@
  * every number is drawn anew. What it can reach must be what the joined steps of the model can reach.
  */
 import { type Cluster, nameOf } from '../../src/bootstrap/checks/cluster.js';
-import type { BirthMessage } from '../../src/bootstrap/messages.js';
-import { birthProtocol, type Member, type MemberStep } from '../../src/bootstrap/protocol.js';
+import type { BootstrapMessage } from '../../src/bootstrap/messages.js';
+import { bootstrapProtocol, type Member, type MemberStep } from '../../src/bootstrap/protocol.js';
 import type { ActionModel } from '../../src/checks/explorer/index.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
@@ -14,7 +14,7 @@ import { members as endPoints } from './members.js';
 
 /** A state of the cluster, packet by packet. */
 export interface FineState extends Pick<Cluster, 'members' | 'acted' | 'losses'> {
-  readonly sent: readonly Packet<BirthMessage>[];
+  readonly sent: readonly Packet<BootstrapMessage>[];
   /** The last number that was drawn for a question or a birth. Lives are counted for each member. */
   readonly drawn: number;
 }
@@ -55,7 +55,7 @@ type FineStep =
 export const fineGrained = (size: number, lossesMax: number, drawnMax: number): ActionModel<FineState, FineStep> => {
   const cluster = endPoints.slice(0, size);
   const started = (me: EndPoint, life: number, question: number): Member =>
-    birthProtocol.init(
+    bootstrapProtocol.init(
       {
         ...{ members: cluster, terms: [], oldest: 1, newest: 1, askPeriodMs: 0, life, birth: null, question },
         ...{ returns: false, forgotten: false },
@@ -63,9 +63,9 @@ export const fineGrained = (size: number, lossesMax: number, drawnMax: number): 
       me,
     );
   const take = (s: FineState, i: number, step: MemberStep): FineState | undefined => {
-    const taken = O.toUndefined(birthProtocol.step(s.members[i] as Member, step));
+    const taken = O.toUndefined(bootstrapProtocol.step(s.members[i] as Member, step));
     if (taken === undefined) return undefined;
-    const isNew = (packet: Packet<BirthMessage>): boolean => !s.sent.some((one) => equalValues(one, packet));
+    const isNew = (packet: Packet<BootstrapMessage>): boolean => !s.sent.some((one) => equalValues(one, packet));
     const sent = [...s.sent, ...taken.sends.filter(isNew)];
     const act = `${nameOf(taken.state)}:${i}`;
     const acted = taken.state.birth === null || s.acted.includes(act) ? s.acted : [...s.acted, act].sort();
@@ -89,7 +89,7 @@ export const fineGrained = (size: number, lossesMax: number, drawnMax: number): 
       const drawn = s.drawn + 1;
       const { tag, member: i } = action;
       if (tag === 'process') {
-        const step = { tag, packet: s.sent[action.packet] as Packet<BirthMessage> };
+        const step = { tag, packet: s.sent[action.packet] as Packet<BootstrapMessage> };
         return take(s, i, { ...step, drawn: null }) ?? take(s, i, { ...step, drawn });
       }
       if (tag === 'ask') return take(s, i, { tag, timeMs: 0 });

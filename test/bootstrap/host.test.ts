@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { digestOfTerms } from '../../src/bootstrap/constants.js';
-import type { Birth, BirthMessage, Message } from '../../src/bootstrap/messages.js';
+import { digestOfSettings } from '../../src/bootstrap/constants.js';
+import type { BootstrapMessage, BootstrapRecord, Message } from '../../src/bootstrap/messages.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import {
   askPeriodMs,
@@ -17,11 +17,11 @@ import {
 const [a, b, c] = members;
 const never = Number.POSITIVE_INFINITY;
 
-const ask = (question: number, life = 900): BirthMessage => ({
+const ask = (question: number, life = 900): BootstrapMessage => ({
   ...{ tag: 'ask', question, life },
-  terms: digestOfTerms(sameTerms),
+  terms: digestOfSettings(sameTerms),
 });
-const answer = (question: number, told: Partial<Message<'answer'>> = {}): BirthMessage => ({
+const answer = (question: number, told: Partial<Message<'answer'>> = {}): BootstrapMessage => ({
   ...{ tag: 'answer', question, life: 900, oldest: 1, newest: 1, birth: null },
   ...told,
 });
@@ -35,10 +35,10 @@ const born = () => {
   const draw = newDraw();
   const nodes = three([], draw);
   run(nodes);
-  return { nodes, draw, birth: nodes[0].host.birth as Birth };
+  return { nodes, draw, birth: nodes[0].host.birth as BootstrapRecord };
 };
 
-const to = (target: EndPoint, sends: readonly Sent[]): readonly BirthMessage[] =>
+const to = (target: EndPoint, sends: readonly Sent[]): readonly BootstrapMessage[] =>
   sends.filter((sent) => sent.target === target).map(({ message }) => message);
 
 describe('members without state', () => {
@@ -67,7 +67,12 @@ describe('members without state', () => {
     expect(first.step(askPeriodMs - 1).sends).toEqual([]);
     const { actions, sends } = first.step(askPeriodMs);
     expect(actions).toEqual([{ action: 'ask' }]);
-    const again = { tag: 'ask', question: first.host.question, life: first.host.life, terms: digestOfTerms(sameTerms) };
+    const again = {
+      tag: 'ask',
+      question: first.host.question,
+      life: first.host.life,
+      terms: digestOfSettings(sameTerms),
+    };
     expect(sends.map(({ target, message }) => [target, message])).toEqual([
       [b, again],
       [c, again],
@@ -346,7 +351,7 @@ describe('a sender outside the cluster', () => {
     const [first] = three();
     first.step(0);
     const inquire = { tag: 'inquire', question: 8 } as const;
-    const terms = digestOfTerms(sameTerms);
+    const terms = digestOfSettings(sameTerms);
     const waiting = { tag: 'condition', question: 8, birth: 0, terms, missing: [1, 2], understudy: null };
     for (const source of [stranger, a, b]) {
       expect(first.take(source, inquire)).toEqual([{ source: a, target: source, message: waiting }]);

@@ -1,8 +1,8 @@
 /** A replica that remembers its birth looks round before it goes on in it. */
 import { expect, test } from 'vitest';
-import { digestOfTerms } from '../../src/bootstrap/constants.js';
-import { Newcomer } from '../../src/bootstrap/joining-node.js';
-import { type BirthMessage, birthCodec } from '../../src/bootstrap/messages.js';
+import { digestOfSettings } from '../../src/bootstrap/constants.js';
+import { JoiningNode } from '../../src/bootstrap/joining-node.js';
+import { type BootstrapMessage, bootstrapCodec } from '../../src/bootstrap/messages.js';
 import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
 import { newCounters } from '../../src/network/counters.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
@@ -16,7 +16,7 @@ const started = (contacts: readonly EndPoint[]) => {
   const begunAtMs: number[] = [];
   let hear: (source: EndPoint, bytes: Uint8Array) => void = () => undefined;
   const never = (): never => expect.unreachable();
-  new Newcomer({
+  new JoiningNode({
     ...{ contacts, terms: [], wire: 3, askPeriodMs: 100, life: 1, birth: { id: birth, lives: [], wire: 3 } },
     hearsAllLives: true,
     ...{ draw: () => question, onTake: never, onRefused: never, onBegin: () => begunAtMs.push(time.nowMs) },
@@ -26,10 +26,11 @@ const started = (contacts: readonly EndPoint[]) => {
       onAside: (callback) => {
         hear = callback;
       },
-      sendAside: (_, bytes) => sent.push(birthCodec.decode(bytes)),
+      sendAside: (_, bytes) => sent.push(bootstrapCodec.decode(bytes)),
     },
   }).start();
-  const hears = (atMs: number, message: BirthMessage) => time.at(atMs, () => hear(other, birthCodec.encode(message)));
+  const hears = (atMs: number, message: BootstrapMessage) =>
+    time.at(atMs, () => hear(other, bootstrapCodec.encode(message)));
   const run = (): readonly number[] => {
     while (time.runNext());
     return begunAtMs;
@@ -37,8 +38,8 @@ const started = (contacts: readonly EndPoint[]) => {
   return { hears, run, sent };
 };
 
-const takesPartIn = (id: number): BirthMessage => ({
-  ...{ tag: 'condition', question, birth: id, terms: digestOfTerms([]), missing: [], understudy: null },
+const takesPartIn = (id: number): BootstrapMessage => ({
+  ...{ tag: 'condition', question, birth: id, terms: digestOfSettings([]), missing: [], understudy: null },
 });
 
 test('a node continues at once if it is alone, and otherwise when a peer has its cluster ID', () => {

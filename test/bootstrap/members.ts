@@ -1,8 +1,8 @@
 /** Members of one cluster in one process, on a clock and a network that the test moves by hand. */
 import { expect } from 'vitest';
-import { type BirthAction, BirthHost } from '../../src/bootstrap/host.js';
-import { type BirthMessage, birthCodec, type Term } from '../../src/bootstrap/messages.js';
-import { type BirthTypes, birthRefinement } from '../../src/bootstrap/refinement.js';
+import { type BootstrapAction, BootstrapHost } from '../../src/bootstrap/host.js';
+import { type BootstrapMessage, bootstrapCodec, type Term } from '../../src/bootstrap/messages.js';
+import { type BootstrapTypes, bootstrapRefinement } from '../../src/bootstrap/refinement.js';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import { Inbox } from '../../src/network/inbox.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';
@@ -14,7 +14,7 @@ import { E } from '../../src/spec/prelude.js';
 export interface Sent {
   readonly source: EndPoint;
   readonly target: EndPoint;
-  readonly message: BirthMessage;
+  readonly message: BootstrapMessage;
 }
 
 /** What a test says of a member; the rest is the same for all. */
@@ -34,7 +34,7 @@ export const askPeriodMs = 100;
 const components = [
   ...['life', 'question', 'answered', 'asked', 'heard'],
   ...['found', 'birth', 'joined', 'begun', 'refused', 'different', 'nextAskMs'],
-] as readonly (keyof BirthHost)[];
+] as readonly (keyof BootstrapHost)[];
 
 /** What the host received may not change under it, nor by it. */
 const frozen = <T>(value: T): T => {
@@ -52,10 +52,10 @@ export const newDraw = (): (() => number) => {
 /** One member since its start without state. */
 export class TestMember {
   readonly me: EndPoint;
-  readonly host: BirthHost;
-  readonly #inbox = new Inbox<BirthMessage>(1_000);
-  readonly #io: PhasedStepIo<BirthMessage, BirthAction>;
-  readonly #judge: HostJudge<BirthTypes>;
+  readonly host: BootstrapHost;
+  readonly #inbox = new Inbox<BootstrapMessage>(1_000);
+  readonly #io: PhasedStepIo<BootstrapMessage, BootstrapAction>;
+  readonly #judge: HostJudge<BootstrapTypes>;
   #steps = 0;
   #nowMs = 0;
 
@@ -64,15 +64,15 @@ export class TestMember {
     const constants = { members: cluster, askPeriodMs, ...first, ...told };
     this.me = me;
     const mine = { ...constants, life: draw(), question: draw() };
-    this.host = new BirthHost(mine, me, draw);
-    this.#judge = new HostJudge(birthRefinement, structuredClone(mine), me, 'full');
+    this.host = new BootstrapHost(mine, me, draw);
+    this.#judge = new HostJudge(bootstrapRefinement, structuredClone(mine), me, 'full');
     expect(this.#judge.compareAll(this.host)).toEqual(holds);
     const nowMs = (): number => this.#nowMs;
-    this.#io = new PhasedStepIo({ me, inbox: this.#inbox, codec: birthCodec, nowMs, ghost: true });
+    this.#io = new PhasedStepIo({ me, inbox: this.#inbox, codec: bootstrapCodec, nowMs, ghost: true });
   }
 
-  deliver(source: EndPoint, message: BirthMessage): void {
-    const bytes = birthCodec.encode(message);
+  deliver(source: EndPoint, message: BootstrapMessage): void {
+    const bytes = bootstrapCodec.encode(message);
     this.#inbox.push({ packet: { source, target: this.me, message: frozen(decoded(bytes)) }, bytes });
   }
 
@@ -80,7 +80,7 @@ export class TestMember {
    * One host step at `nowMs`: what it did and sent. Fails where the judge refuses it, or a change or a packet is
    * missing in its record.
    */
-  step(nowMs: number): { readonly actions: readonly BirthAction[]; readonly sends: readonly Sent[] } {
+  step(nowMs: number): { readonly actions: readonly BootstrapAction[]; readonly sends: readonly Sent[] } {
     this.#nowMs = nowMs;
     const packets = Math.min(this.#inbox.size, 64);
     const before = components.map((component) => structuredClone(this.host[component]));
@@ -102,14 +102,14 @@ export class TestMember {
   }
 
   /** As `step`, for a single packet: what was sent. */
-  take(source: EndPoint, message: BirthMessage, nowMs = 0): readonly Sent[] {
+  take(source: EndPoint, message: BootstrapMessage, nowMs = 0): readonly Sent[] {
     this.deliver(source, message);
     return this.step(nowMs).sends;
   }
 }
 
-const decoded = (bytes: Uint8Array): BirthMessage => {
-  const message = birthCodec.decode(bytes);
+const decoded = (bytes: Uint8Array): BootstrapMessage => {
+  const message = bootstrapCodec.decode(bytes);
   if (E.isLeft(message)) throw new Error(message.left);
   return message.right;
 };

@@ -1,7 +1,7 @@
 /** The joined steps of the model of a cluster's birth leave nothing out of what single packets can bring about. */
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../src/bootstrap/checks/cluster.js';
-import { birthModel } from '../../src/bootstrap/checks/model.js';
+import { bootstrapModel } from '../../src/bootstrap/checks/model.js';
 import { type ActionModel, type ActionValue, always, explore } from '../../src/checks/explorer/index.js';
 import { Random } from '../../src/checks/simulator/random.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
@@ -24,14 +24,14 @@ describe('a cluster whose packets arrive one by one', () => {
   test('reaches exactly the states of the merged steps, with two members and one state loss', async () => {
     // Without who ever took part: a second birth after a first needs more numbers than can be explored.
     const present = (s: Compared): string => projection({ ...s, acted: [] });
-    const joined = await reachedIn(birthModel(2, 1), present);
+    const joined = await reachedIn(bootstrapModel(2, 1), present);
     const single = await reachedIn(fineGrained(2, 1, 7), present);
     expect([...single].sort()).toEqual([...joined].sort());
     expect(single.size).toBeGreaterThan(15);
   });
 
   test('reaches no other state in random walks, with three members and two state losses (seed 1)', async () => {
-    const joined = await reachedIn(birthModel(3, 2), projection);
+    const joined = await reachedIn(bootstrapModel(3, 2), projection);
     const model = fineGrained(3, 2, Number.POSITIVE_INFINITY);
     const random = new Random(1);
     const reached = new Set<string>();

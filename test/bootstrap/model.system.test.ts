@@ -1,11 +1,11 @@
 /** Every state of a cluster's birth within bounds; that the model leaves nothing out is in model.campaign.test.ts. */
 import { expect, test } from 'vitest';
-import { birthModel } from '../../src/bootstrap/checks/model.js';
+import { bootstrapModel } from '../../src/bootstrap/checks/model.js';
 import { explore } from '../../src/checks/explorer/index.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
 
 test('a cluster of three bootstraps once, and again only if no member retains its state', async () => {
-  const result = await explore(birthModel(3, 2));
+  const result = await explore(bootstrapModel(3, 2));
   expectGood(result);
   expect(result).toMatchObject({ distinct: 2_094, generated: 16_974, cut: 2_475 });
 });

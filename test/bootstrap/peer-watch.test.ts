@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { AsideTransport } from '../../src/bootstrap/control-channel.js';
-import { type BirthMessage, birthCodec } from '../../src/bootstrap/messages.js';
+import type { ControlTransport } from '../../src/bootstrap/control-channel.js';
+import { type BootstrapMessage, bootstrapCodec } from '../../src/bootstrap/messages.js';
 import { PeerWatch } from '../../src/bootstrap/peer-watch.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
@@ -8,11 +8,11 @@ import { E } from '../../src/spec/prelude.js';
 const [b, c] = ['127.0.0.1:2', '127.0.0.1:3'].map(endPoint) as [EndPoint, EndPoint];
 
 const watched = () => {
-  const sent: { readonly target: EndPoint; readonly message: BirthMessage }[] = [];
+  const sent: { readonly target: EndPoint; readonly message: BootstrapMessage }[] = [];
   const passed: EndPoint[] = [];
-  const transport: Pick<AsideTransport, 'sendAside'> = {
+  const transport: Pick<ControlTransport, 'sendAside'> = {
     sendAside: (target, bytes) => {
-      const message = birthCodec.decode(bytes);
+      const message = bootstrapCodec.decode(bytes);
       if (E.isRight(message)) sent.push({ target, message: message.right });
     },
   };
@@ -24,7 +24,7 @@ const watched = () => {
   const answer = (source: EndPoint, question: number, understudy = false, birth = 1): void => {
     const why = understudy ? { code: 'X', rule: 'x', sinceMs: 1 } : null;
     const told = { tag: 'condition', question, birth, terms: new Uint8Array(16), missing: [] } as const;
-    hear(source, birthCodec.encode({ ...told, understudy: why }));
+    hear(source, bootstrapCodec.encode({ ...told, understudy: why }));
   };
   return { watch, sent, passed, apart, answer, hear };
 };
@@ -74,7 +74,7 @@ test('messages that answer no probe are passed on to the bootstrap host', () => 
   expect(passed).toEqual([]);
   answer(b, 7);
   answer(c, 101);
-  hear(b, birthCodec.encode({ tag: 'inquire', question: 3 }));
+  hear(b, bootstrapCodec.encode({ tag: 'inquire', question: 3 }));
   hear(b, Uint8Array.of(255));
   expect(passed).toEqual([b, c, b, b]);
   expect(watch.peers).toHaveLength(1);

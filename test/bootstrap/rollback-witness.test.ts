@@ -1,6 +1,6 @@
 /** Witnesses on a network in memory, whose time passes by hand. */
 import { describe, expect, it } from 'vitest';
-import { birthCodec } from '../../src/bootstrap/messages.js';
+import { bootstrapCodec } from '../../src/bootstrap/messages.js';
 import {
   type ProgressMark,
   type RollbackEvidence,
@@ -153,7 +153,7 @@ describe('a rollback that no witness could report at the start', () => {
 
 it('sends nothing that an earlier build could take for another message', () => {
   for (const { bytes } of cluster().network.sent)
-    expect([birthCodec.decode(bytes), advertisementCodec.decode(bytes)].some((read) => E.isRight<unknown>(read))).toBe(
-      false,
-    );
+    expect(
+      [bootstrapCodec.decode(bytes), advertisementCodec.decode(bytes)].some((read) => E.isRight<unknown>(read)),
+    ).toBe(false);
 });

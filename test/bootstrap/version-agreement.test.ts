@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { birthCodec } from '../../src/bootstrap/messages.js';
+import { bootstrapCodec } from '../../src/bootstrap/messages.js';
 import { type AgreedVersions, advertisementCodec, VersionAgreement } from '../../src/bootstrap/version-agreement.js';
 import { Random } from '../../src/checks/simulator/random.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
@@ -159,6 +159,6 @@ describe('the agreement on protocol versions', () => {
       members: 'm',
     });
     expect(Buffer.from(bytes).toString('hex')).toMatchInlineSnapshot(`"96c40876657273696f6e7307030201c4016d"`);
-    expect(E.isLeft(birthCodec.decode(bytes))).toBe(true);
+    expect(E.isLeft(bootstrapCodec.decode(bytes))).toBe(true);
   });
 });

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { UnderWay } from '../../src/client/pending-requests.js';
+import { PendingRequests } from '../../src/client/pending-requests.js';
 
 test('a pending request is returned once by its ID, however far apart the IDs are', () => {
   const id = fc.tuple(fc.nat(3), fc.constantFrom(0, 4, 64, 1024, 2048, 2 ** 31, 2 ** 40)).map(([a, b]) => a + b);
   fc.assert(
     fc.property(fc.array(fc.tuple(id, fc.nat(30)), { maxLength: 100, size: 'max' }), (moves) => {
-      const [underWay, model] = [new UnderWay<number>(), new Map<number, number>()];
+      const [underWay, model] = [new PendingRequests<number>(), new Map<number, number>()];
       for (const [value, [at, kind]] of moves.entries()) {
         if (kind === 0) {
           underWay.clear();

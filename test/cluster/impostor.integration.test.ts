@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { birthSchema } from '../../src/bootstrap/messages.js';
+import { bootstrapSchema } from '../../src/bootstrap/messages.js';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { monotonicNowMs } from '../../src/host/real-time.js';
@@ -88,7 +88,7 @@ interface Place {
 }
 
 const messages = [...forged(), ...samplesOf(arbitraryOf(rsmSchema), 30)].map((message) => rsmCodec.encode(message));
-const asides = samplesOf(arbitraryOf(birthSchema), 5).map((message) => codecOf(birthSchema).encode(message));
+const asides = samplesOf(arbitraryOf(bootstrapSchema), 5).map((message) => codecOf(bootstrapSchema).encode(message));
 
 /** Says everything to the other replicas, from `bind`, as the life that ended. */
 const speak = async ({ cluster, birth, life }: Place, bind: EndPoint | { address: string }, keys?: ClientKeys) => {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadAsClient } from '../../src/cli/client-flags.js';
-import { serviceOffice } from '../../src/replication/client/admin-client.js';
+import { serviceMembershipAdmin } from '../../src/replication/client/admin-client.js';
 import { E } from '../../src/spec/prelude.js';
 import { Bench, type Ended, lastJson, type Running } from '../cli/command-line.js';
 
@@ -99,11 +99,11 @@ describe('ironkeel member', () => {
     const file = await clusterOf(4, 4);
     const nodes = await bench.serveAll(file, ['a', 'b', 'c', 'd']);
     const { config } = await loadAsClient({ config: file });
-    const told = await serviceOffice.ask(config, 5000);
+    const told = await serviceMembershipAdmin.ask(config, 5000);
     if (E.isLeft(told)) throw new Error(told.left);
     expect((await member(file, 'remove', 'd')).code).toBe(0);
     const second = { add: null, remove: config.nodes[2]?.address ?? null };
-    const ended = await serviceOffice.order(config, told.right, second, 20_000);
+    const ended = await serviceMembershipAdmin.order(config, told.right, second, 20_000);
     expect(ended).toEqual(E.left(expect.stringContaining('another change was made first')));
     for (const { child } of nodes.slice(1, 3)) child.kill('SIGKILL');
     const open = await bench.run('parameter', 'set', 'sessionsMax', '77', '--config', file, '--timeout', '300');

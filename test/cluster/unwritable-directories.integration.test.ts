@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { folderProblem, makeFolder } from '../../src/host/directories.js';
+import { directoryProblem, makeFolder } from '../../src/host/directories.js';
 import { Bench } from '../cli/command-line.js';
 
 let bench: Bench;
@@ -17,7 +17,11 @@ const hasProc = existsSync('/proc/self');
 describe('a directory', () => {
   it('is writable, and is created if it does not exist', () => {
     const folder = join(bench.folder, 'a', 'b');
-    expect([folderProblem(folder), folderProblem(folder), readdirSync(folder)]).toEqual([undefined, undefined, []]);
+    expect([directoryProblem(folder), directoryProblem(folder), readdirSync(folder)]).toEqual([
+      undefined,
+      undefined,
+      [],
+    ]);
   });
 
   it('is created with its ancestors, each of which can be synced through its parent', () => {
@@ -30,12 +34,12 @@ describe('a directory', () => {
   it('is reported if the path is not a directory', () => {
     const file = bench.file('file', '');
     for (const path of [file, join(file, 'below', 'it')])
-      expect(folderProblem(path)).toBe('it, or a part of its path, is not a directory (ENOTDIR)');
+      expect(directoryProblem(path)).toBe('it, or a part of its path, is not a directory (ENOTDIR)');
   });
 
   it.runIf(hasProc)('is reported if its file system cannot create files', () => {
     for (const path of ['/proc', '/proc/ironkeel', '/proc/ironkeel/journals'])
-      expect(folderProblem(path)).toBe('files cannot be created there (ENOENT)');
+      expect(directoryProblem(path)).toBe('files cannot be created there (ENOENT)');
   });
 
   // The system forbids its administrator nothing.
@@ -43,7 +47,8 @@ describe('a directory', () => {
     const folder = join(bench.folder, 'closed');
     mkdirSync(folder);
     chmodSync(folder, 0o500);
-    for (const path of [folder, join(folder, 'below')]) expect(folderProblem(path)).toBe('permission denied (EACCES)');
+    for (const path of [folder, join(folder, 'below')])
+      expect(directoryProblem(path)).toBe('permission denied (EACCES)');
   });
 });
 

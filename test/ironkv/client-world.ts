@@ -21,7 +21,7 @@ export class World {
   faults: Faults;
   /** What is lost besides. */
   isLost: (packet: Packet<KvMessage>) => boolean = () => false;
-  readonly #underWay: { readonly atMs: number; readonly packet: Packet<KvMessage> }[] = [];
+  readonly #inFlight: { readonly atMs: number; readonly packet: Packet<KvMessage> }[] = [];
   #orders = 0;
 
   constructor(seed: number, faults: Faults, hosts = 3, parameters: Readonly<Record<string, number>> = {}) {
@@ -45,7 +45,7 @@ export class World {
     const copies = this.random.chance(this.faults.lost) ? 0 : this.random.chance(this.faults.repeated) ? 2 : 1;
     for (let i = 0; i < copies; i++) {
       const atMs = this.nowMs + 1 + this.random.int(0, this.faults.delayMsMax - 1);
-      this.#underWay.push({ atMs, packet });
+      this.#inFlight.push({ atMs, packet });
     }
   }
 
@@ -60,9 +60,9 @@ export class World {
   /** One millisecond. */
   tick(): void {
     this.hosts.nowMs++;
-    const due = this.#underWay.filter(({ atMs }) => atMs <= this.nowMs);
+    const due = this.#inFlight.filter(({ atMs }) => atMs <= this.nowMs);
     for (const arrived of due) {
-      this.#underWay.splice(this.#underWay.indexOf(arrived), 1);
+      this.#inFlight.splice(this.#inFlight.indexOf(arrived), 1);
       const client = this.clients.find(({ me }) => me === arrived.packet.target);
       if (client !== undefined) client.core.onPacket(arrived.packet.source, arrived.packet.message, this.nowMs);
       else if (this.hosts.hosts.some((_, i) => hostAt(i) === arrived.packet.target)) this.hosts.deliver(arrived.packet);

@@ -19,7 +19,7 @@ import { administrator, bytes, clientAt, HostCluster, hostAt, session, set } fro
 const valueFor = (size: number): string => 'v'.repeat(size - 17);
 
 /** A session of one record: 32 bytes, told with the first piece. */
-const toldBytes = 32;
+const answerPayloadBytes = 32;
 
 /** A host with keys a, b, and so on, whose pairs have these sizes; one to a piece. */
 const hostWith = (sizes: readonly number[], parameters: Readonly<Record<string, number>>): HostCluster => {
@@ -55,7 +55,7 @@ describe('a host that moves large values', () => {
     // 32 + 20 + 30 leave room, with 40 more they do not: a body may go beyond the bound, and then none follows.
     expect(piecesOf(cluster)).toBe(3);
     const peer = cluster.host().peers.get(1);
-    expect(peer).toMatchObject({ acked: 0, unackedBytes: toldBytes + 90 });
+    expect(peer).toMatchObject({ acked: 0, unackedBytes: answerPayloadBytes + 90 });
     acked(cluster, 1);
     // One more body each time says whose the pieces are that have come.
     expect([piecesOf(cluster), peer?.unackedBytes]).toEqual([5, 30 + 40 + 50]);
@@ -82,7 +82,7 @@ describe('a host that moves large values', () => {
     expect(piecesOf(cluster)).toBe(1);
     for (const nonce of [3, 4]) cluster.put(0, clientAt(), { tag: 'open', nonce });
     expect(cluster.step().actions.at(-1)).toEqual({ action: 'announce', witness: 1 });
-    expect(cluster.host().peers.get(1)).toMatchObject({ sent: 2, unackedBytes: toldBytes + 500 });
+    expect(cluster.host().peers.get(1)).toMatchObject({ sent: 2, unackedBytes: answerPayloadBytes + 500 });
   });
 
   test('counts the session data that it sends: 16 bytes per session and per record', () => {

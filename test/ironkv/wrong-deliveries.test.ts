@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { O } from '../../src/spec/prelude.js';
 import { type HostState, initHost, ironkvProtocol } from '../../systems/ironkv/protocol/protocol.js';
 import { delegateOf } from '../../systems/ironkv/shared/delegate.js';
-import type { Body, KvMessage, Pair, Standing } from '../../systems/ironkv/shared/messages.js';
+import type { Body, KvMessage, MembershipStatus, Pair } from '../../systems/ironkv/shared/messages.js';
 import { bytes, HostCluster, hostAt, set, stateOf } from './host-cluster.js';
 
 const limits = { keyBytesMax: 8, valueBytesMax: 32 };
@@ -20,7 +20,7 @@ const piece = (changes: Partial<Parameters<typeof delegateOf>[0]>) => delegateOf
 
 const delegate = piece({});
 
-const listOf = (...entries: readonly (readonly [number, Standing])[]): Body => ({
+const listOf = (...entries: readonly (readonly [number, MembershipStatus])[]): Body => ({
   tag: 'introduce',
   roster: { version: 9, hosts: entries.map(([i, standing]) => ({ address: hostAt(i), key: '', standing })) },
   bounds: entries.map(() => 0),

@@ -106,7 +106,7 @@ describe('a node of the lock', () => {
       [first, packet(stranger, a, { tag: 'statusRequest', nonce: 3 })],
     ];
     for (const [state, p] of useful) expect(stepped(state, { tag: 'ignore', packet: p })).toEqual(O.none);
-    const fromStranger = packet(stranger, b, { tag: 'transfer', epoch: 2 });
-    expect(must(second, { tag: 'ignore', packet: fromStranger })).toEqual({ state: second, sends: [] });
+    const fromUnauthorized = packet(stranger, b, { tag: 'transfer', epoch: 2 });
+    expect(must(second, { tag: 'ignore', packet: fromUnauthorized })).toEqual({ state: second, sends: [] });
   });
 });

@@ -3,7 +3,7 @@ import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-n
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { schema } from '../../src/network/codec/schema.js';
 import { clusterIdOf, frameHeadOf, outsider, type Speaker, writeBundle } from '../../src/network/frame.js';
-import { Membership } from '../../src/network/incarnation-filter.js';
+import { IncarnationFilter } from '../../src/network/incarnation-filter.js';
 import { openTransport } from '../../src/network/transport.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
@@ -21,7 +21,7 @@ describe('a member whose cluster has agreed on protocol version 2', () => {
   test.each([false, true])(
     'accepts nodes only under that version, and reports older ones (hearsAllLives: %s)',
     (hearsAllLives) => {
-      const member = new Membership('c');
+      const member = new IncarnationFilter('c');
       const older: unknown[] = [];
       member.onOlderVersion = (...found) => older.push(found);
       member.enter({ ...standing, hearsAllLives });
@@ -39,7 +39,7 @@ describe('a member whose cluster has agreed on protocol version 2', () => {
   );
 
   test('still accepts clients that connected before', () => {
-    const member = new Membership('c');
+    const member = new IncarnationFilter('c');
     member.enter(standing);
     member.raiseVersion(2);
     expect([1, 2].map((version) => member.objectionTo(client, at(version, 0)))).toEqual([undefined, undefined]);
@@ -48,12 +48,12 @@ describe('a member whose cluster has agreed on protocol version 2', () => {
 });
 
 describe('a member', () => {
-  const member = new Membership('c');
+  const member = new IncarnationFilter('c');
   const ofB: Speaker = { configuration: 1, birth: 2 ** 52 + 1, life: 71 };
 
   test("receives none of its system's messages before it joins", () => {
-    expect(new Membership('c').objectionTo(b, spokenAs(ofB))).toBe('droppedBirth');
-    expect(new Membership('c').objectionTo(client, spokenAs(outsider))).toBe('droppedBirth');
+    expect(new IncarnationFilter('c').objectionTo(b, spokenAs(ofB))).toBe('droppedBirth');
+    expect(new IncarnationFilter('c').objectionTo(client, spokenAs(outsider))).toBe('droppedBirth');
   });
 
   test("accepts members with this cluster's incarnation IDs, and non-members", () => {
@@ -73,7 +73,7 @@ describe('a member', () => {
   });
 
   test('that is stopping refuses clients, but not members', () => {
-    const stopping = new Membership('c');
+    const stopping = new IncarnationFilter('c');
     stopping.enter(standing);
     expect([stopping.turnsAway(spokenAs(outsider)), stopping.turnsAway(spokenAs(ofB))]).toEqual([false, false]);
     stopping.isStopping = true;

@@ -5,7 +5,7 @@ import { changed, firstMembership } from '../../src/replication/protocol/members
 import { counter } from '../../src/replication/shared/applications/counter.js';
 import { holds } from '../../src/spec/check.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
-import { type MemberChange, type MembersTold, objectionTo } from '../../src/system/clients/membership-admin.js';
+import { type MemberChange, type MembershipView, objectionTo } from '../../src/system/clients/membership-admin.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import type { Membership } from '../../systems/ironrsm/shared/messages.js';
 
@@ -13,7 +13,7 @@ const at = (i: number): EndPoint => endPoint(`10.0.0.${i}:7000`);
 const [a, b, c, d] = [at(1), at(2), at(3), at(4)];
 const first = firstMembership({ replicas: [a, b, c], app: counter, parameters: defaultParameters });
 
-const toldOf = ({ configuration, members, awaited, limits }: Membership): MembersTold => {
+const toldOf = ({ configuration, members, awaited, limits }: Membership): MembershipView => {
   const addresses = members.map(({ address }) => address);
   const waiting = awaited === null ? [] : [awaited.address];
   return { configuration, members: addresses, awaited: waiting, answered: addresses, parameters: limits };

@@ -1,6 +1,6 @@
 /** What a node logs when its start takes more than a second. */
 import { afterEach, expect, it, vi } from 'vitest';
-import { TakingPart } from '../../src/server/join-progress.js';
+import { JoinProgress } from '../../src/server/join-progress.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
 
 afterEach(() => {
@@ -18,7 +18,7 @@ const waitingMessage = (id: string, hasData: boolean, isRestart?: boolean): unkn
     inMemory: false,
     system: {},
   };
-  const takingPart = new TakingPart(name, (_level, _event, fields) => logged.push(fields), hasData);
+  const takingPart = new JoinProgress(name, (_level, _event, fields) => logged.push(fields), hasData);
   takingPart.objection(false);
   if (isRestart !== undefined) takingPart.recovered(isRestart);
   vi.runAllTimers();

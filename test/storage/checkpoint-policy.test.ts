@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isStateDue, recordBytesDefault } from '../../src/storage/checkpoint-policy.js';
+import { isCheckpointDue, recordBytesDefault } from '../../src/storage/checkpoint-policy.js';
 
 const mib = 1024 * 1024;
 
@@ -13,5 +13,7 @@ test.each([
   ['a quarter of the state, in time', 10, 2.5, 7_000, true],
   ['a large state that hardly changes', 1_000, 200, 1e9, false],
 ])('whether a checkpoint is due: %s', (_, state, records, passedMs, isDue) => {
-  expect(isStateDue({ stateBytes: state * mib, recordBytes: records * mib, passedMs }, recordBytesDefault)).toBe(isDue);
+  expect(isCheckpointDue({ stateBytes: state * mib, recordBytes: records * mib, passedMs }, recordBytesDefault)).toBe(
+    isDue,
+  );
 });

@@ -1,7 +1,7 @@
 /** When a gateway may reveal what its node has executed. */
 import { expect, test } from 'vitest';
 import { CommitWait } from '../../src/node/judged-steps.js';
-import { SyncGate } from '../../src/storage/group-commit.js';
+import { GroupCommit } from '../../src/storage/group-commit.js';
 
 test('a gateway waits for held packets, and for a sync of its own only if a vote may be in no packet', () => {
   const turns: (() => void)[] = [];
@@ -12,7 +12,7 @@ test('a gateway waits for held packets, and for a sync of its own only if a vote
       syncs++;
       done(undefined);
     });
-  const gate = new SyncGate({ sync }, { afterStep, nowMs: () => 0, waits: false }, () => undefined);
+  const gate = new GroupCommit({ sync }, { afterStep, nowMs: () => 0, waits: false }, () => undefined);
   const commits = new CommitWait(afterStep);
   const syncsAwaited = (sendsEveryVote: boolean, sends = false): number | undefined => {
     const seen: number[] = [];

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { FolderLock } from '../../src/storage/directory-lock.js';
+import { DirectoryLock } from '../../src/storage/directory-lock.js';
 
 const missing = (): never => {
   throw new Error('koffi is not installed');
@@ -11,7 +11,7 @@ const missing = (): never => {
 test('a data directory that cannot be locked on this machine is used, with a warning', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ironkeel-'));
   const said: string[] = [];
-  const lock = new FolderLock((message) => said.push(message), missing);
+  const lock = new DirectoryLock((message) => said.push(message), missing);
   onTestFinished(() => {
     lock.release();
     rmSync(folder, { recursive: true });

@@ -1,7 +1,7 @@
 /** What steps sent leaves when it is on the disk, in order, or never. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { SyncGate } from '../../src/storage/group-commit.js';
+import { GroupCommit } from '../../src/storage/group-commit.js';
 
 /** A disk that is done with a write when it is told to be. */
 class Disk {
@@ -24,8 +24,10 @@ const gateOn = (disk: Disk, writeMs = 0, waits = false) => {
   let asked = 0;
   const left: number[] = [];
   const failures: string[] = [];
-  const gate = new SyncGate(disk, { afterStep: queueMicrotask, nowMs: () => writeMs * asked++, waits }, ({ message }) =>
-    failures.push(message),
+  const gate = new GroupCommit(
+    disk,
+    { afterStep: queueMicrotask, nowMs: () => writeMs * asked++, waits },
+    ({ message }) => failures.push(message),
   );
   const hold = (...steps: readonly number[]): void => {
     for (const step of steps) gate.hold(() => left.push(step));

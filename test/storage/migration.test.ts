@@ -14,7 +14,7 @@ import {
   type SystemDefinition,
 } from '../../src/index.js';
 import type { ProtocolRunner } from '../../src/refinement/run/protocol-runner.js';
-import { KeptNode, type KeptParts } from '../../src/storage/durable-node.js';
+import { DurableNode, type DurableParts } from '../../src/storage/durable-node.js';
 import { NodeStore } from '../../src/storage/node-store.js';
 import { currentReplay, replayFor } from '../../src/storage/replay.js';
 import { messageOf, type StorageProblem } from '../../src/storage/storage-problem.js';
@@ -43,7 +43,7 @@ const start = async (build: Build, disk: SimulatedDisk, limits: { readonly recor
     { id: 'a', address: me },
     { id: 'b', address: peer },
   ];
-  const parts: KeptParts<HostTypes> = {
+  const parts: DurableParts<HostTypes> = {
     definition,
     constants,
     me,
@@ -75,7 +75,7 @@ const start = async (build: Build, disk: SimulatedDisk, limits: { readonly recor
   const store = right(NodeStore.open(parts));
   const header = right(store.recordsHeader());
   const replay = header ? right(await replayFor(definition, directory, header)) : currentReplay(definition, constants);
-  const kept = right(right(KeptNode.resume(store, parts, replay)).begin());
+  const kept = right(right(DurableNode.resume(store, parts, replay)).begin());
   if (store.birth === null) store.take({ id: 1, lives: [5, 6], wire: 3 });
   const inbox = new Inbox<HostTypes['message']>(1);
   const io = new PhasedStepIo<HostTypes['message'], ActionRecord>({ me, inbox, codec, ghost: true, nowMs: () => 1 });

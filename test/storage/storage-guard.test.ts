@@ -4,7 +4,7 @@ import { Random } from '../../src/checks/simulator/random.js';
 import { guardOn, recoverGuarded } from '../../src/checks/simulator/storage/simulated-defense.js';
 import { goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
 import { E, endPoint, type HostTypes, type SystemDefinition } from '../../src/index.js';
-import type { KeptParts } from '../../src/storage/durable-node.js';
+import type { DurableParts } from '../../src/storage/durable-node.js';
 import { readMarks } from '../../src/storage/mark-file.js';
 import { messageOf, type StorageProblem } from '../../src/storage/storage-problem.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/index.js';
@@ -28,7 +28,7 @@ let drawn = 0;
 const processOn = (disk: SimulatedDisk, mayRejoin = true) => {
   const owner = { system: 'ironrsm', cluster: 'c', node: 'a' };
   const timers: (() => void)[] = [];
-  const parts: KeptParts<HostTypes> = {
+  const parts: DurableParts<HostTypes> = {
     definition,
     constants,
     me,

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { E } from '../../src/spec/prelude.js';
 import { type ClusterConfig, parseConfig, type SystemShape } from '../../src/system/cluster-file/cluster-file.js';
 import { groupWarnings, hostsOf } from '../../src/system/cluster-file/groups.js';
-import { termsOf } from '../../src/system/serve/cluster-settings.js';
+import { clusterSettingsOf } from '../../src/system/serve/cluster-settings.js';
 
 const plain = { applications: [], parameters: {}, joins: true };
 const replicated: SystemShape = { name: 'store-replicated', ...plain, groups: true };
@@ -60,6 +60,6 @@ it('warns of a group of two, unless one of them may have replaced the other', ()
 });
 
 it('does not let nodes bootstrap together that disagree on a group', () => {
-  const termsWith = (group: string) => termsOf(valid('group: g1', `group: ${group}`), replicated, {});
+  const termsWith = (group: string) => clusterSettingsOf(valid('group: g1', `group: ${group}`), replicated, {});
   expect(termsWith('g1')).not.toEqual(termsWith('g2'));
 });

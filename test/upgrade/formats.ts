@@ -5,7 +5,7 @@
 
 import { fileURLToPath } from 'node:url';
 import type { AnySystem } from '../../bench/fixtures/expected.js';
-import { birthSchema } from '../../src/bootstrap/messages.js';
+import { bootstrapSchema } from '../../src/bootstrap/messages.js';
 import { witnessSchema } from '../../src/bootstrap/rollback-witness.js';
 import { campaignFormat } from '../../src/campaign/records.js';
 import { counterexampleVersionWithTier } from '../../src/checks/counterexamples/counterexample.js';
@@ -68,7 +68,7 @@ const frames = (): Readonly<Record<string, string>> => {
     bundle: frame.writeBundle([bytes, bytes], 0, 2, 12, head).toString('hex'),
     chunk: frame.writeChunk(chunk, head).toString('hex'),
     ack: frame.writeAck(ack, head).toString('hex'),
-    aside: frame.writeAside(bytes, head).toString('hex'),
+    aside: frame.writeControl(bytes, head).toString('hex'),
     envelope: envelopeOf(tagOf('source'), tagOf('target')).toString('hex'),
     sealed: JSON.stringify([sealed.kinds, sealed.statuses, sealed.lengthOf, sealed.sealedOverheadBytes]),
   };
@@ -151,7 +151,7 @@ const nodeFormats = (stored: Forms): readonly Format[] => {
       versionIn: 'versions.current of the system for its new messages, else wireVersion in src/network/frame.ts',
       parts: {
         ...frames(),
-        birth: formOf(birthSchema),
+        birth: formOf(bootstrapSchema),
         'requests of a batch': formOf(requestsSchema),
         'sessions of a state': formOf(sessionsSchema),
       },

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { type AnySystem, digestOfSteps, type SentMessage } from '../../bench/fixtures/expected.js';
-import { birthCodec } from '../../src/bootstrap/messages.js';
+import { bootstrapCodec } from '../../src/bootstrap/messages.js';
 import { readSeeds } from '../../src/campaign/plants/seeds.js';
 import { readRegressions } from '../../src/checks/suite/regressions.js';
 import {
@@ -23,7 +23,7 @@ import { loadCluster } from '../../src/registry/cluster-config.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { choicesOf } from '../../src/spec/constants.js';
 import { decoderFor } from '../../src/system/earlier-files.js';
-import { readLife } from '../../src/system/serve/incarnation-file.js';
+import { readIncarnation } from '../../src/system/serve/incarnation-file.js';
 import { expectedOf, firstRelease, jsonIn, must, rowsOf, unpackedFixtures } from './fixtures.js';
 
 const pathOf = unpackedFixtures();
@@ -152,7 +152,7 @@ describe('the other files of an earlier release', () => {
   });
 
   it.each(rowsOf(({ lifeFiles }) => lifeFiles))('a .life file: $release, $file', ({ release, file, content }) => {
-    expect(readLife(pathOf(release, file))).toEqual(content);
+    expect(readIncarnation(pathOf(release, file))).toEqual(content);
   });
 
   const configurations = rowsOf(({ configurations }) => configurations?.map((file) => ({ file })));
@@ -176,7 +176,9 @@ describe('the other files of an earlier release', () => {
 
 describe('the messages of an earlier release', () => {
   const codecFor = async (name: string): Promise<Codec<unknown>> =>
-    (name === 'birth' ? birthCodec : codecOf(((await systemNamed(name)) as AnySystem).parts.schema)) as Codec<unknown>;
+    (name === 'birth'
+      ? bootstrapCodec
+      : codecOf(((await systemNamed(name)) as AnySystem).parts.schema)) as Codec<unknown>;
   const sentBy = (release: string): readonly SentMessage[] =>
     jsonIn(pathOf(release, expectedOf[release]?.datagrams as string));
   const releases = Object.keys(expectedOf).filter((release) => expectedOf[release]?.datagrams !== undefined);

@@ -10,7 +10,7 @@ import type { KvState } from '../../src/replication/shared/applications/kv.js';
 import type { Identity } from '../../src/storage/identity.js';
 import type { StateHead } from '../../src/storage/wal-recovery.js';
 import type { TypesOf } from '../../src/system/define-system.js';
-import type { LifeRecord } from '../../src/system/serve/incarnation-file.js';
+import type { IncarnationRecord } from '../../src/system/serve/incarnation-file.js';
 import type { SnapshotFacts } from '../../src/system/snapshots/snapshot-file.js';
 import type { HostState } from '../../systems/ironkv/protocol/state.js';
 import type { ironkvReplicated } from '../../systems/ironkv/replicated/system.js';
@@ -36,7 +36,7 @@ export interface Stored {
   readonly stateHead: StateHead;
   readonly journalHeader: JournalHeader;
   readonly snapshot: SnapshotFacts;
-  readonly life: LifeRecord;
+  readonly life: IncarnationRecord;
   readonly trace: NodeTrace;
   readonly counterexample: Counterexample;
   readonly checkpoint: Header;

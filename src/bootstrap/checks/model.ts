@@ -8,8 +8,8 @@ import type { Successor } from '../../protocol/protocol.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { O } from '../../spec/prelude.js';
-import type { BirthMessage } from '../messages.js';
-import { birthProtocol, type Member, type MemberStep } from '../protocol.js';
+import type { BootstrapMessage } from '../messages.js';
+import { bootstrapProtocol, type Member, type MemberStep } from '../protocol.js';
 import {
   type AnswerSent,
   type Cluster,
@@ -25,9 +25,10 @@ import { propertiesOf } from './properties.js';
 /** Placeholders for random numbers: every member's current question, and the number generated in a step. */
 const [asking, drawn] = [1_000, 2_000];
 
-type Taken = Successor<Member, BirthMessage>;
+type Taken = Successor<Member, BootstrapMessage>;
 
-const take = (member: Member, step: MemberStep): Taken | undefined => O.toUndefined(birthProtocol.step(member, step));
+const take = (member: Member, step: MemberStep): Taken | undefined =>
+  O.toUndefined(bootstrapProtocol.step(member, step));
 
 /** Clears the fields that no later step reads, and normalizes the question number, so equivalent states merge. */
 const normal = (m: Member): Member => {
@@ -43,7 +44,7 @@ const normal = (m: Member): Member => {
   };
 };
 
-class BirthModel {
+class BootstrapModel {
   readonly #endPoints: readonly EndPoint[];
 
   constructor(size: number) {
@@ -93,10 +94,10 @@ class BirthModel {
       forgotten: false,
       question: asking,
     };
-    return birthProtocol.init(constants, this.#endPoints[index] as EndPoint);
+    return bootstrapProtocol.init(constants, this.#endPoints[index] as EndPoint);
   }
 
-  #question(s: Cluster, from: number, to: number): Packet<BirthMessage> | undefined {
+  #question(s: Cluster, from: number, to: number): Packet<BootstrapMessage> | undefined {
     const asked = take(s.members[from] as Member, { tag: 'ask', timeMs: 0 });
     return asked?.sends.find(({ target }) => target === this.#endPoints[to]);
   }
@@ -196,8 +197,8 @@ const shownStep = (step: ClusterStep): string => {
 };
 
 /** A cluster of `size` members, with up to `lossesMax` state losses in total. */
-export const birthModel = (size: number, lossesMax: number): ActionModel<Cluster, ClusterStep> => {
-  const model = new BirthModel(size);
+export const bootstrapModel = (size: number, lossesMax: number): ActionModel<Cluster, ClusterStep> => {
+  const model = new BootstrapModel(size);
   return {
     name: `the birth of ${size} members that lose their memory ${lossesMax} times`,
     init: () => [model.initial()],

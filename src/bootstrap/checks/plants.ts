@@ -15,7 +15,7 @@ const majoritySuffices: readonly Patch[] = [
 ];
 
 /** In the order of the rules that they break. */
-export const birthPlants: readonly ExplorationPlant[] = [
+export const bootstrapPlants: readonly ExplorationPlant[] = [
   {
     id: 'B1',
     title: 'the founder waits only for a majority, and admits any member that starts later',

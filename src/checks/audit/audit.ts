@@ -14,7 +14,7 @@ import { E } from '../../spec/prelude.js';
 import { describeStep, type ShownStep } from '../simulator/shown-step.js';
 import type { AuditedSystem } from './audited-system.js';
 import { type ClusterJournals, headersOf, whyNotPartOf } from './journals.js';
-import { type Head, Lane } from './node-steps.js';
+import { type Head, NodeSteps } from './node-steps.js';
 import { DigestedPackets } from './packet-digests.js';
 import type { LaneEnd, Start } from './restarts.js';
 import { type AuditedStep, StepJudge } from './step-judge.js';
@@ -99,7 +99,7 @@ class Audit<T extends SystemTypes> implements RunningAudit {
   readonly #options: AuditOptions;
   readonly #sent: DigestedPackets<T['message']>;
   readonly #judge: StepJudge<T>;
-  readonly #lanes: readonly Lane<T['message'], T['action']>[];
+  readonly #lanes: readonly NodeSteps<T['message'], T['action']>[];
   #found: LaneViolation<T['message'], T['action']> | undefined;
   #turn = 0;
   #steps = 0;
@@ -119,7 +119,7 @@ class Audit<T extends SystemTypes> implements RunningAudit {
     this.#judge = new StepJudge({ system, constants, hosts, sent: this.#sent, onStep: options.onStep });
     this.#lanes = journals.nodes.map(
       (journal) =>
-        new Lane({
+        new NodeSteps({
           journal,
           me: writerOf(journal.header),
           members,
@@ -138,7 +138,7 @@ class Audit<T extends SystemTypes> implements RunningAudit {
     const until = this.#steps + steps;
     let idle = 0;
     while (this.#found === undefined && this.#steps < until) {
-      const lane = this.#lanes[this.#turn] as Lane<T['message'], T['action']>;
+      const lane = this.#lanes[this.#turn] as NodeSteps<T['message'], T['action']>;
       this.#turn = (this.#turn + 1) % this.#lanes.length;
       if (lane.ready()) {
         idle = 0;
@@ -195,7 +195,7 @@ class Audit<T extends SystemTypes> implements RunningAudit {
     return undefined;
   }
 
-  #take(lane: Lane<T['message'], T['action']>): void {
+  #take(lane: NodeSteps<T['message'], T['action']>): void {
     const head = lane.head() as Head<T['action']>;
     const { record, path } = head;
     this.#count(head);

@@ -78,7 +78,7 @@ const readFiles = (paths: readonly string[]): E.Either<Unauditable, readonly Fou
 };
 
 /** Compares only the founding members, because a journal does not list nodes that joined later. */
-const digestAtBirth = (header: JournalHeader): string =>
+const digestAtBootstrap = (header: JournalHeader): string =>
   commonDigest({
     ...header,
     nodes: foundersOf(header.nodes),
@@ -96,7 +96,7 @@ const ofOneCluster = ([first, ...others]: readonly FoundFile[]): string | undefi
       if (header[name] !== first.header[name])
         return `${path} is of the ${name} "${header[name]}", and ${first.path} of "${first.header[name]}": audit one cluster at a time.`;
     }
-    if (digestAtBirth(header) !== digestAtBirth(first.header))
+    if (digestAtBootstrap(header) !== digestAtBootstrap(first.header))
       return `${path} and ${first.path} were written under different configurations: audit one cluster at a time.`;
   }
   return undefined;
@@ -151,7 +151,7 @@ export const journalAfter = ({ node, incarnation }: JournalHeader, path: string)
 /** Why a journal that appeared during an audit of `cluster` cannot be part of it; `undefined` if it can. */
 export const whyNotPartOf = (cluster: JournalHeader, header: JournalHeader): string | undefined => {
   const isKnown = header.nodes.every(({ address }) => cluster.nodes.some((node) => node.address === address));
-  return isKnown && digestAtBirth(header) === digestAtBirth(cluster)
+  return isKnown && digestAtBootstrap(header) === digestAtBootstrap(cluster)
     ? undefined
     : 'the node restarted with another cluster configuration: run the audit again';
 };

@@ -31,7 +31,7 @@ export interface Head<W> extends ReadStep<W> {
 }
 
 /** A lane's input and callbacks. */
-export interface LaneParts<M extends Tagged> {
+export interface NodeStepsParts<M extends Tagged> {
   readonly journal: NodeJournal;
   readonly me: EndPoint;
   readonly members: ReadonlySet<EndPoint>;
@@ -49,12 +49,12 @@ export interface LaneParts<M extends Tagged> {
  * A step takes place when it is released (docs/reduction.md, "Merging journals"): until then it waits here. If the node
  * restarts meanwhile, the step took place only if it was recovered.
  */
-export class Lane<M extends Tagged, W> {
+export class NodeSteps<M extends Tagged, W> {
   readonly id: string;
   readonly me: EndPoint;
   /** Those that were opened so far, in order. */
   readonly incarnations: Incarnation[] = [];
-  readonly #parts: LaneParts<M>;
+  readonly #parts: NodeStepsParts<M>;
   /** Journals that were not opened yet. */
   readonly #later: NodeJournal[];
   #reader: JournalReader<W>;
@@ -71,7 +71,7 @@ export class Lane<M extends Tagged, W> {
   #started = 0;
   #undone = 0;
 
-  constructor(parts: LaneParts<M>) {
+  constructor(parts: NodeStepsParts<M>) {
     this.#parts = parts;
     this.id = parts.journal.header.node;
     this.me = parts.me;

@@ -6,12 +6,12 @@ import type { StepRecord } from '../../host/step/step-io.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { Head, Lane, Need } from './node-steps.js';
+import type { Head, Need, NodeSteps } from './node-steps.js';
 import type { DigestedPackets, DigestPair } from './packet-digests.js';
 
 /** A violation, and the step that shows it; without a lane it is the whole cluster's. */
 export interface LaneViolation<M extends Tagged, W> {
-  readonly lane: Lane<M, W> | undefined;
+  readonly lane: NodeSteps<M, W> | undefined;
   readonly record: StepRecord<W> | undefined;
   /** The file that holds `record`. */
   readonly path?: string;
@@ -26,16 +26,16 @@ export interface Explanation<M extends Tagged, W> {
 }
 
 export interface StuckParts<M extends Tagged, W> {
-  readonly lanes: readonly Lane<M, W>[];
+  readonly lanes: readonly NodeSteps<M, W>[];
   readonly nameOf: (host: EndPoint) => string;
   readonly sent: DigestedPackets<M>;
   readonly show: (bytes: Uint8Array) => string;
   /** Judges a step by its own host's protocol alone; not asked again of a lane after a violation. */
-  readonly refine: (lane: Lane<M, W>, head: Head<W>) => Violation | undefined;
+  readonly refine: (lane: NodeSteps<M, W>, head: Head<W>) => Violation | undefined;
 }
 
 interface Waiting<M extends Tagged, W> {
-  readonly lane: Lane<M, W>;
+  readonly lane: NodeSteps<M, W>;
   readonly record: StepRecord<W>;
   readonly path: string;
   readonly need: Need;
@@ -52,7 +52,7 @@ class Later<M extends Tagged, W> {
   readonly #parts: StuckParts<M, W>;
   readonly #wanted: Set<string>;
   readonly #targets: Set<EndPoint>;
-  readonly steps = new Map<string, { readonly lane: Lane<M, W>; readonly step: number }>();
+  readonly steps = new Map<string, { readonly lane: NodeSteps<M, W>; readonly step: number }>();
   found: LaneViolation<M, W> | undefined;
 
   constructor(parts: StuckParts<M, W>, waiting: readonly Waiting<M, W>[]) {
@@ -62,7 +62,7 @@ class Later<M extends Tagged, W> {
   }
 
   /** Reads the rest of a journal. Host refinement is still checked, because it needs no order between hosts. */
-  read(lane: Lane<M, W>): void {
+  read(lane: NodeSteps<M, W>): void {
     let refined = true;
     for (let head = lane.head(); head !== undefined; head = lane.head()) {
       const { record, path } = head;
@@ -77,7 +77,7 @@ class Later<M extends Tagged, W> {
     if (lane.fault !== undefined) this.found ??= { lane, record: undefined, violation: lane.fault };
   }
 
-  #look(lane: Lane<M, W>, { step, events }: StepRecord<W>): void {
+  #look(lane: NodeSteps<M, W>, { step, events }: StepRecord<W>): void {
     for (const event of events) {
       if (event.tag !== 'send' || !this.#targets.has(event.target)) continue;
       const key = keyOf(lane.me, event.target, this.#parts.sent.digest(event.bytes));
@@ -98,14 +98,14 @@ const unsent = <M extends Tagged, W>(
 
 const cycleFrom = <M extends Tagged, W>(
   first: Waiting<M, W>,
-  waiting: ReadonlyMap<Lane<M, W>, Waiting<M, W>>,
+  waiting: ReadonlyMap<NodeSteps<M, W>, Waiting<M, W>>,
   later: Later<M, W>,
 ): LaneViolation<M, W> | undefined => {
   const seen: Waiting<M, W>[] = [];
   let at: Waiting<M, W> | undefined = first;
   while (at !== undefined && !seen.includes(at)) {
     seen.push(at);
-    const sender: { readonly lane: Lane<M, W> } | undefined = later.steps.get(wantedBy(at));
+    const sender: { readonly lane: NodeSteps<M, W> } | undefined = later.steps.get(wantedBy(at));
     at = sender === undefined ? undefined : waiting.get(sender.lane);
   }
   if (at === undefined) return undefined;
@@ -128,7 +128,7 @@ const cycleFrom = <M extends Tagged, W>(
  */
 export const explainStuck = <M extends Tagged, W>(parts: StuckParts<M, W>): Explanation<M, W> => {
   const { lanes, nameOf } = parts;
-  const waiting = new Map<Lane<M, W>, Waiting<M, W>>();
+  const waiting = new Map<NodeSteps<M, W>, Waiting<M, W>>();
   for (const lane of lanes) {
     const head = lane.head();
     const need = head?.needs[head.met];

@@ -381,9 +381,9 @@ class Run<T extends SystemTypes> {
 
   #onViolation(node: string, violation: Violation): void {
     const receives = this.#step?.receives ?? [];
-    const fromStranger = receives.some(({ source }) => source === stranger);
+    const fromUnauthorized = receives.some(({ source }) => source === stranger);
     const withoutRight = node === this.#step?.node && this.#withoutRight(receives);
-    const told = reported(blamed(violation, { fromStranger, withoutRight }));
+    const told = reported(blamed(violation, { fromUnauthorized, withoutRight }));
     const stepping = this.#step !== undefined && node === this.#step.node;
     this.#found ??= {
       ...told,

@@ -7,7 +7,7 @@
 import { packetKey, type Received, receivesIn, type Schedule, type ScheduledStep } from './schedule.js';
 import type { FoundInSchedule } from './scheduled-run.js';
 import { type Failing, judgedFor, Search, type SearchLimits, type Subject } from './search.js';
-import { earlierClocks, fewerClients, fewerHosts, fewerLives, joinSteps, simplerRequests } from './simplify.js';
+import { earlierClocks, fewerClients, fewerHosts, fewerIncarnations, joinSteps, simplerRequests } from './simplify.js';
 
 /** The result of shrinking. */
 export interface Shrunk<K> extends Failing<K> {
@@ -40,7 +40,7 @@ export const shrink = <K>(
     dropReceives(search);
     dropIdle(search);
     if (!subject.keepsClocks) joinSteps(search);
-    fewerLives(search);
+    fewerIncarnations(search);
     fewerHosts(search);
     fewerClients(search);
     if (sizeOf(search) === size) dropPairs(search);

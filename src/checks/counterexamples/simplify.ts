@@ -41,7 +41,7 @@ const changedReceives = (schedule: Schedule, change: (received: Received, step: 
   schedule.map((step) => ({ ...step, receives: step.receives.map((received) => change(received, step)) }));
 
 /** Removes losses of state. */
-export const fewerLives = <K>(search: Search<K>): void => {
+export const fewerIncarnations = <K>(search: Search<K>): void => {
   for (const { id, life } of search.best.schedule) {
     if (life === undefined) continue;
     search.try(

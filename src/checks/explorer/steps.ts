@@ -25,7 +25,7 @@ export const initialStatesOf = <S, A extends ActionValue>({ name, init }: StateM
 };
 
 /** Computes successors while recording the current action in `running`. Rejects async model code. */
-const toldSuccessorsOf = <S, A extends ActionValue>(model: StateModel<S, A>): SuccessorModel<S, A>['successors'] => {
+const trackedSuccessorsOf = <S, A extends ActionValue>(model: StateModel<S, A>): SuccessorModel<S, A>['successors'] => {
   const atOnce = <T>(answer: T): T => {
     if (!(answer instanceof Promise)) return answer;
     // An unhandled rejection would kill the process.
@@ -53,7 +53,7 @@ const faultOf = <S, A extends ActionValue>(model: StateModel<S, A>, state: S, er
 
 /** Returns the model's successor function, wrapped so that it throws `ModelFault` on failure. */
 export const stepsOf = <S, A extends ActionValue>(model: StateModel<S, A>): SuccessorModel<S, A>['successors'] => {
-  const successors = toldSuccessorsOf(model);
+  const successors = trackedSuccessorsOf(model);
   return (state, emit) => {
     running.from = state;
     running.action = undefined;

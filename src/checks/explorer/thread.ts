@@ -4,7 +4,7 @@ import { ExploreRefusal } from './exploration.js';
 import { packed, unpacked } from './packed-states.js';
 import type { Share } from './share.js';
 import { rest } from './slices.js';
-import type { Asked, Command, Reply, Rest, ThreadData, Told } from './worker-protocol.js';
+import type { Asked, Command, Reply, Rest, ThreadData, WorkerMessage } from './worker-protocol.js';
 
 /** Time after which timers and messages have a turn on the coordinator's thread. */
 const sliceMs = 20;
@@ -65,7 +65,7 @@ export class OtherThread extends Explorer {
     this.index = data.index;
     this.#worker = new Worker(new URL('./worker.js', import.meta.url), { workerData: data });
     this.ready = new Promise((resolve, reject) => {
-      this.#worker.on('message', (told: Told) => {
+      this.#worker.on('message', (told: WorkerMessage) => {
         if (told.tag === 'ready') resolve();
         else this.#waiting.shift()?.resolve(told.tag === 'given' ? { ...told, states: unpacked(told.states) } : told);
       });

@@ -89,7 +89,7 @@ type ReplyOf<S> =
 export type Reply = ReplyOf<WaitingState>;
 
 /** A message from a worker: first `ready`, then replies with packed states. */
-export type Told = ReplyOf<PackedState> | { readonly tag: 'ready' };
+export type WorkerMessage = ReplyOf<PackedState> | { readonly tag: 'ready' };
 
 /** Loads the model that `source` names. Throws `ExploreRefusal` if the export is not a function. */
 export const loadModel = async ({ module, name, args }: ModelSource): Promise<StateModel<unknown, ActionValue>> => {

@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { packed, unpacked } from './packed-states.js';
 import { Share } from './share.js';
-import { type Asked, loadModel, type ThreadData, type Told } from './worker-protocol.js';
+import { type Asked, loadModel, type ThreadData, type WorkerMessage } from './worker-protocol.js';
 
 if (parentPort !== null) {
   const port = parentPort;
@@ -10,8 +10,8 @@ if (parentPort !== null) {
   const share = new Share(data, await loadModel(source));
   port.on('message', (asked: Asked) => {
     const reply = share.obey(asked.tag === 'take' ? { ...asked, states: unpacked(asked.states) } : asked);
-    const told: Told = reply.tag === 'given' ? { ...reply, states: packed(reply.states) } : reply;
+    const told: WorkerMessage = reply.tag === 'given' ? { ...reply, states: packed(reply.states) } : reply;
     port.postMessage(told);
   });
-  port.postMessage({ tag: 'ready' } satisfies Told);
+  port.postMessage({ tag: 'ready' } satisfies WorkerMessage);
 }

@@ -19,7 +19,7 @@ export interface Event {
 }
 
 /** An event's key and value. */
-interface Told {
+interface KeyAndValue {
   readonly key: string | undefined;
   readonly value: Edn;
 }
@@ -50,7 +50,7 @@ const notKeyed = ({ value, line }: Event): TextError =>
     `the value ${ednText(value)} is not a [key value] pair like the others; use --no-keyed if the vectors are plain values`,
   );
 
-const unkeyed = (event: Event, keyed: boolean): Told => {
+const unkeyed = (event: Event, keyed: boolean): KeyAndValue => {
   if (!keyed) return { key: event.key, value: event.value };
   const pair = pairOf(event.value);
   if (pair === undefined) throw notKeyed(event);
@@ -58,7 +58,7 @@ const unkeyed = (event: Event, keyed: boolean): Told => {
 };
 
 /** The call of an invocation. Its value is the argument, a pair of arguments, or nil for none. */
-const callOf = (f: string, { key, value }: Told): Call => {
+const callOf = (f: string, { key, value }: KeyAndValue): Call => {
   const named = key === undefined ? {} : { key };
   if (f === 'cas' && value.tag === 'vector') return { op: 'cas', ...named, args: value.items.map(plainOf) };
   // Jepsen gives the amount of an increment as the event's value.
@@ -72,7 +72,7 @@ const callOf = (f: string, { key, value }: Told): Call => {
 interface OpenCall {
   readonly index: number;
   readonly event: Event;
-  readonly asked: Told;
+  readonly asked: KeyAndValue;
 }
 
 /** Puts events together to operations. */

@@ -8,7 +8,7 @@ import type { Model, Operation } from './model.js';
 /** In place of an answer. */
 const either = Symbol('it took effect, or not');
 
-type Told<Out> = Out | typeof either;
+type PossibleReply<Out> = Out | typeof either;
 
 /** Each history with the model that judges it. */
 export interface Judged<S, Op, Out> {
@@ -26,7 +26,7 @@ const setOf = <S, Op, Out>(model: Model<S, Op, Out>, states: readonly S[]): read
   return [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, state]) => state);
 };
 
-const overSets = <S, Op, Out>(model: Model<S, Op, Out>): Model<readonly S[], Op, Told<Out>> => {
+const overSets = <S, Op, Out>(model: Model<S, Op, Out>): Model<readonly S[], Op, PossibleReply<Out>> => {
   const { readOnly, stillPossible } = model;
   const after = (states: readonly S[], op: Op, output: Out | undefined): readonly S[] =>
     states.flatMap((state) =>
@@ -61,7 +61,7 @@ export const hasGivenUp = (history: readonly Operation<unknown, unknown>[]): boo
 export const withEither = <S, Op, Out>({
   model,
   history,
-}: Judged<S, Op, Out>): Judged<readonly S[], Op, Told<Out>> => ({
+}: Judged<S, Op, Out>): Judged<readonly S[], Op, PossibleReply<Out>> => ({
   model: overSets(model),
   history: history.map(({ givenUp: time, ...operation }) =>
     time === undefined ? operation : { ...operation, answer: { time, output: either } },

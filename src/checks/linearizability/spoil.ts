@@ -3,15 +3,15 @@ import type { ModelName } from './history.js';
 import type { HistoryRecorder } from './recorder.js';
 import type { Call, Result } from './value.js';
 
-type Told = readonly (readonly [Call, Result])[];
+type AnsweredCalls = readonly (readonly [Call, Result])[];
 
-const write = (op: string, read: string): Told => [
+const write = (op: string, read: string): AnsweredCalls => [
   [{ op, args: ['canary'] }, null],
   [{ op: read, args: [] }, null],
 ];
 
 /** Answers, one after the other, that an object of the model cannot give. */
-const impossible: Readonly<Record<ModelName, Told>> = {
+const impossible: Readonly<Record<ModelName, AnsweredCalls>> = {
   register: write('write', 'read'),
   'cas-register': write('write', 'read'),
   kv: write('set', 'get'),

@@ -27,7 +27,7 @@ import { scenarioCluster } from './settings.js';
 import { textAsBytes } from './text-as-bytes.js';
 
 /** The parts of a system that scenarios need. */
-export interface ToldSystem<T extends SystemTypes> {
+export interface ScenarioSystem<T extends SystemTypes> {
   readonly system: SimulatedSystem<T>;
   readonly parts: {
     readonly schema: Schema<T['message']>;
@@ -77,8 +77,8 @@ const asWritten = (line: string, scenario: string): string => {
 const isFilter = (order: Order | undefined): order is Extract<Order, { readonly names: unknown }> =>
   order?.do === 'hide' || order?.do === 'only';
 
-class Teller<T extends SystemTypes> {
-  readonly #told: ToldSystem<T>;
+class ScenarioRunner<T extends SystemTypes> {
+  readonly #told: ScenarioSystem<T>;
   readonly #addresses = new Map<string, EndPoint>();
   readonly #crashed = new Set<string>();
   readonly #lives = new Map<string, number>();
@@ -99,15 +99,15 @@ class Teller<T extends SystemTypes> {
   #forgotten = 0;
   #isOver = false;
 
-  constructor(told: ToldSystem<T>) {
+  constructor(told: ScenarioSystem<T>) {
     this.#told = told;
   }
 
-  tell({ text, order, isTold }: Line): readonly string[] {
+  tell({ text, order, isShown }: Line): readonly string[] {
     this.#lines = [];
     if (order !== undefined) this.#obey(order);
-    const told = isTold ? this.#lines : this.#lines.filter((line) => line.startsWith(violation));
-    const isShort = order === undefined || isFilter(order) || (!isTold && told.length === 0);
+    const told = isShown ? this.#lines : this.#lines.filter((line) => line.startsWith(violation));
+    const isShort = order === undefined || isFilter(order) || (!isShown && told.length === 0);
     return [
       text,
       ...told.map((line) => readable(this.#named(line), !this.#filter.isRestricted)),
@@ -328,16 +328,16 @@ class Teller<T extends SystemTypes> {
 
   #describe({ scheduled, before, after, spec, transitions, watched }: ExecutedStep<T>): void {
     this.#states.set(scheduled.node, after);
-    const isTold = (name: string): boolean => this.#filter.showsName(name);
-    const taken = transitions.map(({ step }) => step.tag).filter(isTold);
+    const isShown = (name: string): boolean => this.#filter.showsName(name);
+    const taken = transitions.map(({ step }) => step.tag).filter(isShown);
     const came = scheduled.receives
       .map(({ source, bytes }) => ({ source, tag: this.#tagOf(bytes) }))
-      .filter(({ tag }) => isTold(tag));
+      .filter(({ tag }) => isShown(tag));
     const led = this.#changes(this.#own(before), this.#own(after));
     for (const event of watched?.events ?? []) {
       if (event.tag !== 'send') continue;
       const sent = { source: scheduled.node, ...event, tag: this.#tagOf(event.bytes) };
-      if (isTold(sent.tag)) led.push(this.#packet(sent));
+      if (isShown(sent.tag)) led.push(this.#packet(sent));
       if (this.#cluster?.hosts.includes(event.target) === true && this.#connects(sent)) this.#way.push(sent);
     }
     for (const line of this.#changes(this.#spec, spec)) led.push(`the service: ${line}`);
@@ -388,8 +388,8 @@ class Teller<T extends SystemTypes> {
  * Runs a scenario, and returns its text with fresh output below each command. An up-to-date scenario is unchanged.
  * Throws a `ScenarioFault`.
  */
-export const tellScenario = <T extends SystemTypes>(system: ToldSystem<T>, text: string): string => {
-  const teller = new Teller(system);
+export const runScenario = <T extends SystemTypes>(system: ScenarioSystem<T>, text: string): string => {
+  const teller = new ScenarioRunner(system);
   const told: string[] = [];
   let length = 0;
   const lines = readScenario(text);
@@ -397,7 +397,7 @@ export const tellScenario = <T extends SystemTypes>(system: ToldSystem<T>, text:
     throw new ScenarioFault('found no commands; expected lines that start with "> ", first "> cluster N"');
   for (const line of lines) {
     // Start a new paragraph after commands that print nothing.
-    const isPlain = line.isTold && !isFilter(line.order);
+    const isPlain = line.isShown && !isFilter(line.order);
     if (isPlain && /^>/.test(told.at(-1) ?? '')) told.push('');
     try {
       for (const output of teller.tell(line)) {

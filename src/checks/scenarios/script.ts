@@ -33,7 +33,7 @@ export interface Line {
   readonly text: string;
   readonly order: Order | undefined;
   /** Whether the command's output is printed. */
-  readonly isTold: boolean;
+  readonly isShown: boolean;
 }
 
 /** An error in a scenario. The message is one sentence, without a final period. */
@@ -134,7 +134,7 @@ const orderIn = (command: string): Order | undefined => {
 /** The comment or command on a line; `undefined` for a line of output. Throws a `ScenarioFault`. */
 const lineIn = (raw: string, line: number): Line | undefined => {
   const typed = raw.trim();
-  if (typed.startsWith('#')) return { line, text: raw.trimEnd(), order: undefined, isTold: true };
+  if (typed.startsWith('#')) return { line, text: raw.trimEnd(), order: undefined, isShown: true };
   const sign = /^>{0,2}/.exec(typed)?.[0] ?? '';
   const command = spaced(typed.slice(sign.length).trim());
   if (command === undefined) {
@@ -148,7 +148,7 @@ const lineIn = (raw: string, line: number): Line | undefined => {
   if (order === undefined)
     throw new ScenarioFault(`line ${line}: unknown command: ${command}; the commands are ${commands.join('; ')}`);
   checkLimits(order, line);
-  return { line, text: `${sign} ${command}`, order, isTold: sign === '>' };
+  return { line, text: `${sign} ${command}`, order, isShown: sign === '>' };
 };
 
 /** Each line becomes an object, so the size of the file alone does not bound the memory. */
@@ -161,7 +161,7 @@ const linesOf = (text: string): readonly string[] => {
   return lines;
 };
 
-/** `text` with the blanks that `tellScenario` writes, to be compared with its result. Throws a `ScenarioFault`. */
+/** `text` with the blanks that `runScenario` writes, to be compared with its result. Throws a `ScenarioFault`. */
 export const normalScenario = (text: string): string => {
   const lines = linesOf(text).map((raw, i) => lineIn(raw, i + 1)?.text ?? raw.trimEnd());
   return `${lines.join('\n').trimEnd()}\n`;

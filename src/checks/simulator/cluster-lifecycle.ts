@@ -4,7 +4,7 @@ import { letsForgottenIn } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import { Births, type LivingNode } from './checkers/bootstrap.js';
+import { BootstrapChecker, type LivingNode } from './checkers/bootstrap.js';
 import type { Healed } from './checkers/progress.js';
 import type { Upgrades } from './checkers/upgrades.js';
 import { boundedRate } from './clock-bound.js';
@@ -30,7 +30,7 @@ export interface LifecycleParts<T extends SystemTypes> {
 
 /** Refuses every fault that would exceed the failures which the system claims to tolerate. */
 export class ClusterLifecycle<T extends SystemTypes> {
-  readonly births: Births;
+  readonly births: BootstrapChecker;
   /** Absent unless disks lose durable data in this run. */
   readonly storageLosses: StorageLosses<T> | undefined;
   readonly #setup: RunSetup<T>;
@@ -53,7 +53,7 @@ export class ClusterLifecycle<T extends SystemTypes> {
       const node = this.#nodes.get(host);
       return node && { life: node.life, crashed: node.isGone, begun: node.begun };
     };
-    this.births = new Births(setup.cluster.hosts, livingAt, letsForgottenIn(setup.system.definition));
+    this.births = new BootstrapChecker(setup.cluster.hosts, livingAt, letsForgottenIn(setup.system.definition));
     this.storageLosses = this.#storageLossesOfRun(random);
     this.#ofDisks = setup.productionSettings && setup.strengths.disk > 0 ? random.fork() : undefined;
   }

@@ -10,11 +10,11 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { blamed, tookWithoutRight } from './checkers/blame.js';
-import { ConductJudge } from './checkers/conduct.js';
+import { ObligationChecker } from './checkers/conduct.js';
 import { DecisionJudge } from './checkers/decisions.js';
 import { DefaultObligations } from './checkers/default-obligations.js';
 import { StoreChecks } from './checkers/store-checks.js';
-import { DetoursOfRun } from './differential/detours.js';
+import { DifferentialTests } from './differential/detours.js';
 import { checksProvedModules } from './drawn-checks.js';
 import { type RunFaults, selectedFaults } from './faults/faults.js';
 import { safeFaults } from './faults/faults-of-network.js';
@@ -54,9 +54,9 @@ export class RunChecks<T extends SystemTypes> {
   readonly #time: VirtualTime;
   readonly #nodes: ReadonlyMap<EndPoint, SimulatedNode<T>>;
   readonly #faults: () => RunFaults;
-  readonly #detours: DetoursOfRun<T> | undefined;
+  readonly #detours: DifferentialTests<T> | undefined;
   /** Nodes that may still hold an unconsumed packet from the unauthorized sender. */
-  readonly #fromStranger = new Set<EndPoint>();
+  readonly #fromUnauthorized = new Set<EndPoint>();
   /** Absent unless the run is checked against proved modules. */
   #record: RunRecord<T, Pick<Found, 'node' | 'step' | 'timeMs'>> | undefined;
   /** The first broken default obligation. It is reported last, so that it never hides a graver violation. */
@@ -84,7 +84,7 @@ export class RunChecks<T extends SystemTypes> {
     this.judge = new ClusterJudge(system.model(constants), protocol, constants, setup.participants, codec.encode);
     const detours = setup.checks.includes('differentialTests') && !setup.isLight ? system.detours : undefined;
     this.#detours =
-      detours && new DetoursOfRun(detours, system.conduct, constants, ownSeedOf(options), cluster.libraries);
+      detours && new DifferentialTests(detours, system.conduct, constants, ownSeedOf(options), cluster.libraries);
     this.store = this.#storeChecks();
   }
 
@@ -104,7 +104,7 @@ export class RunChecks<T extends SystemTypes> {
 
   /** The unauthorized sender's packet is about to reach `host`. */
   strangerReaches(host: EndPoint): void {
-    this.#fromStranger.add(host);
+    this.#fromUnauthorized.add(host);
   }
 
   /** Records a protocol step before it is judged. */
@@ -113,7 +113,7 @@ export class RunChecks<T extends SystemTypes> {
     this.#record?.add(transition, { node, step: this.#nodes.get(node)?.steps ?? 0, timeMs: this.#time.nowMs });
     this.activity.observe(transition, this.#time.nowMs);
     // The unauthorized packet may still be queued unless the inbox is empty.
-    if (this.#nodes.get(transition.host)?.pending === 0) this.#fromStranger.delete(transition.host);
+    if (this.#nodes.get(transition.host)?.pending === 0) this.#fromUnauthorized.delete(transition.host);
   }
 
   /** Called after the cluster's judge has accepted a step. Checks the whole cluster periodically. */
@@ -133,14 +133,14 @@ export class RunChecks<T extends SystemTypes> {
     return violated('LEFT_TOO_EARLY', 'packets between nodes wait for the WAL sync', { to: packet.target });
   }
 
-  conductOf(me: EndPoint, host: HostOf<T>): ConductJudge<T> | undefined {
+  conductOf(me: EndPoint, host: HostOf<T>): ObligationChecker<T> | undefined {
     // Such a run shows how real nodes handle a faulty host, and real nodes do not check obligations.
     if (this.#setup.options.understudies === true) return undefined;
     const { definition, conduct, exceptions, steering } = this.#setup.system;
     const defaults = steering?.withoutChecks?.includes('conduct')
       ? undefined
       : new DefaultObligations(definition, host, exceptions);
-    return new ConductJudge(definition, host, conduct, (step) => {
+    return new ObligationChecker(definition, host, conduct, (step) => {
       this.#detours?.note(step);
       const check = defaults?.judge(step);
       if (check !== undefined && E.isLeft(check))
@@ -180,9 +180,9 @@ export class RunChecks<T extends SystemTypes> {
   }
 
   onViolation(me: EndPoint, found: Violation, record: StepRecord<T['action']> | undefined): void {
-    const fromStranger = this.#fromStranger.has(me);
+    const fromUnauthorized = this.#fromUnauthorized.has(me);
     const withoutRight = record !== undefined && this.#tookWithoutRight(me, record);
-    const violation = reported(blamed(found, { fromStranger, withoutRight }));
+    const violation = reported(blamed(found, { fromUnauthorized, withoutRight }));
     const node = this.#nodes.get(me);
     const steps = node?.window() ?? [];
     const replaced = [...this.#nodes.values()].filter(({ hostFailed }) => hostFailed).map((other) => other.me);

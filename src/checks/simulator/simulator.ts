@@ -55,7 +55,7 @@ import { type Pace, Watchdog } from './watchdog.js';
 export { type Found, OutOfTime, type RunOptions, type RunResult } from './run-result.js';
 
 /** The unauthorized sender's packets per simulated millisecond, and the number of peer packets kept for replay. */
-const strangerRateMax = 0.05;
+const unauthorizedRateMax = 0.05;
 const overheardMax = 8;
 
 /** The cluster is idle after this much simulated time without a host step. Fault timers alone would run forever. */
@@ -310,7 +310,7 @@ class Run<T extends SystemTypes> {
       if (clocks !== undefined) node.clock.setRate(boundedRate(this.#random.pick([0, Infinity]), clocks));
     }
     for (const program of cluster.clients) await this.#environment.openClient(program, this.#random.fork());
-    await this.#openStranger();
+    await this.#openUnauthorizedSender();
     if (strengths.crash > 0)
       stopSomeLibraries(cluster.libraries ?? [], options.seed, this.#time, (library) => {
         if (!this.#faults.healed) this.#nodes.get(library)?.gate.crash();
@@ -501,18 +501,18 @@ class Run<T extends SystemTypes> {
     return this.checks.accepted(transition);
   }
 
-  async #openStranger(): Promise<void> {
+  async #openUnauthorizedSender(): Promise<void> {
     const { fired, strengths } = this.#faults;
     if (strengths.stranger === 0) return;
     const { strangers, earlierStrangers = strangers } = this.#setup.system;
-    await this.#environment.openStranger({
+    await this.#environment.openUnauthorizedSender({
       messages: this.#setup.productionSettings ? strangers : earlierStrangers,
       inputs: this.#versions?.inputs,
       maySend: ({ tag }) => this.#setup.system.libraryMessages?.includes(tag) !== true,
       overheard: this.#overheard,
       hosts: this.#setup.cluster.hosts,
       random: this.#random.fork(),
-      rate: strengths.stranger * strangerRateMax,
+      rate: strengths.stranger * unauthorizedRateMax,
       onSend: () => {
         if (this.#faults.healed) return false;
         fired.stranger++;

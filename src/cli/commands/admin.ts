@@ -1,7 +1,7 @@
 /** Flags and helpers shared by the admin commands `member`, `parameter` and `group`. */
 import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
-import type { MemberChange, MemberOffice, MembersTold } from '../../system/clients/membership-admin.js';
+import type { MemberChange, MembershipAdmin, MembershipView } from '../../system/clients/membership-admin.js';
 import type { ClusterConfig } from '../../system/cluster-file/cluster-file.js';
 import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { type ClientClusterFlags, keyFlag } from '../client-flags.js';
@@ -30,8 +30,8 @@ export const refused = (why: string): UsageError => new UsageError(`Nothing was 
 /** A cluster's members and parameters as last read, and the means to change them. */
 export interface Membership {
   readonly config: ClusterConfig;
-  readonly office: MemberOffice;
-  readonly told: MembersTold;
+  readonly office: MembershipAdmin;
+  readonly told: MembershipView;
 }
 
 /** Reads the membership. If that fails, it throws the error for a refused key, or else `unreachable(why)`. */
@@ -56,7 +56,7 @@ export const submitChange = async (
   change: MemberChange,
   timeoutMs: number,
   advice = 'it continues in the background',
-): Promise<{ readonly told: MembersTold; readonly pending: string | undefined }> => {
+): Promise<{ readonly told: MembershipView; readonly pending: string | undefined }> => {
   const ended = await office.order(config, told, change, timeoutMs);
   if (E.isLeft(ended)) throw refused(ended.left);
   return { told: ended.right.told, pending: ended.right.late ? (ended.right.rest ?? advice) : undefined };

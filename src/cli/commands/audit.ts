@@ -90,7 +90,7 @@ const say = (line: string): void => {
   process.stdout.write(`${line}\n`);
 };
 
-const tellFound = ({ node, step, file, shown, ...violation }: AuditFound): void => {
+const printViolation = ({ node, step, file, shown, ...violation }: AuditFound): void => {
   const { nearestAllowedStep, ...evidence } = violation.evidence;
   const where = node === 'cluster' ? 'the whole cluster' : `step ${step} of ${node} (${file})`;
   say(`VIOLATION: ${where}: ${violationWords({ ...violation, evidence })}.`);
@@ -110,7 +110,7 @@ const tell = (report: AuditReport, history: HistoryAnswer, seconds: number): voi
   for (const { node, incarnation, steps, events, end } of report.nodes)
     say(`${node}, incarnation ${incarnation}: ${steps} steps, ${events} events${endWords[end]}`);
   for (const note of report.notes) say(note);
-  if (report.found !== undefined) tellFound(report.found);
+  if (report.found !== undefined) printViolation(report.found);
   if (history.violation !== undefined) say(`VIOLATION: ${violationWords(history.violation)}.`);
   for (const sentence of [...report.open, ...history.open]) say(`INCONCLUSIVE: ${sentence}`);
   const { events, steps, stepsChecked, specSteps, fullChecks } = report;

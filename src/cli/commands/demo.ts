@@ -11,7 +11,7 @@ import { demoMovedShard, type MovedShard } from '../../../systems/ironkv/tools/m
 import { type HistoryVerdict, jsonHistory, judgeRecorded } from '../../checks/linearizability/index.js';
 import type { NodeProcess } from '../../harness/processes/node-process.js';
 import { ProcessCluster, type Totals, totalsOf } from '../../harness/processes/process-cluster.js';
-import { folderProblem } from '../../host/directories.js';
+import { directoryProblem } from '../../host/directories.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { DemoLoad } from '../../replication/tools/demo-load.js';
 import { findLeader } from '../../replication/tools/leader.js';
@@ -137,8 +137,8 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
 };
 
 /** Creates the journal directory. It must be empty, so that the journals of different clusters do not mix. */
-const emptyFolder = (folder: string): void => {
-  const problem = folderProblem(folder);
+const emptyDirectory = (folder: string): void => {
+  const problem = directoryProblem(folder);
   if (problem !== undefined)
     throw new UsageError(`--journal ${folder} cannot be used: ${problem}. Choose a new directory.`);
   if (readdirSync(folder).length > 0) throw new UsageError(`--journal ${folder} is not empty. Choose a new directory.`);
@@ -177,7 +177,7 @@ const keepRunning = async (flags: DemoFlags, say: Say): Promise<void> =>
 
 const runScript = async (flags: DemoFlags): Promise<void> => {
   const { seconds, journal } = flags;
-  if (journal !== undefined) emptyFolder(journal);
+  if (journal !== undefined) emptyDirectory(journal);
   const json = flags.json === true;
   const say = narrator(json);
   if (flags.keep === true) say('The dashboard starts after the scripted part. Add --skip-script to start it at once.');

@@ -32,7 +32,7 @@ import { type ExploreFlags, optionsOf, stopWords, workersFlag } from './explore/
 import { runInduction } from './explore/induction.js';
 import { runRandom } from './explore/random.js';
 import { scopeLines } from './explore/scope-lines.js';
-import { plainTrace, tellTrace, tellViolations, writeTraces } from './explore/traces.js';
+import { plainTrace, printTrace, printViolations, writeTraces } from './explore/traces.js';
 
 const say = (line: string): void => {
   process.stdout.write(`${line}\n`);
@@ -143,16 +143,16 @@ const tell = (result: Exploration, replay: string, model: Showing): void => {
       : `probability that a hash collision hid a state: at most ${chance.toExponential(1)}`,
   );
   for (const warning of result.warnings ?? []) process.stderr.write(`ironkeel: warning: ${warning}\n`);
-  tellViolations(result.found, replay, model);
+  printViolations(result.found, replay, model);
   if (result.fault !== undefined) {
     process.stderr.write(`ironkeel: the model cannot be explored: ${result.fault.sentence}\n`);
-    tellTrace({ trace: result.fault.trace, loopFrom: undefined }, model);
+    printTrace({ trace: result.fault.trace, loopFrom: undefined }, model);
   }
   for (const { rule, trace } of result.open) {
     say(
       `INCONCLUSIVE: "${rule}": in the second-to-last state, every step that fairness requires leads outside the bounds`,
     );
-    tellTrace({ trace, loopFrom: undefined }, model);
+    printTrace({ trace, loopFrom: undefined }, model);
   }
   if (result.found.length === 0 && result.fault === undefined) for (const line of scopeLines(result)) say(line);
   if (result.found.length === 0 && result.complete) say(`0 violations; complete${cut === 0 ? '' : ' within bounds'}`);

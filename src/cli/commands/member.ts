@@ -9,7 +9,7 @@ import { surveyNodes } from '../../system/clients/ask-conditions.js';
 import { type MemberChange, type Objection, objectionTo } from '../../system/clients/membership-admin.js';
 import { addressConflict } from '../../system/cluster-file/conflicts.js';
 import { groupOfTwoWarning } from '../../system/cluster-file/groups.js';
-import { groupOffice } from '../../system/groups/membership-admin.js';
+import { groupMembershipAdmin } from '../../system/groups/membership-admin.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
 import { loadAsClient } from '../client-flags.js';
@@ -28,15 +28,15 @@ import { askGroups, groupToChange } from './member/groups.js';
 import { awaitServing } from './member/readiness.js';
 
 /** A cluster, its current membership, and the admin commands that change it. */
-interface Office extends LoadedCluster, Membership {
+interface AdminClient extends LoadedCluster, Membership {
   readonly group: string | undefined;
 }
 
 /** `group`: whose members are meant, in a cluster with groups. */
-const openOffice = async (loaded: LoadedCluster, flags: AdminFlags, group?: string): Promise<Office> => {
+const openAdminClient = async (loaded: LoadedCluster, flags: AdminFlags, group?: string): Promise<AdminClient> => {
   const { config, system } = loaded;
   const { groupCodec } = system;
-  const office = groupCodec && group !== undefined ? groupOffice(groupCodec, group) : await system.members?.();
+  const office = groupCodec && group !== undefined ? groupMembershipAdmin(groupCodec, group) : await system.members?.();
   if (office === undefined) throw new UsageError(`The system ${system.name} does not support membership changes.`);
   const unreachable = (why: string): UsageError => new UsageError(`Cannot read the member list: ${why}.`);
   const { told } = await readMembership({ config, office }, flags, unreachable);
@@ -46,7 +46,7 @@ const openOffice = async (loaded: LoadedCluster, flags: AdminFlags, group?: stri
 type Node = LoadedCluster['config']['nodes'][number];
 
 /** Finds a node by ID or address. A member's address works even if the configuration no longer lists it. */
-const nodeNamed = ({ config, told }: Office, word: string): Pick<Node, 'id' | 'address'> | undefined => {
+const nodeNamed = ({ config, told }: AdminClient, word: string): Pick<Node, 'id' | 'address'> | undefined => {
   const node = config.nodes.find(({ id, address }) => id === word || address === word);
   const unnamed = [...told.members, ...told.awaited].find((address) => address === word);
   return node ?? (unnamed && { id: unnamed, address: unnamed });
@@ -55,12 +55,12 @@ const nodeNamed = ({ config, told }: Office, word: string): Pick<Node, 'id' | 'a
 const idOf = ({ config }: LoadedCluster, address: EndPoint): string =>
   config.nodes.find((node) => node.address === address)?.id ?? address;
 
-const listed = (office: Office, addresses: readonly EndPoint[]): string =>
+const listed = (office: AdminClient, addresses: readonly EndPoint[]): string =>
   addresses.map((address) => idOf(office, address)).join(', ');
 
 /** The error message for an objection. `goes` and `comes` are the nodes to remove and add, as the operator typed. */
 const objectionWords = (
-  office: Office,
+  office: AdminClient,
   why: Objection,
   remove: EndPoint | null,
   goes?: string,
@@ -82,7 +82,7 @@ const objectionWords = (
 /**
  * Throws if the new node has a remaining member's address, does not run, or has an address that members cannot read.
  */
-const assertCanJoin = async (office: Office, address: EndPoint, remove: EndPoint | null): Promise<void> => {
+const assertCanJoin = async (office: AdminClient, address: EndPoint, remove: EndPoint | null): Promise<void> => {
   const { config, system, told } = office;
   const word = idOf(office, address);
   const conflict = await addressConflict(config, [...told.members.filter((member) => member !== remove), address]);
@@ -103,7 +103,7 @@ const assertCanJoin = async (office: Office, address: EndPoint, remove: EndPoint
 };
 
 /** Builds the change that removes `goes` and adds `comes`. Throws a `UsageError` if it is not allowed. */
-const wantedOf = async (office: Office, file: string, goes?: string, comes?: string): Promise<MemberChange> => {
+const wantedOf = async (office: AdminClient, file: string, goes?: string, comes?: string): Promise<MemberChange> => {
   const { config, told } = office;
   const remove = goes === undefined ? null : nodeNamed(office, goes)?.address;
   if (remove === undefined) throw new UsageError(objectionWords(office, 'unknown', null, goes));
@@ -122,7 +122,7 @@ const wantedOf = async (office: Office, file: string, goes?: string, comes?: str
 /** The value of `is` in the JSON output, which programs compare with. */
 const catchingUp = 'catches up, and does not count yet';
 
-const memberRows = (office: Office): readonly (readonly string[])[] => {
+const memberRows = (office: AdminClient): readonly (readonly string[])[] => {
   const { members, awaited, answered } = office.told;
   return [
     ...members.map((member) => [idOf(office, member), member, answered.includes(member) ? 'member' : 'no answer']),
@@ -133,7 +133,7 @@ const memberRows = (office: Office): readonly (readonly string[])[] => {
 const shownRows = (rows: readonly (readonly string[])[]): readonly (readonly string[])[] =>
   rows.map((row) => row.map((cell) => (cell === catchingUp ? 'catching up, not voting yet' : cell)));
 
-const show = (office: Office, flags: AdminFlags, exitCode: ExitCode = exitCodes.ok): void => {
+const show = (office: AdminClient, flags: AdminFlags, exitCode: ExitCode = exitCodes.ok): void => {
   const rows = memberRows(office);
   const json = flags.json === true;
   if (!json) process.stdout.write(table(['id', 'address', 'status'], shownRows(rows)));
@@ -144,7 +144,7 @@ const show = (office: Office, flags: AdminFlags, exitCode: ExitCode = exitCodes.
 
 const list = async (flags: AdminFlags): Promise<void> => {
   const loaded = await loadAsClient(flags);
-  if (loaded.system.groupCodec === undefined) return show(await openOffice(loaded, flags), flags);
+  if (loaded.system.groupCodec === undefined) return show(await openAdminClient(loaded, flags), flags);
   const groups = await askGroups(loaded);
   if (groups.length === 0) {
     await assertClientKey(loaded.config, flags);
@@ -159,7 +159,7 @@ const list = async (flags: AdminFlags): Promise<void> => {
 
 const change = async (flags: AdminFlags, goes?: string, comes?: string): Promise<void> => {
   const loaded = await loadAsClient(flags);
-  const office = await openOffice(loaded, flags, await groupToChange(loaded, flags.config, goes, comes));
+  const office = await openAdminClient(loaded, flags, await groupToChange(loaded, flags.config, goes, comes));
   await assertAdministratorKey(office.config, flags);
   const wanted = await wantedOf(office, flags.config, goes, comes);
   const deadlineMs = performance.now() + flags.timeout;

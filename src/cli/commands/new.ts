@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { packageRoot } from '../../harness/package-root.js';
-import { folderProblem } from '../../host/directories.js';
+import { directoryProblem } from '../../host/directories.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { dependencyFor } from './new/dependency.js';
 
@@ -68,7 +68,7 @@ const create = async (name: string, flags: NewFlags): Promise<void> => {
     throw new UsageError(`"${name}" is not a valid project name. Use lower-case letters, digits, "-", "_" and ".".`);
   const folder = resolve(name);
   const isThere = existsSync(folder);
-  const problem = folderProblem(isThere ? folder : '.');
+  const problem = directoryProblem(isThere ? folder : '.');
   if (problem !== undefined) throw new UsageError(`Cannot create the directory ${name}: ${problem}.`);
   if (isThere && readdirSync(folder).length > 0)
     throw new UsageError(`The directory ${name} is not empty. Choose another name, or empty it first.`);

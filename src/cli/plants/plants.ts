@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, extname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { birthPlants } from '../../bootstrap/checks/plants.js';
+import { bootstrapPlants } from '../../bootstrap/checks/plants.js';
 import type { LocatedPlant } from '../../campaign/plants/located-plant.js';
 import type { ExplorationPlant, Hunt, Patch, Plant } from '../../checks/plants/plant.js';
 import { packageRoot } from '../../harness/package-root.js';
@@ -75,7 +75,7 @@ export const plants: Readonly<Record<string, readonly Plant[]>> = Object.fromEnt
 
 /** Protocol plants for the model checker, by the model's full name. Their names are `explore/MODEL/ID`. */
 export const explorationPlants: Readonly<Record<string, readonly ExplorationPlant[]>> = Object.fromEntries([
-  ['birth', birthPlants],
+  ['birth', bootstrapPlants],
   ...found.flatMap(({ explorationPlants: byModel = {} }, i) =>
     Object.entries(byModel).map(([model, list]) => [`${systems[i]}/${model}`, list]),
   ),

@@ -1,5 +1,5 @@
 /** The clients of a load, each with its own session. They are lightweight, so that the service is the bottleneck. */
-import { UnderWay } from '../../client/pending-requests.js';
+import { PendingRequests } from '../../client/pending-requests.js';
 import { E } from '../../spec/prelude.js';
 import type { Ending } from './tally.js';
 
@@ -76,11 +76,11 @@ export class LoadClients<R, O extends Ending> {
   }
 
   /** By client and id of the request. */
-  readonly #underWay: UnderWay<Doing<R, O>>[] = [];
+  readonly #inFlight: PendingRequests<Doing<R, O>>[] = [];
 
   #ask(client: number, doing: Doing<R, O>): void {
     const id = this.#ports[client]?.request(doing.operation.asked, this.#options.timeoutMs) ?? 0;
-    this.#underWay[client]?.put(id, doing);
+    this.#inFlight[client]?.put(id, doing);
   }
 
   async #opened(client: number): Promise<LoopPort<R, O>> {
@@ -88,8 +88,8 @@ export class LoadClients<R, O extends Ending> {
     const beside = this.#ports[client - sockets];
     const opened = beside === undefined ? await openPort() : E.right(beside.another());
     if (E.isLeft(opened)) throw new Error(opened.left);
-    const underWay = new UnderWay<Doing<R, O>>();
-    this.#underWay.push(underWay);
+    const underWay = new PendingRequests<Doing<R, O>>();
+    this.#inFlight.push(underWay);
     opened.right.onSettled((id, outcome) => {
       const { operation, sinceMs } = underWay.take(id) as Doing<R, O>;
       const accepted = operation.accept(outcome);

@@ -88,7 +88,7 @@ process.on('exit', () => {
 });
 
 /** Removes a directory now, instead of at exit. */
-const removeFolder = (folder: string): void => {
+const removeDirectory = (folder: string): void => {
   rmSync(folder, { recursive: true, force: true });
   folders.delete(folder);
 };
@@ -317,7 +317,7 @@ export class ProcessCluster {
       }),
     );
     releasePorts([...this.#made.map(({ address }) => address), ...this.administrators].map(portOf));
-    removeFolder(this.#folder);
+    removeDirectory(this.#folder);
     return reports;
   }
 }

@@ -82,7 +82,7 @@ export class LabelRun implements Run {
       if (this.#committing !== undefined)
         for (const index of this.#committing)
           transaction.keep(transaction.enter(index).commit?.(transaction.state, transaction));
-      if (machine.followers[this.#process]?.length) this.#tellFollowers(pc);
+      if (machine.followers[this.#process]?.length) this.#notifyFollowers(pc);
       return transaction.finish(before.processes.with(this.#process, { pc, locals: this.locals }), this.variables);
     } catch (error) {
       if (mayReject && this.#hasReadRequest) this.rejection = reasonFor(error, this.#start.pc);
@@ -135,7 +135,7 @@ export class LabelRun implements Run {
     return true;
   }
 
-  #tellFollowers(pc: string): void {
+  #notifyFollowers(pc: string): void {
     const { transaction } = this;
     if (pc === this.#start.pc && same(this.locals, this.#start.locals)) return;
     for (const index of transaction.machine.followers[this.#process] ?? [])

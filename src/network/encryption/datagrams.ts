@@ -33,12 +33,12 @@ export const prologueOf = (clusterName: string, index: number): Buffer =>
   Buffer.from(`ironkeel ${clusterName} ${index}`);
 
 /** The size of an answer's payload: a status and an index. */
-const toldBytes = 5;
+const answerPayloadBytes = 5;
 
 /** Bytes of each kind whose length is fixed. */
 export const lengthOf = {
   hello: bodyAt + cookieBytes + noiseBytes.hello,
-  answer: bodyAt + noiseBytes.answer + toldBytes,
+  answer: bodyAt + noiseBytes.answer + answerPayloadBytes,
   cookie: bodyAt + cookieBytes,
   lost: bodyAt,
 } as const;

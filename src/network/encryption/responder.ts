@@ -19,7 +19,7 @@ export interface ResponderParts {
 }
 
 /** The outcome of a hello: a channel that the peer has not confirmed yet, or the reason for rejecting it. */
-export type Heard = Channel | { readonly objection: string } | 'droppedForged' | 'droppedBusy';
+export type HelloOutcome = Channel | { readonly objection: string } | 'droppedForged' | 'droppedBusy';
 
 /** Answers a transport's incoming handshakes. */
 export class Responder {
@@ -32,7 +32,7 @@ export class Responder {
   }
 
   /** Handles a hello. `isKnown` means that the source is a member or an administrator, or already has a channel. */
-  onHello(source: EndPoint, datagram: Uint8Array, isKnown: boolean, nowMs: number): Heard {
+  onHello(source: EndPoint, datagram: Uint8Array, isKnown: boolean, nowMs: number): HelloOutcome {
     const { clusterName, own, random, objectionTo, newIndex, emit } = this.#parts;
     const remoteIndex = indexIn(datagram);
     const noiseAt = bodyAt + cookieBytes;

@@ -119,7 +119,7 @@ export class Sealing {
   readonly #responder: Responder | undefined;
   readonly #quietPorts: QuietPorts | undefined;
   readonly #loudSenders: LoudSenders | undefined;
-  readonly #toldAtMs = new Map<string, number>();
+  readonly #reportedAtMs = new Map<string, number>();
   #revision: number | undefined;
 
   constructor(parts: SealingParts) {
@@ -294,7 +294,7 @@ export class Sealing {
       default:
         if (isPlain(datagram)) {
           const mend = 'give it the cluster configuration with the keys, and a release of Ironkeel that supports keys';
-          this.#tell('unsealed', source, `${source} sends unencrypted datagrams, which are ignored: ${mend}`, nowMs);
+          this.#report('unsealed', source, `${source} sends unencrypted datagrams, which are ignored: ${mend}`, nowMs);
         }
         return 'droppedUnsealed';
     }
@@ -306,7 +306,7 @@ export class Sealing {
     const heard = this.#responder.onHello(source, datagram, isKnown, nowMs);
     if (typeof heard === 'string') return heard;
     if ('objection' in heard) {
-      this.#tell('wrongKey', source, `${source} is rejected: ${heard.objection}`, nowMs);
+      this.#report('wrongKey', source, `${source} is rejected: ${heard.objection}`, nowMs);
       return 'droppedKey';
     }
     // A replayed hello stays half-open, because the attacker cannot use the keys to confirm the channel.
@@ -321,7 +321,7 @@ export class Sealing {
     if (answered === 'refused') {
       this.#giveUp(source, nowMs + pauseMs.refused);
       const mend = "that node's cluster configuration must list the key for this address";
-      this.#tell('refused', source, `the node at ${source} rejected this program's key: ${mend}`, nowMs);
+      this.#report('refused', source, `the node at ${source} rejected this program's key: ${mend}`, nowMs);
     } else this.#adopt(answered, nowMs);
     return 'handshakesReceived';
   }
@@ -428,10 +428,10 @@ export class Sealing {
     }
   }
 
-  #tell(what: KeyNews['what'], source: EndPoint, message: string, nowMs: number): void {
-    const toldAtMs = this.#toldAtMs.get(what);
+  #report(what: KeyNews['what'], source: EndPoint, message: string, nowMs: number): void {
+    const toldAtMs = this.#reportedAtMs.get(what);
     if (toldAtMs !== undefined && nowMs - toldAtMs < newsPauseMs) return;
-    this.#toldAtMs.set(what, nowMs);
+    this.#reportedAtMs.set(what, nowMs);
     this.#parts.onNews?.({ what, source, message });
   }
 }

@@ -8,7 +8,7 @@ import type { TransportTime } from '../transport-time.js';
 import { cut } from './chunk.js';
 import { fitsShare, stalledMsMin } from './client-share.js';
 import { Flight, type Sent } from './flight.js';
-import { type FlightEnd, Lane, type PacingLimits } from './peer-queue.js';
+import { type FlightEnd, type PacingLimits, PeerQueue } from './peer-queue.js';
 
 /** The dependencies of `Outgoing`. */
 export interface OutgoingParts {
@@ -26,7 +26,7 @@ export interface OutgoingParts {
 /** Large messages, by destination and by id. */
 export class Outgoing {
   readonly #parts: OutgoingParts;
-  readonly #lanes = new Map<EndPoint, Lane>();
+  readonly #lanes = new Map<EndPoint, PeerQueue>();
   readonly #flights = new Map<number, Flight>();
   /** By destination and checksum, to find an equal one. */
   readonly #byContent = new Map<string, Flight>();
@@ -49,7 +49,7 @@ export class Outgoing {
   }
 
   /** The bytes in flight to `target`, and the size of its congestion window. */
-  windowTo(target: EndPoint): Lane['window'] | undefined {
+  windowTo(target: EndPoint): PeerQueue['window'] | undefined {
     return this.#lanes.get(target)?.window;
   }
 
@@ -69,7 +69,7 @@ export class Outgoing {
       counters.chunkedAlready++;
       return undefined;
     }
-    const lane = this.#laneTo(target);
+    const lane = this.#queueTo(target);
     const isLaneFull = lane.heldBytes > 0 && lane.heldBytes + flight.heldBytes > limits.queuedBytesMax;
     if (isLaneFull || !this.#fitsShare(flight)) {
       counters.chunkedNotTaken++;
@@ -93,7 +93,7 @@ export class Outgoing {
       counters.droppedAckUnknown++;
       return;
     }
-    counters[this.#laneTo(source).acknowledge(flight, ack) ?? 'acksReceived']++;
+    counters[this.#queueTo(source).acknowledge(flight, ack) ?? 'acksReceived']++;
   }
 
   /** Drops all messages, and cancels all timers. */
@@ -103,7 +103,7 @@ export class Outgoing {
 
   /** Evicts the oldest message of the longest queue, so that a dead peer cannot displace the messages to others. */
   #pushOut(): void {
-    let heaviest: Lane | undefined;
+    let heaviest: PeerQueue | undefined;
     for (const lane of this.#lanes.values()) if (lane.heldBytes > (heaviest?.heldBytes ?? 0)) heaviest = lane;
     const oldest = heaviest?.oldest;
     if (oldest !== undefined) heaviest?.end(oldest, 'chunkedPushedOut');
@@ -117,13 +117,13 @@ export class Outgoing {
     return fitsShare(clients, target, heldBytes, this.#lanes);
   }
 
-  #laneTo(target: EndPoint): Lane {
+  #queueTo(target: EndPoint): PeerQueue {
     const known = this.#lanes.get(target);
     if (known !== undefined) return known;
     if (this.#lanes.size >= (this.#parts.sizes ?? transportSizes).lanesMax) {
       for (const [other, lane] of this.#lanes) if (lane.idle) this.#lanes.delete(other);
     }
-    const lane = new Lane(target, { ...this.#parts, onEnd: this.#onEnd });
+    const lane = new PeerQueue(target, { ...this.#parts, onEnd: this.#onEnd });
     this.#lanes.set(target, lane);
     return lane;
   }

@@ -40,8 +40,8 @@ export type FlightEnd =
   | 'chunkedPushedOut'
   | 'chunkedAbandoned';
 
-/** The dependencies of a `Lane`. */
-export interface LaneParts {
+/** The dependencies of a `PeerQueue`. */
+export interface PeerQueueParts {
   readonly limits: PacingLimits;
   readonly sizes?: TransportSizes;
   readonly datagramBytesMax: number;
@@ -75,11 +75,11 @@ const ackEveryMax = 4;
 const probes = 2;
 
 /** The messages to one destination, and their window. */
-export class Lane {
+export class PeerQueue {
   readonly target: EndPoint;
   /** The memory that the lane's messages hold, including overhead. */
   heldBytes = 0;
-  readonly #parts: LaneParts;
+  readonly #parts: PeerQueueParts;
   readonly #alarm: Alarm;
   /** All messages, the oldest first. */
   readonly #flights = new Set<Flight>();
@@ -103,7 +103,7 @@ export class Lane {
   #probedMs = Number.NEGATIVE_INFINITY;
   #progressMs = Number.NEGATIVE_INFINITY;
 
-  constructor(target: EndPoint, parts: LaneParts) {
+  constructor(target: EndPoint, parts: PeerQueueParts) {
     this.target = target;
     this.#parts = parts;
     this.#alarm = new Alarm(parts.time, () => this.#onPatience());

@@ -6,10 +6,15 @@ import { monotonicNowMs } from '../../host/real-time.js';
 import type { Transport } from '../../network/transport.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import type { ChangeEnd, MemberChange, MemberOffice, MembersTold } from '../../system/clients/membership-admin.js';
+import type {
+  ChangeEnd,
+  MemberChange,
+  MembershipAdmin,
+  MembershipView,
+} from '../../system/clients/membership-admin.js';
 import { type ClusterConfig, clientSocketFor } from '../../system/cluster-file/cluster-file.js';
 import { type Message, type ServiceMessage, serviceCodec, serviceWireName } from '../shared/messages.js';
-import { fateOf, orderFor, toldIn } from './admin-commands.js';
+import { fateOf, membershipIn, orderFor } from './admin-commands.js';
 
 /** The interval between polls for the outcome of an admin command. */
 const pollMs = 50;
@@ -19,9 +24,9 @@ const lookMs = 1000;
 type Status = Message<'status'>;
 
 /** The membership according to the replica with the highest view. */
-const toldBy = (answers: ReadonlyMap<EndPoint, Status>): MembersTold | undefined => {
+const membershipFrom = (answers: ReadonlyMap<EndPoint, Status>): MembershipView | undefined => {
   const [latest] = [...answers.values()].sort((a, b) => b.view.seqno - a.view.seqno);
-  return latest && toldIn(latest, (member) => answers.has(member));
+  return latest && membershipIn(latest, (member) => answers.has(member));
 };
 
 /** Polls `contacts`, and then any other members that they report. Returns `undefined` if no replica answers. */
@@ -29,7 +34,7 @@ const look = async (
   transport: Transport<ServiceMessage>,
   contacts: readonly EndPoint[],
   timeoutMs: number,
-): Promise<MembersTold | undefined> => {
+): Promise<MembershipView | undefined> => {
   const nonce = Math.floor(Math.random() * 2 ** 32);
   const answers = new Map<EndPoint, Status>();
   const ask = async (targets: readonly EndPoint[]): Promise<void> => {
@@ -45,16 +50,16 @@ const look = async (
     }
   };
   await ask(contacts);
-  const others = (toldBy(answers)?.members ?? []).filter((member) => !contacts.includes(member));
+  const others = (membershipFrom(answers)?.members ?? []).filter((member) => !contacts.includes(member));
   if (others.length > 0) await ask(others);
-  return toldBy(answers);
+  return membershipFrom(answers);
 };
 
 const contactsOf = ({ nodes }: ClusterConfig): readonly EndPoint[] => nodes.map(({ address }) => address);
 
 const nobody = 'no reachable replica knows the member list';
 
-const ask: MemberOffice['ask'] = async (config, timeoutMs) => {
+const ask: MembershipAdmin['ask'] = async (config, timeoutMs) => {
   const opened = await openClientSocket(serviceWireName, serviceCodec, clientSocketFor(config));
   if (E.isLeft(opened)) return opened;
   const told = await look(opened.right, contactsOf(config), timeoutMs);
@@ -88,7 +93,7 @@ const notTaken =
 const watched = async (
   transport: Transport<ServiceMessage>,
   config: ClusterConfig,
-  told: MembersTold,
+  told: MembershipView,
   change: MemberChange,
   timeoutMs: number,
 ): Promise<E.Either<string, ChangeEnd>> => {
@@ -116,7 +121,7 @@ const watched = async (
   }
 };
 
-const order: MemberOffice['order'] = async (config, told, change, timeoutMs) => {
+const order: MembershipAdmin['order'] = async (config, told, change, timeoutMs) => {
   const transport = await openAdministrator(config);
   if (E.isLeft(transport)) return transport;
   try {
@@ -127,4 +132,4 @@ const order: MemberOffice['order'] = async (config, told, change, timeoutMs) => 
 };
 
 /** The admin commands that list and change the members of a replicated service. */
-export const serviceOffice: MemberOffice = { ask, order };
+export const serviceMembershipAdmin: MembershipAdmin = { ask, order };

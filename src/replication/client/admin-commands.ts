@@ -1,11 +1,11 @@
 /** Builds admin commands and derives their outcomes from replica status. The CLI and the simulator share this code. */
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { MemberChange, MembersTold } from '../../system/clients/membership-admin.js';
+import type { MemberChange, MembershipView } from '../../system/clients/membership-admin.js';
 import type { Limits } from '../shared/configuration.js';
 import { configurationOf, type Message } from '../shared/messages.js';
 
 /** The membership according to one replica's status. */
-export const toldIn = (status: Message<'status'>, hasAnswered: (member: EndPoint) => boolean): MembersTold => {
+export const membershipIn = (status: Message<'status'>, hasAnswered: (member: EndPoint) => boolean): MembershipView => {
   const members = status.members.map(({ address }) => address);
   return {
     configuration: configurationOf(status.view),
@@ -17,13 +17,13 @@ export const toldIn = (status: Message<'status'>, hasAnswered: (member: EndPoint
 };
 
 /** The admin command for `change`. It is valid only in the configuration that `told` reports. */
-export const orderFor = (told: MembersTold, { add, remove, parameters }: MemberChange): Message<'change'> => ({
+export const orderFor = (told: MembershipView, { add, remove, parameters }: MemberChange): Message<'change'> => ({
   ...{ tag: 'change', configuration: told.configuration, add, remove },
   limits: parameters === undefined ? null : ({ ...told.parameters, ...parameters } as Limits),
 });
 
 /** Whether the change is in effect, except that an added replica may still be catching up. */
-const isFollowed = (now: MembersTold, { add, remove, parameters = {} }: MemberChange): boolean => {
+const isFollowed = (now: MembershipView, { add, remove, parameters = {} }: MemberChange): boolean => {
   const known = [...now.members, ...now.awaited];
   const isOut = remove === null || remove === add?.address || !known.includes(remove);
   const isSet = Object.entries(parameters).every(([name, value]) => now.parameters?.[name] === value);
@@ -41,7 +41,7 @@ const isFollowed = (now: MembersTold, { add, remove, parameters = {} }: MemberCh
 export type Fate = 'open' | 'awaited' | 'done' | 'lost' | 'overtaken';
 
 /** The outcome of `change`, issued in `configuration`, given the membership `now`. */
-export const fateOf = (configuration: number, change: MemberChange, now: MembersTold): Fate => {
+export const fateOf = (configuration: number, change: MemberChange, now: MembershipView): Fate => {
   if (now.configuration <= configuration) return 'open';
   if (!isFollowed(now, change)) return now.configuration === configuration + 1 ? 'lost' : 'overtaken';
   return change.add === null || now.members.includes(change.add.address) ? 'done' : 'awaited';

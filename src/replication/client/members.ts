@@ -1,5 +1,5 @@
 /** A client discovers membership changes by polling replicas (README.md, "What clients add"). */
-import { Lookout } from '../../client/member-discovery.js';
+import { MemberDiscovery } from '../../client/member-discovery.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Message } from '../shared/messages.js';
 import type { Leader } from './leader.js';
@@ -10,7 +10,7 @@ export class MembersWatch {
   readonly #leader: Leader;
   readonly #effects: ClientEffects;
   readonly #periodMs: number;
-  readonly #lookout = new Lookout();
+  readonly #discovery = new MemberDiscovery();
   #heardAtMs: number | undefined;
 
   /** `periodMs` is the polling interval while the client gets replies. */
@@ -35,7 +35,7 @@ export class MembersWatch {
 
   /** Polls now, whether or not the client gets replies. */
   look(): void {
-    this.ask(this.#lookout.next(this.#leader.replicas, this.#leader.known));
+    this.ask(this.#discovery.next(this.#leader.replicas, this.#leader.known));
   }
 
   ask(replicas: readonly EndPoint[]): void {
@@ -45,7 +45,7 @@ export class MembersWatch {
   /** Learns the members and their public keys from a status message. */
   onStatus({ view, members }: Message<'status'>, nowMs: number): void {
     this.#heardAtMs = nowMs;
-    this.#lookout.answered();
+    this.#discovery.answered();
     for (const { address, key } of members) if (key !== '') this.#effects.know?.(address, key);
     this.#leader.learn(
       view,

@@ -1,6 +1,6 @@
 /** The client side of reads that bypass the log (README.md, "Reads"). */
 
-import { UnderWay } from '../../client/pending-requests.js';
+import { PendingRequests } from '../../client/pending-requests.js';
 import type { Ended } from '../../client/request-core.js';
 import type { RetryClock } from '../../client/retry-clock.js';
 import type { WaitingQueue } from '../../client/waiting-queue.js';
@@ -28,7 +28,7 @@ export class Reads {
   readonly #effects: ClientEffects;
   readonly #leader: Leader;
   /** By number. */
-  readonly #asked = new UnderWay<Pending>();
+  readonly #asked = new PendingRequests<Pending>();
   /** Distinguishes this client from others at the same endpoint. Generated for the first read. */
   #reader: number | undefined;
   #next = 0;

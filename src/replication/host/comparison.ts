@@ -40,7 +40,7 @@ interface ComparedState {
 }
 
 /** A comparison of which this replica's own digest is not complete yet. */
-interface UnderWay {
+interface PendingComparison {
   readonly opn: number;
   readonly replies: number;
   readonly state: Digestion;
@@ -59,7 +59,7 @@ export class Comparison {
   #replies = 0;
   /** False after a state transfer, because `#replies` then misses some replies since the last comparison. */
   #isComplete = true;
-  #underWay: UnderWay | undefined;
+  #inFlight: PendingComparison | undefined;
   /** Whether no batch was executed since the last heartbeat. */
   #isIdle = true;
 
@@ -112,7 +112,7 @@ export class Comparison {
   #begin({ opsComplete: opn, app, sessions, members }: ComparedState, turn: number): void {
     this.#advance(Infinity);
     if (this.#isComplete)
-      this.#underWay = {
+      this.#inFlight = {
         opn,
         replies: this.#replies,
         state: new Digestion([sessions.uses, sessions.nextId, this.#comparedPart(app, turn, members?.version)], turn),
@@ -123,10 +123,10 @@ export class Comparison {
   }
 
   #advance(entriesMax: number): void {
-    const underWay = this.#underWay;
+    const underWay = this.#inFlight;
     const ofState = underWay?.state.advance(entriesMax);
     if (underWay === undefined || ofState === undefined) return;
-    this.#underWay = undefined;
+    this.#inFlight = undefined;
     const own = { opn: underWay.opn, digest: bothDigests(underWay.replies, ofState) };
     this.untold.push(own);
     this.told(this.#cluster.me, own);

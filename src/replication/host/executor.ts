@@ -133,7 +133,7 @@ export class Executor {
     if (floor > seqno || id >= this.sessions.nextId) return false;
     const session = this.sessions.live.get(id);
     const known = this.sessions.outcomeOf(id, seqno);
-    if (session === undefined) this.#tellEnded(client, id);
+    if (session === undefined) this.#replyEnded(client, id);
     // The sender is unauthorized and may have forged the client's address, so send nothing, not even a refusal.
     else if (token !== session.token) return false;
     else if (value.length > requestBytesMax) this.#refuse(client, id, seqno, 'REQUEST_TOO_LARGE');
@@ -146,7 +146,7 @@ export class Executor {
   }
 
   /** Reports that a session has ended, with its highest executed seqno if that is still known. */
-  #tellEnded(client: EndPoint, session: number): void {
+  #replyEnded(client: EndPoint, session: number): void {
     this.endedAsked++;
     const high = this.sessions.highs.get(session) ?? null;
     this.#tell(client, { tag: 'ended', session, time: this.time, high });
@@ -290,7 +290,7 @@ export class Executor {
     const { sessions } = this;
     const session = sessions.live.get(id);
     if (session === undefined) {
-      if (answering && id < sessions.nextId) this.#tellEnded(client, id);
+      if (answering && id < sessions.nextId) this.#replyEnded(client, id);
       return;
     }
     if (floor > seqno) return;

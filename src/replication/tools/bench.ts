@@ -46,7 +46,7 @@ const remembering = (judge: (reply: Uint8Array) => boolean): LoadRequests['accep
 };
 
 /** Whether a reply is what a read of a whole value, or a write, should get. */
-const toldBy = (op: 'get' | 'set', valueBytes: number): LoadRequests['accept'] =>
+const acceptsReplyTo = (op: 'get' | 'set', valueBytes: number): LoadRequests['accept'] =>
   remembering((reply) => {
     const decoded = decodeReply(reply);
     if (E.isLeft(decoded)) return false;
@@ -72,7 +72,7 @@ const scanOf = (first: number, count: number, valueBytes: number): Operation<rsm
 
 const storeRequests = (valueBytes: number): StoreRequests<rsm.Asked, rsm.Outcome> => {
   const value = new Uint8Array(valueBytes).fill(0x78);
-  const [isRead, isWritten] = [ending(toldBy('get', valueBytes)), ending(toldBy('set', valueBytes))];
+  const [isRead, isWritten] = [ending(acceptsReplyTo('get', valueBytes)), ending(acceptsReplyTo('set', valueBytes))];
   return {
     read: (n) => ({ asked: { reads: encodeCommand({ tag: 'get', key: keyOf(n) }) }, accept: isRead }),
     write: (n) => ({
@@ -95,7 +95,7 @@ type Operations = (client: number, sequence: number) => Operation<rsm.Asked, rsm
 export const requestsOf = ({ op, valueBytes }: Pick<LoadSettings, 'op' | 'valueBytes'>, keys: number): LoadRequests => {
   const { read, write } = storeRequests(valueBytes);
   const operation = inTurns(op === 'get' ? read : write, keys);
-  return { request: (client, sequence) => operation(client, sequence).asked, accept: toldBy(op, valueBytes) };
+  return { request: (client, sequence) => operation(client, sequence).asked, accept: acceptsReplyTo(op, valueBytes) };
 };
 
 const operationsFor = ({ op, workload, records, valueBytes }: LoadSettings): Operations => {

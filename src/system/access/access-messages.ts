@@ -1,13 +1,13 @@
 /**
  * Questions between nodes about access. They use the bootstrap's channel, and builds that do not know them drop them.
  */
-import { termsMax } from '../../bootstrap/messages.js';
+import { settingsMax } from '../../bootstrap/messages.js';
 import { codecOf } from '../../network/codec/message-codec.js';
 import { schema } from '../../network/codec/schema.js';
 import { E } from '../../spec/prelude.js';
 
 /** Makes a question longer than its reply, so that a forged source address cannot amplify a flood. */
-export const paddingBytes = termsMax.value + 16;
+export const paddingBytes = settingsMax.value + 16;
 
 /** `term` is the cluster's stored setting `administrators`, or null if it has none. */
 export type AccessMessage =
@@ -25,7 +25,7 @@ const codec = codecOf(
       magic: S.text(magic.length),
       message: S.sum('tag')({
         askInitial: S.struct({ tag: S.literal('askInitial'), padding: S.bytes(paddingBytes) }),
-        initial: S.struct({ tag: S.literal('initial'), term: S.nullable(S.text(termsMax.value)) }),
+        initial: S.struct({ tag: S.literal('initial'), term: S.nullable(S.text(settingsMax.value)) }),
         askReadded: S.struct({ tag: S.literal('askReadded'), node: S.text(addressCharsMax), configuration: S.nat }),
         readded: S.struct({ tag: S.literal('readded'), node: S.text(addressCharsMax) }),
       }),

@@ -2,7 +2,7 @@
  * The administrators with which a cluster was bootstrapped, for systems in which they are a cluster-wide setting. A
  * node needs them after the configuration has changed, because they decide what old log entries do.
  */
-import { type Term, termsMax } from '../../bootstrap/messages.js';
+import { settingsMax, type Term } from '../../bootstrap/messages.js';
 import { systemDisk } from '../../host/disk.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
@@ -16,7 +16,7 @@ export const termIn = (terms: readonly Term[]): string | null =>
 
 /** Whether a node can tell the addresses in `term` to another node. A long list may be stored only as a digest. */
 export const isListed = (term: string | null): boolean =>
-  term === null || (term.length <= termsMax.value && !term.startsWith('sha256 '));
+  term === null || (term.length <= settingsMax.value && !term.startsWith('sha256 '));
 
 /** The addresses in a term that `isListed`. */
 export const addressesIn = (term: string | null): readonly EndPoint[] | undefined =>

@@ -12,7 +12,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import type { Readers } from '../monitoring/report-server.js';
-import { termsOf } from '../serve/cluster-settings.js';
+import { clusterSettingsOf } from '../serve/cluster-settings.js';
 import { type AccessMessage, accessMessageIn, encodeAccessMessage, paddingBytes } from './access-messages.js';
 import { type AliasTable, aliasTable } from './alias-table.js';
 import { addressesIn, isListed, storedIdentity, storeTerm, termIn } from './initial-administrators.js';
@@ -51,7 +51,7 @@ export class NodeAccess<T extends HostTypes> {
     this.#shape = shape;
     this.#me = me;
     this.#initial = config.administrators;
-    this.#term = termIn(termsOf(config, shape, {}));
+    this.#term = termIn(clusterSettingsOf(config, shape, {}));
     this.memberKeys = config.keys && new MemberKeys(config.keys);
     this.#removals =
       this.memberKeys &&

@@ -1,8 +1,8 @@
 /** Which changes of the cluster configuration a running node accepts. */
-import { differingTerms } from '../../bootstrap/constants.js';
+import { differingSettings } from '../../bootstrap/constants.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
-import { termsOf } from '../serve/cluster-settings.js';
+import { clusterSettingsOf } from '../serve/cluster-settings.js';
 
 /** The objection to a configuration without administrators. */
 export const lastAdministrator = 'the last administrator cannot be removed, so add another one first';
@@ -15,8 +15,8 @@ export const objectionToReload = (
   members: readonly EndPoint[],
 ): string | undefined => {
   const fixed = (config: ClusterConfig) =>
-    termsOf({ ...config, administrators: [] }, shape, { cluster: config.cluster });
-  const changed = differingTerms(fixed(now), fixed(next));
+    clusterSettingsOf({ ...config, administrators: [] }, shape, { cluster: config.cluster });
+  const changed = differingSettings(fixed(now), fixed(next));
   if (changed.length > 0) return `${changed.join(', ')} cannot change, so restore the previous value`;
   if ((now.keys === undefined) !== (next.keys === undefined))
     return 'all nodes must turn keys on or off together, so stop them all and start them again';

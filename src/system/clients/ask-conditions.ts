@@ -1,8 +1,8 @@
 /** Queries the bootstrap status of a cluster's nodes, for `status`. It works with every system. */
 
-import { AsideLane } from '../../bootstrap/control-channel.js';
+import { ControlChannel } from '../../bootstrap/control-channel.js';
 import { drawNumber } from '../../bootstrap/draw.js';
-import { birthCodec, type Message } from '../../bootstrap/messages.js';
+import { bootstrapCodec, type Message } from '../../bootstrap/messages.js';
 import { askAll } from '../../client/ask-all.js';
 import { openClientSocket } from '../../client/session-port.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -25,11 +25,11 @@ export interface Survey {
 
 /** Asks every node in the configuration. `Left`: no socket. */
 export const surveyNodes = async (config: ClusterConfig, timeoutMs: number): Promise<E.Either<string, Survey>> => {
-  const opened = await openClientSocket(config.wireName ?? config.system, birthCodec, clientSocketFor(config));
+  const opened = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, clientSocketFor(config));
   if (E.isLeft(opened)) return opened;
   const question = drawNumber();
   const targets = config.nodes.map(({ address }) => address);
-  const answers = await askAll(new AsideLane(opened.right), birthCodec, {
+  const answers = await askAll(new ControlChannel(opened.right), bootstrapCodec, {
     targets,
     message: { tag: 'inquire', question },
     answerIn: (m) => (m.tag === 'condition' && m.question === question ? m : undefined),
@@ -45,10 +45,10 @@ export const firstMemberUp = async (
   targets: readonly EndPoint[],
   timeoutMs: number,
 ): Promise<E.Either<string, EndPoint | undefined>> => {
-  const opened = await openClientSocket(config.wireName ?? config.system, birthCodec, clientSocketFor(config));
+  const opened = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, clientSocketFor(config));
   if (E.isLeft(opened)) return opened;
   const question = drawNumber();
-  const answers = await askAll(new AsideLane(opened.right), birthCodec, {
+  const answers = await askAll(new ControlChannel(opened.right), bootstrapCodec, {
     targets,
     message: { tag: 'inquire', question },
     answerIn: (m) => (m.tag === 'condition' && m.question === question && m.birth !== 0 ? m : undefined),

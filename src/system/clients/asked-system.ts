@@ -10,7 +10,7 @@ import { askForms, isAsk, type KnownAsks } from './ask-words.js';
 export type { ClientParts };
 
 /** The result of a request, or the reason why it failed. */
-export type Told = E.Either<{ readonly message: string }, Result>;
+export type AskResult = E.Either<{ readonly message: string }, Result>;
 
 type ConstantsOf<C> = (cluster: ClusterConfig) => E.Either<readonly string[], C>;
 
@@ -38,7 +38,7 @@ export const askOnceOf =
     asks: KnownAsks,
     clients: (constants: C) => ClientParts<M>,
   ) =>
-  async (config: ClusterConfig, operation: string, timeoutMs: number): Promise<E.Either<string, Told>> => {
+  async (config: ClusterConfig, operation: string, timeoutMs: number): Promise<E.Either<string, AskResult>> => {
     const known = constants(config);
     if (E.isLeft(known)) return E.left(known.left.join('; '));
     const parts = clients(known.right);

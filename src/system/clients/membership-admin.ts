@@ -4,7 +4,7 @@ import type { E } from '../../spec/prelude.js';
 import type { ClusterConfig } from '../cluster-file/cluster-file.js';
 
 /** A cluster's membership, as reported by the nodes that replied. */
-export interface MembersTold {
+export interface MembershipView {
   /** The configuration number. It starts at 1 and increases with each change. */
   readonly configuration: number;
   readonly members: readonly EndPoint[];
@@ -32,7 +32,7 @@ export type Objection = 'unknown' | 'known' | 'last' | 'under way' | 'standstill
 
 /** Validates a change against the reported membership. Returns `undefined` if the change is allowed. */
 export const objectionTo = (
-  told: MembersTold,
+  told: MembershipView,
   { add, remove, parameters = {} }: MemberChange,
 ): Objection | undefined => {
   const { members, awaited, answered } = told;
@@ -49,23 +49,23 @@ export const objectionTo = (
 
 /** The outcome of a change. If `late` is true, it was submitted but timed out, and may still take effect. */
 export interface ChangeEnd {
-  readonly told: MembersTold;
+  readonly told: MembershipView;
   readonly late: boolean;
   /** Describes the work that remains after a timeout. Absent if the change continues without the operator. */
   readonly rest?: string;
 }
 
 /** The admin commands for membership changes. A system's optional `members` part loads them. */
-export interface MemberOffice {
+export interface MembershipAdmin {
   /** Queries the membership from all nodes in `config`. `Left` is an error message. */
-  readonly ask: (config: ClusterConfig, timeoutMs: number) => Promise<E.Either<string, MembersTold>>;
+  readonly ask: (config: ClusterConfig, timeoutMs: number) => Promise<E.Either<string, MembershipView>>;
   /**
    * Submits a change to the membership `told`. Waits until the added node is a voting member and the removed node is no
    * longer needed. `Left` is an error message, and means that nothing changed.
    */
   readonly order: (
     config: ClusterConfig,
-    told: MembersTold,
+    told: MembershipView,
     change: MemberChange,
     timeoutMs: number,
   ) => Promise<E.Either<string, ChangeEnd>>;

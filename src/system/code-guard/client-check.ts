@@ -1,7 +1,7 @@
 /**
  * A client compares its declaration with the cluster's before it sends a request, whose arguments travel by position.
  */
-import { birthCodec } from '../../bootstrap/messages.js';
+import { bootstrapCodec } from '../../bootstrap/messages.js';
 import { badArgument, closedError, timedOut } from '../../client/failure.js';
 import { openClientSocket } from '../../client/session-port.js';
 import type { Transport } from '../../network/transport.js';
@@ -88,7 +88,7 @@ export const withLayoutCheck = (operations: ClientOperations, api: AnyService, s
   const service = definitionOf(api);
   const layout = requestLayout(service, code.requestSchema);
   const open = async ({ config }: OperationContext): Promise<E.Either<string, LayoutCheck>> => {
-    const opened = await openClientSocket(config.wireName ?? config.system, birthCodec, clientSocketFor(config));
+    const opened = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, clientSocketFor(config));
     const nodes = config.nodes.map(({ address }) => address);
     return E.isLeft(opened) ? opened : E.right(new LayoutCheck(opened.right, nodes, layout));
   };

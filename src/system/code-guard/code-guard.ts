@@ -1,5 +1,5 @@
 /** Keeps a node from starting with code that behaves differently from its cluster's (docs/code-changes.md). */
-import type { AsideTransport } from '../../bootstrap/control-channel.js';
+import type { ControlTransport } from '../../bootstrap/control-channel.js';
 import { systemDisk } from '../../host/disk.js';
 import type { JournalHeader } from '../../host/journal/index.js';
 import type { CodeCheck } from '../../node/environment.js';
@@ -19,7 +19,7 @@ interface GuardParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly config: ClusterDescription;
   readonly options: Pick<ServeOptions, 'me' | 'dataDir' | 'join' | 'acceptChangedCode' | 'onCodeChanged'>;
-  readonly transport: Pick<AsideTransport, 'sendAside'>;
+  readonly transport: Pick<ControlTransport, 'sendAside'>;
   readonly constants: readonly [judge: T['constants'], host: T['constants']];
   /** The user's part of the node's current state. */
   readonly userState: () => unknown;

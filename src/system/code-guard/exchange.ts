@@ -6,9 +6,9 @@
  * therefore proves that the node has none, whereas silence could be a lost packet.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
-import type { AsideTransport } from '../../bootstrap/control-channel.js';
+import type { ControlTransport } from '../../bootstrap/control-channel.js';
 import { drawNumber } from '../../bootstrap/draw.js';
-import { birthCodec } from '../../bootstrap/messages.js';
+import { bootstrapCodec } from '../../bootstrap/messages.js';
 import { messagesOf, S } from '../../network/codec/fields.js';
 import { codecOf } from '../../network/codec/message-codec.js';
 import { equalBytes } from '../../spec/bytes.js';
@@ -19,7 +19,7 @@ import { pageBytes, pagesMax } from '../monitoring/report-messages.js';
 /** Clients ask for the layout of requests, and nodes for the whole record. */
 export type Topic = 'layout' | 'record';
 
-type Sender = Pick<AsideTransport, 'sendAside'>;
+type Sender = Pick<ControlTransport, 'sendAside'>;
 
 const magic = 'code';
 const head = { magic: S.text(magic.length), nonce: S.nat, page: S.int(0, pagesMax - 1) };
@@ -38,7 +38,7 @@ const messageIn = (bytes: Uint8Array) => {
 
 /** Other inquiries have numbers from 1. */
 const question = 0;
-const inquiry = birthCodec.encode({ tag: 'inquire', question });
+const inquiry = bootstrapCodec.encode({ tag: 'inquire', question });
 const padding = new Uint8Array(pageBytes);
 const retryMs = 100;
 const textBytesMax = 64 * 1024 * 1024;
@@ -100,7 +100,7 @@ export class CodeQuery<A> {
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = messageIn(bytes);
     if (message?.tag !== 'page') {
-      const other = birthCodec.decode(bytes);
+      const other = bootstrapCodec.decode(bytes);
       const hasNone = E.isRight(other) && other.right.tag === 'condition' && other.right.question === question;
       if (hasNone) this.#answered(source, null);
       return hasNone;

@@ -3,10 +3,10 @@ import { monotonicNowMs } from '../../host/real-time.js';
 import type { Codec } from '../../network/codec/codec.js';
 import type { GroupMessage } from '../../network/codec/group-schema.js';
 import { E } from '../../spec/prelude.js';
-import type { ChangeEnd, MemberChange, MemberOffice, MembersTold } from '../clients/membership-admin.js';
+import type { ChangeEnd, MemberChange, MembershipAdmin, MembershipView } from '../clients/membership-admin.js';
 import { GroupAdmin, type GroupSurvey } from './group-admin.js';
 
-const toldBy = ({ answers, newest }: GroupSurvey): MembersTold | undefined => {
+const membershipFrom = ({ answers, newest }: GroupSurvey): MembershipView | undefined => {
   if (newest === undefined) return undefined;
   const members = newest.members.map(({ address }) => address);
   return {
@@ -34,10 +34,10 @@ const changed = async (
 };
 
 /** The membership commands for `group`. Its members notify the other groups of a change. */
-export const groupOffice = (codec: Codec<GroupMessage>, group: string): MemberOffice => ({
+export const groupMembershipAdmin = (codec: Codec<GroupMessage>, group: string): MembershipAdmin => ({
   ask: (config, timeoutMs) =>
     GroupAdmin.with({ config, codec, commands: false }, async (admin) => {
-      const told = toldBy(await admin.survey(group, false, timeoutMs));
+      const told = membershipFrom(await admin.survey(group, false, timeoutMs));
       return told === undefined ? E.left(`no node of group ${group} answers`) : E.right(told);
     }),
   order: async (config, told, change, timeoutMs) => {
@@ -50,7 +50,7 @@ export const groupOffice = (codec: Codec<GroupMessage>, group: string): MemberOf
       );
     return GroupAdmin.with<ChangeEnd>({ config, codec, commands: true }, async (admin) => {
       const rest = await changed(admin, group, change, monotonicNowMs() + timeoutMs);
-      const now = toldBy(await admin.survey(group)) ?? told;
+      const now = membershipFrom(await admin.survey(group)) ?? told;
       return E.right({ told: now, late: rest !== undefined, ...(rest !== undefined && { rest }) });
     });
   },

@@ -21,7 +21,7 @@ const typescript = /\.m?ts(?=$|[?#])/;
 const ownPackage = /^ironkeel(\/|$)/;
 
 /** The root of Ironkeel's own modules. They do not inherit a copy's mark, so all copies share their classes. */
-export const ownFolder = new URL('../../../', import.meta.url).href;
+export const ownDirectory = new URL('../../../', import.meta.url).href;
 
 /** As TypeScript does, tries `./host.ts` if `./host.js` was not found. Throws `error` in every other case. */
 const sourceSpecifier = (specifier: string, context: ResolveHookContext, error: unknown): string => {
@@ -34,7 +34,7 @@ const sourceSpecifier = (specifier: string, context: ResolveHookContext, error: 
 const marked = (resolved: ResolveFnOutput, context: ResolveHookContext): ResolveFnOutput => {
   const copy = mark.exec(context.parentURL ?? '')?.[1];
   const { url } = resolved;
-  if (copy === undefined || !url.startsWith('file:') || url.startsWith(ownFolder) || mark.test(url)) return resolved;
+  if (copy === undefined || !url.startsWith('file:') || url.startsWith(ownDirectory) || mark.test(url)) return resolved;
   return { ...resolved, url: `${url}${url.includes('?') ? '&' : '?'}${copy}` };
 };
 

@@ -7,7 +7,7 @@ import { createHook } from 'node:async_hooks';
 import { fileURLToPath } from 'node:url';
 import { loadWatched, Probe } from '../../protocol/purity/ambient.js';
 import { type Checked, collectChecked } from '../../protocol/purity/pure.js';
-import { ownFolder } from './hooks.js';
+import { ownDirectory } from './hooks.js';
 
 /** Whether the top level of a user's module is among the callers. Node, Ironkeel and libraries read clocks too. */
 const isUserLoading = (): boolean => {
@@ -15,7 +15,7 @@ const isUserLoading = (): boolean => {
   Error.stackTraceLimit = 50;
   const frames = (new Error().stack ?? '').split('\n');
   Error.stackTraceLimit = stackTraceLimit;
-  const others = ['/node_modules/', 'node:', 'at async ', ownFolder, fileURLToPath(ownFolder)];
+  const others = ['/node_modules/', 'node:', 'at async ', ownDirectory, fileURLToPath(ownDirectory)];
   const evaluation = frames.findIndex((frame) => frame.includes('ModuleJob.run'));
   return frames
     .slice(0, Math.max(0, evaluation))

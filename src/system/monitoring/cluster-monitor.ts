@@ -1,5 +1,5 @@
 /** Reads the nodes of any system from outside, for `status` and the dashboard (docs/adr/0046-node-reports.md). */
-import { birthCodec } from '../../bootstrap/messages.js';
+import { bootstrapCodec } from '../../bootstrap/messages.js';
 import { openClientSocket } from '../../client/session-port.js';
 import type { KeyNews } from '../../network/encryption/sealing.js';
 import type { Transport } from '../../network/transport.js';
@@ -56,7 +56,7 @@ export class ClusterMonitor {
       config.keys?.onNews?.(news);
     };
     const keys = config.keys && { ...config.keys, onNews };
-    const opened = await openClientSocket(config.wireName ?? config.system, birthCodec, {
+    const opened = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, {
       ...clientSocketFor(config),
       keys,
     });

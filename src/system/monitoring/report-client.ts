@@ -1,6 +1,6 @@
 /** A tool's side of the reports: it fetches one from each node, over one socket. */
 import { drawNumber } from '../../bootstrap/draw.js';
-import { birthCodec, type Message } from '../../bootstrap/messages.js';
+import { bootstrapCodec, type Message } from '../../bootstrap/messages.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type NodeReport, parseReport } from './report.js';
@@ -98,7 +98,7 @@ export class ReportClient {
       return message.tag === 'page' && message.nonce === this.#nonce
         ? this.#onPage(source, message, fetch, elapsedMs)
         : undefined;
-    const other = birthCodec.decode(bytes);
+    const other = bootstrapCodec.decode(bytes);
     if (E.isLeft(other) || other.right.tag !== 'condition' || other.right.question !== this.#nonce) return undefined;
     if (fetch.pages.size > 0) return undefined;
     if (++fetch.conditions >= probesMax) return { tag: 'condition', condition: other.right };
@@ -130,7 +130,7 @@ export class ReportClient {
   #requestMissing(target: EndPoint, fetch: Fetch): void {
     for (let page = 0; page < fetch.requested; page++) if (!fetch.pages.has(page)) this.#request(target, page);
     if (fetch.pages.size === 0 && !this.#reporting.has(target))
-      this.#socket.sendAside(target, birthCodec.encode({ tag: 'inquire', question: this.#nonce }));
+      this.#socket.sendAside(target, bootstrapCodec.encode({ tag: 'inquire', question: this.#nonce }));
   }
 
   #request(target: EndPoint, page: number): void {

@@ -1,5 +1,5 @@
 /** A node's side of the reports. It serves pages, and controls access to users' data. */
-import type { AsideTransport } from '../../bootstrap/control-channel.js';
+import type { ControlTransport } from '../../bootstrap/control-channel.js';
 import { addressOf, type EndPoint, isLoopback } from '../../spec/endpoint.js';
 import type { ClusterConfig } from '../cluster-file/cluster-file.js';
 import { type Cursor, encodeReportMessage, pageBytes, pagesMax, reportMessageIn } from './report-messages.js';
@@ -8,7 +8,7 @@ import { type Cursor, encodeReportMessage, pageBytes, pagesMax, reportMessageIn 
 export type ReportSource = (cursor: Cursor, withUserData: boolean) => string;
 
 /** The part of a transport that a `ReportServer` needs. */
-export interface ReportTransport extends Pick<AsideTransport, 'sendAside'> {
+export interface ReportTransport extends Pick<ControlTransport, 'sendAside'> {
   keyHeardFrom(source: EndPoint): string | undefined;
 }
 

@@ -3,7 +3,7 @@
  * timeouts, may differ.
  */
 import { hash } from 'node:crypto';
-import { type Term, termsMax } from '../../bootstrap/messages.js';
+import { settingsMax, type Term } from '../../bootstrap/messages.js';
 import { foundersOf } from '../../refinement/definition.js';
 import { type EndPoint, isIpv4EndPoint } from '../../spec/endpoint.js';
 import { snapshotTerm } from '../../storage/identity.js';
@@ -14,13 +14,13 @@ import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js
  * their values in full, so those stay as they are.
  */
 const bounded = (value: string, endPoints: readonly EndPoint[]): string =>
-  value.length <= termsMax.value || endPoints.every(isIpv4EndPoint) ? value : `sha256 ${hash('sha256', value)}`;
+  value.length <= settingsMax.value || endPoints.every(isIpv4EndPoint) ? value : `sha256 ${hash('sha256', value)}`;
 
 /**
  * The cluster-wide settings, sorted by name. `agreed` holds those that the system adds (`NodeDefinition`). `snapshots`
  * is the digest of the snapshots that the node was restored from, if any.
  */
-export const termsOf = (
+export const clusterSettingsOf = (
   { system, nodes, administrators, parameters }: ClusterConfig,
   shape: SystemShape,
   agreed: Readonly<Record<string, string>>,

@@ -9,10 +9,10 @@ import { E } from '../../spec/prelude.js';
 const record = t.type({ cluster: t.string, node: t.string, birth: t.number, life: t.number, since: t.string });
 
 /** The contents of a marker. `birth` is the cluster ID, `life` the incarnation ID, and `since` the time of joining. */
-export type LifeRecord = t.TypeOf<typeof record>;
+export type IncarnationRecord = t.TypeOf<typeof record>;
 
 /** Reads the marker, or returns `undefined` if it does not exist. Throws on any other read error. */
-export const readLife = (path: string): LifeRecord | undefined => {
+export const readIncarnation = (path: string): IncarnationRecord | undefined => {
   let text: string;
   try {
     text = readFileSync(path, 'utf8');
@@ -30,7 +30,8 @@ export const readLife = (path: string): LifeRecord | undefined => {
 };
 
 /** Writes the marker. Throws if that fails. */
-export const leaveLife = (path: string, life: LifeRecord): void => writeFileSync(path, `${JSON.stringify(life)}\n`);
+export const writeIncarnation = (path: string, life: IncarnationRecord): void =>
+  writeFileSync(path, `${JSON.stringify(life)}\n`);
 
 /** Removes the marker if it exists. Throws if that fails. */
-export const removeLife = (path: string): void => rmSync(path, { force: true });
+export const removeIncarnation = (path: string): void => rmSync(path, { force: true });

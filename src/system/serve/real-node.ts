@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { drawNumber } from '../../bootstrap/draw.js';
 import type { Term } from '../../bootstrap/messages.js';
-import { folderProblem, restrictToOwner } from '../../host/directories.js';
+import { directoryProblem, restrictToOwner } from '../../host/directories.js';
 import { type Disk, overwriteFile, systemDisk } from '../../host/disk.js';
 import type { JournalHeader } from '../../host/journal/index.js';
 import { realTime } from '../../host/real-time.js';
@@ -29,7 +29,7 @@ import { seedMax } from '../../spec/boot.js';
 import { servedDefaultOf } from '../../spec/constants.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { FolderLock } from '../../storage/directory-lock.js';
+import { DirectoryLock } from '../../storage/directory-lock.js';
 import { DirectoryWatch } from '../../storage/directory-watch.js';
 import { hasIdentity } from '../../storage/identity.js';
 import { replayFor } from '../../storage/replay.js';
@@ -38,9 +38,9 @@ import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js
 import type { CodeGuard } from '../code-guard/code-guard.js';
 import { ReportServer } from '../monitoring/report-server.js';
 import { CopyServer } from '../snapshots/copy-server.js';
-import { termsOf } from './cluster-settings.js';
+import { clusterSettingsOf } from './cluster-settings.js';
 import { memoryBudget, queueDefaults } from './memory-limit.js';
-import { rememberedByOthers, type WithMembers } from './rejoin-check.js';
+import { rejoinProblem, type WithMembers } from './rejoin-check.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
 
 /**
@@ -50,7 +50,7 @@ import { InitViolation, type ServeOptions } from './serve-options.js';
 const groupLingerMs = 3000;
 
 /** Answers some of the aside messages. */
-interface AsideServer {
+interface ControlServer {
   /** `false` if the message is for another server. */
   receive(source: EndPoint, bytes: Uint8Array): boolean;
   close(): void;
@@ -64,7 +64,7 @@ export interface RealNode<T extends HostTypes> {
   readonly transport: Transport<T['message']>;
   readonly access: NodeAccess<T>;
   /** The caller may add servers, which are closed with the node. */
-  readonly servers: AsideServer[];
+  readonly servers: ControlServer[];
   /** Frees the address and the data directory. May be called again. */
   readonly close: () => Promise<void>;
 }
@@ -240,7 +240,7 @@ const storageIn = <T extends HostTypes>(
     // An operator or an earlier release may have created the directory with wider permissions.
     onOpened: () => restrictToOwner(directory),
     writeProblem: () => {
-      const problem = folderProblem(directory);
+      const problem = directoryProblem(directory);
       return problem && `its data directory ${directory} cannot be written: ${problem}`;
     },
   };
@@ -289,7 +289,7 @@ const objectionTo = async <T extends HostTypes>(
   const asksPeers = options.dgram === undefined;
   return (
     (await options.objection()) ??
-    (asksPeers ? await rememberedByOthers(config, system, letsForgottenIn(definition), options) : undefined) ??
+    (asksPeers ? await rejoinProblem(config, system, letsForgottenIn(definition), options) : undefined) ??
     objectionToJoin(definition, config, options)
   );
 };
@@ -315,7 +315,7 @@ const prepare = async <T extends HostTypes>(
     config,
     options,
     constants,
-    terms: termsOf(initial, shape, definition.agreed(constants)),
+    terms: clusterSettingsOf(initial, shape, definition.agreed(constants)),
   });
 };
 
@@ -341,13 +341,13 @@ export const startRealNode = async <T extends HostTypes>(
   transport.inbox.crowdedBytes = memoryBudget().queueBytes;
   access.attach(transport);
   const reports = new ReportServer(transport, access.readers, options.report);
-  const servers: AsideServer[] = [new CopyServer(transport, access.readers, options.dataDir), access];
+  const servers: ControlServer[] = [new CopyServer(transport, access.readers, options.dataDir), access];
   transport.onAside(
     (source, bytes) =>
       [reports, ...servers, guard].some((server) => server?.receive(source, bytes)) ||
       node?.receiveAside(source, bytes),
   );
-  const lock = new FolderLock(options.onUnlocked);
+  const lock = new DirectoryLock(options.onUnlocked);
   const close = async (): Promise<void> => {
     node?.close();
     for (const server of [guard, ...servers]) server?.close();

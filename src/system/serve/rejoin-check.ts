@@ -9,13 +9,13 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { hasIdentity } from '../../storage/identity.js';
 import { askConditions } from '../clients/ask-conditions.js';
-import type { MemberOffice } from '../clients/membership-admin.js';
+import type { MembershipAdmin } from '../clients/membership-admin.js';
 import type { ClusterConfig } from '../cluster-file/cluster-file.js';
 import type { ServeOptions } from './serve-options.js';
 
 /** How to ask a system's nodes for their members, if those can change. */
 export interface WithMembers {
-  readonly members?: () => Promise<MemberOffice>;
+  readonly members?: () => Promise<MembershipAdmin>;
 }
 
 const answerTimeoutMs = 1000;
@@ -41,7 +41,7 @@ const isMember = async (config: ClusterConfig, system: WithMembers, me: EndPoint
  * directory has an identity, or if no such reply arrives within a second. Call it before the node initializes its data
  * directory or starts to bootstrap.
  */
-export const rememberedByOthers = async (
+export const rejoinProblem = async (
   config: ClusterConfig,
   system: WithMembers,
   canRejoin: boolean,

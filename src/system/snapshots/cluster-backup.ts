@@ -4,7 +4,7 @@
  */
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { birthCodec } from '../../bootstrap/messages.js';
+import { bootstrapCodec } from '../../bootstrap/messages.js';
 import { openClientSocket } from '../../client/session-port.js';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
@@ -144,7 +144,7 @@ const backUpOver = async (
 export const backUp = async (request: BackupRequest, steps: BackupSteps): Promise<E.Either<CopyFailure, Backup>> => {
   const { config, path } = request;
   if (existsSync(path)) return E.left({ why: `${path} already exists. Choose a new name` });
-  const socket = await openClientSocket(config.wireName ?? config.system, birthCodec, clientSocketFor(config));
+  const socket = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, clientSocketFor(config));
   if (E.isLeft(socket)) return E.left({ why: socket.left });
   try {
     return await backUpOver(socket.right, request, steps);

@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isSystemError } from '../../host/disk.js';
 import { E } from '../../spec/prelude.js';
-import { FolderLock } from '../../storage/directory-lock.js';
+import { DirectoryLock } from '../../storage/directory-lock.js';
 
 const infix = '.ironkeel-partial-';
 const draftName = /\.ironkeel-partial-[A-Za-z0-9]{6}$/;
@@ -24,7 +24,7 @@ const ifPermitted = (work: () => void): void => {
 /** Removes a draft whose machine or container died. A running backup locks its draft before it writes to it. */
 const removeIfAbandoned = (draft: string): void => {
   let canLock = true;
-  const lock = new FolderLock(() => {
+  const lock = new DirectoryLock(() => {
     canLock = false;
   });
   try {
@@ -66,7 +66,7 @@ export const withDraft = async <A>(path: string, work: (draft: string) => Promis
   const discard = (): void => remove(draft);
   process.on('exit', discard);
   const dismissShell = removeAfterDeath(draft);
-  const lock = new FolderLock();
+  const lock = new DirectoryLock();
   try {
     lock.take(draft);
     return await work(draft);

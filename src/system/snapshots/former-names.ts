@@ -23,7 +23,7 @@ export const readFormerNames = (directory: string): readonly string[] => {
 };
 
 /** The names as terms of a snapshot. */
-export const formerNameTerms = (names: readonly string[]): SnapshotFacts['terms'] =>
+export const formerNameSettings = (names: readonly string[]): SnapshotFacts['terms'] =>
   names.map((value) => ({ name: termName, value }));
 
 /** Records the names of the snapshots' cluster in a new data directory. Throws the system's error. */

@@ -23,7 +23,7 @@ import {
 import type { EndPoint } from '../../spec/endpoint.js';
 import { groupsOf } from '../../spec/groups.js';
 import { E } from '../../spec/prelude.js';
-import { makeNodeFolder } from '../../storage/new-directory.js';
+import { makeDataDirectory } from '../../storage/new-directory.js';
 import {
   type Beginning,
   importedBy,
@@ -34,7 +34,7 @@ import {
   type SnapshotParts,
 } from '../../storage/snapshot-parts.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
-import { termsOf } from '../serve/cluster-settings.js';
+import { clusterSettingsOf } from '../serve/cluster-settings.js';
 import { writeFormerNames } from './former-names.js';
 import { defaultPlacements } from './placements.js';
 import { restoreLimit, shortfall } from './restore-memory.js';
@@ -313,11 +313,11 @@ export const makeNode = async <T extends HostTypes>(
   const { system, cluster } = config;
   const identity = {
     ...{ system, cluster, node: id, life: drawNumber(), clockSinceMs: Date.now() },
-    terms: termsOf(config, shape, agreed, digestOf(snapshots, revised, fingerprint, bumpRevision)),
+    terms: clusterSettingsOf(config, shape, agreed, digestOf(snapshots, revised, fingerprint, bumpRevision)),
   };
   const version = writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
   const stored = reverted(definition, constants.right, trace.strip(state), version);
-  const folder = makeNodeFolder(
+  const folder = makeDataDirectory(
     systemDisk,
     directory,
     identity,

@@ -20,7 +20,7 @@ import { readSteadily } from '../../storage/steady-read.js';
 import { messageOf } from '../../storage/storage-problem.js';
 import { headerIn, pinProblem, recoveredFrom } from '../../storage/wal-recovery.js';
 import { handlePendingSignals, withDraft } from './draft-directory.js';
-import { formerNameTerms, readFormerNames } from './former-names.js';
+import { formerNameSettings, readFormerNames } from './former-names.js';
 import { placementTerm } from './placements.js';
 import { headWith, type SnapshotFacts } from './snapshot-file.js';
 
@@ -121,7 +121,7 @@ const factsOf = (
   const { system, cluster, node, application, nodes, parameters, administrators } = header;
   return {
     ...{ system, cluster, node, application, nodes, parameters, ...(administrators && { administrators }) },
-    terms: [...identity.terms, ...formerNameTerms(formerNames), ...(isSharded ? [placementTerm] : [])],
+    terms: [...identity.terms, ...formerNameSettings(formerNames), ...(isSharded ? [placementTerm] : [])],
     ...{ birth: identity.birth?.id ?? 0, holds, savedAt: new Date().toISOString() },
   };
 };

@@ -6,7 +6,7 @@ import { type HostState, unackedKey } from '../protocol/protocol.js';
 import { type Execution, executionName, type KvHistory, shardKey } from '../refinement/history/history.js';
 import { withoutSettled } from '../refinement/history/order.js';
 import { ironkvCluster, ironkvDefinition, type KvTypes } from '../refinement/host.js';
-import { inRange, type Range, rangeOf, toldIn } from '../refinement/invariants/form.js';
+import { inRange, knowledgeIn, type Range, rangeOf } from '../refinement/invariants/form.js';
 import { clientKinds, sessionOfText, textOfSession } from '../shared/messages.js';
 import { isWrite, type KvSpec, type KvSpecStep, requestKey, writeKey } from '../spec.js';
 
@@ -29,7 +29,7 @@ class Spoken {
   constructor(hosts: readonly HostState[], { bodies }: KvHistory) {
     this.#hosts = hosts;
     for (const [key, body] of bodies) {
-      for (const { session, records } of toldIn(body)) {
+      for (const { session, records } of knowledgeIn(body)) {
         const text = textOfSession(session);
         const seqnos = this.#told.get(text) ?? new Set();
         this.#told.set(text, seqnos);

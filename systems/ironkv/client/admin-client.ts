@@ -7,8 +7,8 @@ import { E } from '../../../src/spec/prelude.js';
 import type {
   ChangeEnd,
   MemberChange,
-  MemberOffice,
-  MembersTold,
+  MembershipAdmin,
+  MembershipView,
 } from '../../../src/system/clients/membership-admin.js';
 import { type ClusterConfig, clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
 import { bytesOfKey } from '../shared/commands.js';
@@ -47,7 +47,7 @@ const optionsFor = (config: ClusterConfig): AdministratorOptions => ({
 });
 
 /** The cluster's membership according to the status replies, or `undefined` if there are none. */
-const toldBy = (statuses: readonly HostStatus[]): MembersTold | undefined => {
+const membershipFrom = (statuses: readonly HostStatus[]): MembershipView | undefined => {
   const heard = statuses.filter(({ standing }) => standing !== undefined);
   if (heard.length === 0) return undefined;
   const members = heard.flatMap(({ address, standing }) => (standing === 'left' ? [] : [address]));
@@ -56,10 +56,10 @@ const toldBy = (statuses: readonly HostStatus[]): MembersTold | undefined => {
   return { configuration: changes, members, awaited: [], answered };
 };
 
-const ask: MemberOffice['ask'] = async (config, timeoutMs) => {
+const ask: MembershipAdmin['ask'] = async (config, timeoutMs) => {
   const statuses = await askStatus(optionsFor(config), timeoutMs);
   if (E.isLeft(statuses)) return statuses;
-  const told = toldBy(statuses.right);
+  const told = membershipFrom(statuses.right);
   return told === undefined ? E.left('no reachable host knows the member list') : E.right(told);
 };
 
@@ -153,14 +153,14 @@ const changed = async (by: Administrator, { add, remove }: MemberChange, timeout
   return E.isLeft(left) ? E.right(`the new host has joined, but ${left.left}${stays}`) : left;
 };
 
-const order: MemberOffice['order'] = async (config, told, change, timeoutMs) => {
+const order: MembershipAdmin['order'] = async (config, told, change, timeoutMs) => {
   const administrator = await Administrator.open(optionsFor(config));
   if (E.isLeft(administrator)) return administrator;
   const by = administrator.right;
   try {
     const end = await changed(by, change, timeoutMs);
     if (E.isLeft(end)) return E.left(end.left);
-    const now = toldBy(await by.status()) ?? told;
+    const now = membershipFrom(await by.status()) ?? told;
     const rest = end.right;
     const result: ChangeEnd = { told: now, late: rest !== undefined, ...(rest !== undefined && { rest }) };
     return E.right(result);
@@ -170,4 +170,4 @@ const order: MemberOffice['order'] = async (config, told, change, timeoutMs) => 
 };
 
 /** IronKV's admin client for membership changes. */
-export const ironkvOffice: MemberOffice = { ask, order };
+export const ironkvMembershipAdmin: MembershipAdmin = { ask, order };

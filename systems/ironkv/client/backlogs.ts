@@ -2,7 +2,7 @@
  * Congestion control and a request queue for each host (README.md, "What clients add"). With one shared window, a slow,
  * distant or dead host would block requests to the others.
  */
-import { Pace } from '../../../src/client/congestion-control.js';
+import { CongestionControl } from '../../../src/client/congestion-control.js';
 import type { Request } from '../../../src/client/request-core.js';
 import type { RetryOptions } from '../../../src/client/retry-clock.js';
 import { WaitingQueue } from '../../../src/client/waiting-queue.js';
@@ -10,7 +10,7 @@ import type { Command } from '../shared/commands.js';
 
 /** A client's congestion window and queued requests for one host. */
 export class Backlog {
-  readonly pace: Pace;
+  readonly pace: CongestionControl;
   readonly waiting: WaitingQueue<Request<Command>>;
   /** The requests in flight that count against this window. */
   underWay = 0;
@@ -18,7 +18,7 @@ export class Backlog {
   silentSinceMs = Infinity;
 
   constructor({ retryMs, retryMsMax }: RetryOptions, waiting = new WaitingQueue<Request<Command>>()) {
-    this.pace = new Pace(retryMs, retryMsMax);
+    this.pace = new CongestionControl(retryMs, retryMsMax);
     this.waiting = waiting;
   }
 

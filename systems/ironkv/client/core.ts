@@ -14,7 +14,7 @@ import { HostDirectory } from './directory.js';
 import { HostTimes } from './host-times.js';
 import { HostsWatch } from './hosts-watch.js';
 import type { ClientCoreOptions, ClientEffects } from './options.js';
-import { Lane } from './ordered-sender.js';
+import { OrderedSender } from './ordered-sender.js';
 import { type ClientError, failed, orderLost, outOfWindow, type Settlement, sessionGone } from './outcome.js';
 import { endOf, isAstray, overdue, type Pending, partsOf, pendingOf, silencesPerHost, type Window } from './pending.js';
 import { RangeCache } from './range-cache.js';
@@ -40,7 +40,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   readonly #ranges: RangeCache;
   readonly #times: HostTimes;
   readonly #sessions: Sessions;
-  readonly #lane: Lane;
+  readonly #lane: OrderedSender;
   readonly #repeats: Repeats;
   readonly #retries: Retries;
   /** Present only for an unordered client with congestion control. */
@@ -63,7 +63,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const anyHost =
       options.firstHost ?? reliableHost ?? Math.min(Math.floor(random() * hosts.length), hosts.length - 1);
     this.#sessions = new Sessions(options, this.clock, { anyHost, directory: this.#directory }, effects);
-    this.#lane = new Lane({
+    this.#lane = new OrderedSender({
       targetOf: (pending) => this.#targetOf(pending),
       send: (window, pending, host, nowMs) => this.#send(window, pending, host, nowMs),
     });

@@ -100,7 +100,7 @@ interface Span {
  * The ranges that may be in transit: for each move, the range just below its unsent part that the sender's map assigns
  * to the recipient.
  */
-const underWaySpans = (statuses: readonly HostStatus[], look: number): readonly Span[] =>
+const inFlightSpans = (statuses: readonly HostStatus[], look: number): readonly Span[] =>
   movesUnderWay(statuses).flatMap(({ from, next, hi: end, recipient, recipientAnswers }): readonly Span[] => {
     if (!recipientAnswers) return [];
     const hi = textOfBound(next ?? end);
@@ -155,7 +155,7 @@ const boundsOf = (spans: readonly Span[]) => {
  * different times, so in a single round a moving range can appear to have no owner, or two.
  */
 export const coverageOf = (looks: readonly (readonly HostStatus[])[]): Coverage => {
-  const spans = looks.flatMap((look, i) => [...claimSpans(look, i), ...underWaySpans(look, i)]);
+  const spans = looks.flatMap((look, i) => [...claimSpans(look, i), ...inFlightSpans(look, i)]);
   const current = new Set<Span>();
   const found: { lo: string; hi: string | null; finding: Finding }[] = [];
   for (const [bound, { begin, end }] of boundsOf(spans)) {

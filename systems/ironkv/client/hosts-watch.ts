@@ -1,5 +1,5 @@
 /** Polls for hosts that no redirect has named (README.md, "What clients add"). */
-import { Lookout } from '../../../src/client/member-discovery.js';
+import { MemberDiscovery } from '../../../src/client/member-discovery.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Message } from '../shared/messages.js';
 import type { HostDirectory } from './directory.js';
@@ -12,7 +12,7 @@ const from = Uint8Array.of(0xff);
 export class HostsWatch {
   readonly #directory: HostDirectory;
   readonly #effects: ClientEffects;
-  readonly #lookout = new Lookout();
+  readonly #discovery = new MemberDiscovery();
   readonly #left = new Set<EndPoint>();
 
   constructor(directory: HostDirectory, effects: ClientEffects) {
@@ -22,12 +22,12 @@ export class HostsWatch {
 
   look(): void {
     const known = this.#directory.addresses.filter((host) => !this.#left.has(host));
-    this.#effects.send(this.#lookout.next(known, known), { tag: 'statusRequest', nonce: 0, from });
+    this.#effects.send(this.#discovery.next(known, known), { tag: 'statusRequest', nonce: 0, from });
   }
 
   /** Learns the roster in a status reply. */
   onStatus({ hosts }: Message<'status'>): void {
-    this.#lookout.answered();
+    this.#discovery.answered();
     for (const { address, key, standing } of hosts) {
       if (standing === 'left') this.#left.add(address);
       else {

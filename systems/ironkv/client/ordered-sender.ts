@@ -3,7 +3,7 @@ import { isRead } from '../shared/commands.js';
 import { isAstray, type Pending, type Window } from './pending.js';
 
 /** The callbacks that the ordered sender needs from its client. */
-export interface LaneEffects {
+export interface OrderedSenderEffects {
   /** The host to ask. */
   targetOf(pending: Pending): number;
   /** Sends the request. Returns false if that is not possible now. */
@@ -18,8 +18,8 @@ export interface LaneEffects {
  * read can no longer be retried. This holds even if the retry uses a lossless link, because that host may have learned
  * from the first one that the read executed.
  */
-export class Lane {
-  readonly #effects: LaneEffects;
+export class OrderedSender {
+  readonly #effects: OrderedSenderEffects;
   #window: Window | undefined;
   /** All requests with lower seqnos have been sent. */
   #cursor = 0;
@@ -27,7 +27,7 @@ export class Lane {
   #lastHost = -1;
   #lastFollowed = false;
 
-  constructor(effects: LaneEffects) {
+  constructor(effects: OrderedSenderEffects) {
     this.#effects = effects;
   }
 

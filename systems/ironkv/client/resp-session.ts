@@ -307,14 +307,14 @@ const draftOf = (
   const now = new Map(held);
   const writes: kv.Write[] = [];
   const outcomes: kv.Outcome[] = [];
-  let toldBytes = 0;
+  let answerPayloadBytes = 0;
   for (const command of commands) {
     const key = textOfKey(command.key);
     const made = applied(now.get(key) as Held, command, { timeMs: 0, valueBytesMax });
     now.set(key, made);
     const { outcome } = made;
-    toldBytes += outcome.tag === 'value' ? (outcome.value?.length ?? 0) : 0;
-    if (toldBytes > valuesBytesMax) return undefined;
+    answerPayloadBytes += outcome.tag === 'value' ? (outcome.value?.length ?? 0) : 0;
+    if (answerPayloadBytes > valuesBytesMax) return undefined;
     const tookPlace = outcome.tag !== 'failed' && (outcome.tag !== 'done' || outcome.done);
     // The condition of an `expire` was decided here. The host could decide differently a moment later.
     if (!kv.isRead(command) && tookPlace)

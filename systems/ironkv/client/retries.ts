@@ -1,13 +1,13 @@
 /** Schedules the retries of unanswered requests and of `open` (README.md, "What clients add"). */
 import type { RetryClock } from '../../../src/client/retry-clock.js';
 import type { ClientCoreOptions } from './options.js';
-import type { LaneEffects } from './ordered-sender.js';
+import type { OrderedSenderEffects } from './ordered-sender.js';
 import { isAstray, type Pending } from './pending.js';
 import type { Repeater, Repeats } from './repeats.js';
 import type { Sessions } from './sessions.js';
 
 /** The callbacks that retries need from their client. */
-export interface RetryEffects extends LaneEffects {
+export interface RetryEffects extends OrderedSenderEffects {
   /** The index of the presumed owner of the request's key. */
   ownerOf(pending: Pending): number;
   /** Marks a request for resending in order. */

@@ -92,7 +92,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
   /** The commands collected in this event-loop turn. */
   #run: Run[number][] = [];
   #runBytes = 0;
-  #isUnderWay = false;
+  #isInFlight = false;
   /**
    * From `#behindFrom` on: the commands that arrived while a run was in flight. They must wait, because a failed run's
    * commands are resent and must execute first.
@@ -116,7 +116,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
   request(command: Command, settled: Asked['settled']): void {
     const asked = { command, settled };
     this.#unsettled++;
-    if (this.#isUnderWay || !this.#takes(asked)) this.#behind.push(asked);
+    if (this.#isInFlight || !this.#takes(asked)) this.#behind.push(asked);
   }
 
   /** Resolves once nothing is unsettled; never after `close`. One call at a time. */
@@ -141,8 +141,8 @@ export class Runs implements GatewaySession<Command, Settlement> {
       return true;
     }
     this.#sendRun(followedRunMin);
-    if (!this.#isUnderWay) this.#sendSingle(asked);
-    return !this.#isUnderWay;
+    if (!this.#isInFlight) this.#sendSingle(asked);
+    return !this.#isInFlight;
   }
 
   /** Reserves room for the command in the current run. Returns whether it fits. */
@@ -170,7 +170,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
       if (run.length >= least) this.#unguessed = singlesPerMiss * run.length;
       return;
     }
-    this.#isUnderWay = true;
+    this.#isInFlight = true;
     const { expected, commands, found } = plan;
     this.#session.request({ tag: 'together', key: first.command.key, expected, commands }, (settlement) =>
       this.#onRunSettled(run, found, settlement),
@@ -190,7 +190,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
     }
     if (isInVain) this.#unguessed = singlesPerMiss * run.length;
     // Clear this last, so that commands issued by the callbacks above queue behind the waiting ones.
-    this.#isUnderWay = false;
+    this.#isInFlight = false;
     this.#goOn(outcome === undefined);
   }
 

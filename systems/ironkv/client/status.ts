@@ -9,10 +9,10 @@ import {
   type KvCounters,
   type KvMessage,
   kvCodec,
+  type MembershipStatus,
   type Message,
   type MoveStatus,
   type RangeStatus,
-  type Standing,
   standings,
 } from '../shared/messages.js';
 import { addressingIn, type WithGroups } from './groups.js';
@@ -35,7 +35,7 @@ export interface HostStatus {
   readonly address: EndPoint;
   readonly answer: HostAnswer | undefined;
   /** Its membership status in the newest reported roster, or `undefined` if it is not listed. */
-  readonly standing: Standing | undefined;
+  readonly standing: MembershipStatus | undefined;
 }
 
 const lowestKey = new Uint8Array();

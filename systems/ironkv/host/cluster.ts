@@ -2,7 +2,7 @@
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { groupNameOf } from '../../../src/spec/groups.js';
 import type { Configuration, Parameters } from '../shared/configuration.js';
-import type { Roster, Standing } from '../shared/messages.js';
+import type { MembershipStatus, Roster } from '../shared/messages.js';
 import { defaultSizes, type Sizes } from '../shared/sizes.js';
 
 /** The cluster as one host sees it, indexed for fast lookup. */
@@ -56,7 +56,7 @@ export class Cluster {
   }
 
   /** The membership status of the host at `index`. */
-  standingOf(index: number): Standing | undefined {
+  standingOf(index: number): MembershipStatus | undefined {
     return this.#roster.hosts[index]?.standing;
   }
 }

@@ -402,7 +402,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
       this.#counters.requestsUnannounced++;
     } else if (until <= this.#scope.now) {
       // A delayed copy. The client may have given up, and relies on it not executing afterwards.
-      this.#tellLate(client, request);
+      this.#replyLate(client, request);
     } else if (ordered && !isInTurn(request, entry?.next ?? 0)) {
       this.#refuse(client, request, 'OUT_OF_ORDER');
     } else {
@@ -454,7 +454,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
   }
 
   /** Not counted as a refusal, because clients routinely learn the host's time this way. */
-  #tellLate(client: EndPoint, { session, seqno }: Message<'request'>): void {
+  #replyLate(client: EndPoint, { session, seqno }: Message<'request'>): void {
     this.#scope.send(client, { tag: 'refused', session, seqno, time: this.#scope.now, reason: 'TOO_LATE' });
   }
 

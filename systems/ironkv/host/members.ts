@@ -9,10 +9,10 @@ import {
   type Body,
   type HostEntry,
   hostsMax,
+  type MembershipStatus,
   type MemberVerdict,
   type Message,
   type Roster,
-  type Standing,
   wireMax,
 } from '../shared/messages.js';
 import type { Cluster } from './cluster.js';
@@ -65,7 +65,7 @@ export class Members {
     if (this.#holdings.map.hostAt(0) !== myIndex) return 'NOT_KEEPER';
     const index = indexOf.get(host);
     const standing = index === undefined ? undefined : this.#cluster.standingOf(index);
-    const progress = this.#isUnderWay() ? 'changing' : 'done';
+    const progress = this.#isInFlight() ? 'changing' : 'done';
     if (change === 'join') {
       if (standing !== undefined) return standing === 'member' ? progress : 'HAS_LEFT';
       return this.#join(host, key);
@@ -140,11 +140,11 @@ export class Members {
 
   /** Applies an `introduce` from the host at `sender`. */
   hear(sender: number, { roster, bounds }: Introduction): void {
-    this.#hearList(sender, roster);
+    this.#receiveRoster(sender, roster);
     this.#holdings.sessions.hearBounds(bounds);
   }
 
-  #hearList(sender: number, roster: Roster): void {
+  #receiveRoster(sender: number, roster: Roster): void {
     const peer = this.#holdings.deliveries.peer(sender);
     if (roster.version > peer.knows) {
       peer.knows = roster.version;
@@ -193,7 +193,7 @@ export class Members {
     this.#goBy(this.#with(sender, 'left'));
   }
 
-  #with(index: number, standing: Standing): Roster {
+  #with(index: number, standing: MembershipStatus): Roster {
     const { version, hosts } = this.#cluster.roster;
     return { version: successor(version), hosts: hosts.map((host, i) => (i === index ? { ...host, standing } : host)) };
   }
@@ -203,14 +203,14 @@ export class Members {
     if (administrators.has(address)) return 'IS_ADMINISTRATOR';
     // Not simulated: a run is too small to reach this limit.
     if (roster.hosts.length === hostsMax) return 'TOO_MANY_HOSTS';
-    if (this.#isUnderWay()) return 'UNDER_WAY';
+    if (this.#isInFlight()) return 'UNDER_WAY';
     const hosts = [...roster.hosts, { address, key, standing: 'member' } as const];
     this.#goBy({ version: successor(roster.version), hosts });
     return 'changing';
   }
 
   #leave(index: number): MemberVerdict {
-    if (this.#isUnderWay()) return 'UNDER_WAY';
+    if (this.#isInFlight()) return 'UNDER_WAY';
     const isOther = ({ standing }: HostEntry, i: number): boolean => i !== index && standing === 'member';
     // Not simulated: the workload never removes the host that its clients start from.
     if (!this.#cluster.roster.hosts.some(isOther)) return 'LAST_HOST';
@@ -219,7 +219,7 @@ export class Members {
   }
 
   /** A change is in progress until all peers have confirmed the roster and no host is leaving. */
-  #isUnderWay(): boolean {
+  #isInFlight(): boolean {
     const { version, hosts } = this.#cluster.roster;
     return hosts.some(({ standing }) => standing === 'leaving') || !this.#allKnow(version);
   }

@@ -8,23 +8,24 @@ import {
   type Body,
   type Claim,
   hostsMax,
+  type MembershipStatus,
   type MemberVerdict,
   type Message,
   type Roster,
-  type Standing,
   wireMax,
 } from '../shared/messages.js';
 import { given, type MapEntry, rangeAt } from './delegation-map.js';
 import { type Effect, firstPeer, type HostState, type Move, type Peer, packetTo, placeOf } from './state.js';
 
 /** The membership status of the host with this index, or `undefined` if there is no such host. */
-export const standingOf = ({ roster }: HostState, index: number): Standing | undefined => roster.hosts[index]?.standing;
+export const standingOf = ({ roster }: HostState, index: number): MembershipStatus | undefined =>
+  roster.hosts[index]?.standing;
 
 /** The index of the host at an address, or -1. */
 export const indexOfHost = ({ roster }: HostState, address: EndPoint): number =>
   roster.hosts.findIndex((host) => host.address === address);
 
-const withStanding = ({ version, hosts }: Roster, index: number, standing: Standing): Roster => ({
+const withStanding = ({ version, hosts }: Roster, index: number, standing: MembershipStatus): Roster => ({
   version: successor(version),
   hosts: hosts.map((host, i) => (i === index ? { ...host, standing } : host)),
 });
@@ -33,7 +34,7 @@ const withStanding = ({ version, hosts }: Roster, index: number, standing: Stand
 const isKeeper = ({ map, index }: HostState): boolean => (map[0] as MapEntry).host === index;
 
 /** Whether a change is in progress: a host is still leaving, or a peer has not confirmed the roster. */
-const isUnderWay = ({ roster: { version, hosts }, peers }: HostState): boolean =>
+const isInFlight = ({ roster: { version, hosts }, peers }: HostState): boolean =>
   hosts.some(({ standing }) => standing === 'leaving') || [...peers.values()].some(({ knows }) => knows < version);
 
 /** Cancels the moves that still have keys to send to a host that is no longer a member. */
@@ -74,12 +75,12 @@ const joined = (s: HostState, { host: address, key }: Message<'member'>): Member
   const known = hosts.find((host) => host.address === address);
   if (known !== undefined) {
     if (known.standing !== 'member') return 'HAS_LEFT';
-    return isUnderWay(s) ? 'changing' : 'done';
+    return isInFlight(s) ? 'changing' : 'done';
   }
   if (s.constants.configuration.administrators.includes(address)) return 'IS_ADMINISTRATOR';
   // Not simulated: a run is too small to reach this limit.
   if (hosts.length >= hostsMax) return 'TOO_MANY_HOSTS';
-  if (isUnderWay(s)) return 'UNDER_WAY';
+  if (isInFlight(s)) return 'UNDER_WAY';
   return { version: successor(version), hosts: [...hosts, { address, key, standing: 'member' }] };
 };
 
@@ -87,8 +88,8 @@ const leaving = (s: HostState, address: EndPoint): MemberVerdict | Roster => {
   const index = indexOfHost(s, address);
   const standing = standingOf(s, index);
   if (standing === undefined) return 'UNKNOWN_HOST';
-  if (standing !== 'member') return isUnderWay(s) ? 'changing' : 'done';
-  if (isUnderWay(s)) return 'UNDER_WAY';
+  if (standing !== 'member') return isInFlight(s) ? 'changing' : 'done';
+  if (isInFlight(s)) return 'UNDER_WAY';
   // Not simulated: the workload never removes the host that its clients start from.
   if (s.roster.hosts.filter((host) => host.standing === 'member').length < 2) return 'LAST_HOST';
   return withStanding(s.roster, index, 'leaving');

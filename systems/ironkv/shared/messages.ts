@@ -60,14 +60,14 @@ export type ShardRefusal =
 export const standings = ['member', 'leaving', 'left'] as const;
 
 /** A host's membership status. It never goes back to an earlier one. */
-export type Standing = (typeof standings)[number];
+export type MembershipStatus = (typeof standings)[number];
 
 /** A host in the roster. Its position there is its permanent index, and its address is unique. */
 export interface HostEntry {
   readonly address: EndPoint;
   /** The public key with which it joined. Empty for an initial host, and in a cluster without keys. */
   readonly key: string;
-  readonly standing: Standing;
+  readonly standing: MembershipStatus;
 }
 
 /** All current and former hosts, by index. `version` counts the changes. */

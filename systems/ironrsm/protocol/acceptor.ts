@@ -98,7 +98,7 @@ export const process1a = (s: Replica, sender: number, source: EndPoint, m: Messa
 };
 
 /** With a quorum of two, a follower decides from the proposer's vote and its own, so it needs no other follower's. */
-const toHearers = (s: Replica, vote: Message<'2b'>): Effect['sends'] => {
+const toLearners = (s: Replica, vote: Message<'2b'>): Effect['sends'] => {
   const { proposer } = vote.ballot;
   if (indexOf(s) === proposer || quorumOf(s) > 2) return toAll(s, vote);
   return [addressOf(s, proposer), s.constants.me].map((hearer) => packetTo(s, hearer, vote));
@@ -120,7 +120,7 @@ export const process2a = (s: Replica, sender: number, m: Message<'2a'>, now: num
   const clock = isNew ? withLastBatch(observed, batch, now) : observed;
   const { truncationPoint, checkpoints } = room;
   const acceptor = { maxBal, votes: room.votes.set(opn, vote), voteBytes, truncationPoint, checkpoints, clock };
-  return { state: withRoles(s, { acceptor }), sends: toHearers(s, { tag: '2b', ballot, opn, digest: vote.digest }) };
+  return { state: withRoles(s, { acceptor }), sends: toLearners(s, { tag: '2b', ballot, opn, digest: vote.digest }) };
 };
 
 export const processBatchRequest = (s: Replica, source: EndPoint, { ballot, opn }: Message<'batchRequest'>): Effect => {

@@ -17,7 +17,7 @@ const inFlight = ({ requests, raft }: Replica): readonly Request[] => [
 ];
 
 /** A host takes `dropRetry` only for a request that is in flight. */
-export const replicaConduct: Conduct<ReplicaTypes> =
+export const replicaObligations: Conduct<ReplicaTypes> =
   () =>
   ({ transitions }) => {
     for (const { before, step } of transitions) {

@@ -11,7 +11,7 @@ import { entriesFrom } from '../protocol/log.js';
 import { votersIn } from '../refinement/history.js';
 import type { ReplicaTypes } from '../refinement/replica-types.js';
 import { defaultParameters, raftSchemaOf } from '../shared/replica.js';
-import { replicaConduct } from './conduct.js';
+import { replicaObligations } from './conduct.js';
 import { raftDecisions } from './decisions/decisions.js';
 import { drawCoreParameters, withinCapacity } from './draw.js';
 import { coreEvents, coreTriggers, reachedBy } from './goals.js';
@@ -68,7 +68,7 @@ const sharedSimulation = serviceSimulation<ReplicaTypes>({
   applicationGoals: ['executed request', 'leader changed', 'snapshot installed'],
   triggers: coreTriggers,
   reached,
-  conduct: replicaConduct,
+  conduct: replicaObligations,
   decisions: raftDecisions<ReplicaTypes['state']>({
     parametersOf: ({ constants }) => constants.configuration.parameters,
     readsOf: ({ reads }) => reads.queue,

@@ -115,13 +115,13 @@ export const heartbeatSent = (c: Context, r: Leader, nowMs: number): Effect => {
 };
 
 /** A new incarnation has none of the entries that the earlier one acknowledged. */
-const inLife = (peer: Progress, life: number): Progress =>
+const inIncarnation = (peer: Progress, life: number): Progress =>
   peer.life === life ? peer : { ...peer, life, match: 0, round: 0, mode: peer.mode === 'stream' ? 'probe' : peer.mode };
 
 export const onAppended = (r: Leader, source: EndPoint, m: Peered<'appended'>): Effect => {
   const known = progressOf(r, source);
   if (known === undefined || m.match > r.log.last || m.round > r.round) return silent(r);
-  const peer = inLife(known, m.life);
+  const peer = inIncarnation(known, m.life);
   const match = Math.max(peer.match, m.match);
   const streams = match >= (peer.mode === 'snapshot' ? r.log.base : peer.next - 1);
   return silent(
@@ -149,7 +149,7 @@ const nextAfter = ({ log }: Leader, peer: Progress, m: Peered<'rejected'>): numb
 export const onRejected = (c: Context, r: Leader, source: EndPoint, m: Peered<'rejected'>): Effect => {
   const known = progressOf(r, source);
   if (known === undefined) return silent(r);
-  const peer: Progress = { ...inLife(known, m.life), active: true };
+  const peer: Progress = { ...inIncarnation(known, m.life), active: true };
   // A pipeline causes one rejection for each append after a gap. Only the answer to the current probe counts.
   const isCurrent = peer.mode === 'stream' ? m.prevIndex > peer.match : m.prevIndex === peer.next - 1;
   if (peer.mode === 'snapshot' || !isCurrent) return silent(withProgress(r, peer));

@@ -16,7 +16,7 @@ export interface ServerView {
 }
 
 /** The Raft metrics of a server. */
-export const coreFigures = ({ term, commit, log }: ServerView): Readonly<Record<string, Figure>> => ({
+export const coreMetrics = ({ term, commit, log }: ServerView): Readonly<Record<string, Figure>> => ({
   raft_term: [term, "The server's current Raft term"],
   raft_commit_index: [commit, 'The last log entry that is known to be committed'],
   raft_log_entries: [log.last - log.base, 'Entries in the log that are not compacted'],
@@ -37,5 +37,5 @@ export const coreHealth = (server: ServerView, { members }: Config): NodeHealth 
   applied: { value: server.applied, unit: 'entries' },
   ...(server.inbound !== null && { behind: server.inbound.index - server.applied }),
   owed: owedBy(server),
-  figures: coreFigures(server),
+  figures: coreMetrics(server),
 });

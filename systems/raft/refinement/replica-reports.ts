@@ -3,7 +3,7 @@ import type { NodeHealth } from '../../../src/refinement/index.js';
 import { type HealthParts, healthFrom } from '../../../src/replication/refinement/index.js';
 import { type Membership, viewOf } from '../../../src/replication/shared/index.js';
 import type { Config, Peer } from '../shared/messages.js';
-import { coreFigures, owedBy, type ServerView } from './health.js';
+import { coreMetrics, owedBy, type ServerView } from './health.js';
 
 /** The service's part of a health report. `queued` counts the requests and reads that wait. */
 export type ServiceView = Pick<HealthParts, 'membership' | 'uses' | 'sessions' | 'sessionsMissed'> &
@@ -28,7 +28,7 @@ export const replicaHealth = (server: ServerView, leaderCommit: number, service:
     leader: { view: health.leader?.view ?? '', address: server.leader ?? undefined },
     needsLeader: true,
     ...((server.role === 'preCandidate' || server.role === 'candidate') && { role: 'candidate' }),
-    figures: { ...health.figures, ...coreFigures(server) },
+    figures: { ...health.figures, ...coreMetrics(server) },
   };
 };
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Birth } from '../../../src/bootstrap/messages.js';
-import { Births, type LivingNode } from '../../../src/checks/simulator/checkers/bootstrap.js';
+import type { BootstrapRecord } from '../../../src/bootstrap/messages.js';
+import { BootstrapChecker, type LivingNode } from '../../../src/checks/simulator/checkers/bootstrap.js';
 import { noFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
@@ -10,13 +10,13 @@ import { lockSimulation } from '../../lock/lock.js';
 
 const hosts = [1, 2, 3].map((i) => endPoint(`10.0.0.${i}:7000`));
 const [a, b, c] = hosts as [(typeof hosts)[number], (typeof hosts)[number], (typeof hosts)[number]];
-const birth: Birth = { id: 9, lives: [11, 12, 13], wire: 1 };
+const birth: BootstrapRecord = { id: 9, lives: [11, 12, 13], wire: 1 };
 
 const watched = (changes: Partial<Record<number, Partial<LivingNode>>> = {}) => {
   const nodes = new Map(
     hosts.map((host, i) => [host, { life: 11 + i, crashed: false, begun: true, ...changes[i] }] as const),
   );
-  return new Births(hosts, (host) => nodes.get(host));
+  return new BootstrapChecker(hosts, (host) => nodes.get(host));
 };
 
 describe('bootstraps of a simulated cluster', () => {

@@ -1,14 +1,14 @@
 /** The host obligations and differential tests that a system gets without declaring any. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type CheckExceptions, type FaultName, simulate } from '../../../src/checks/index.js';
-import { defaultDetours } from '../../../src/checks/simulator/differential/default-tests.js';
+import { defaultDifferentialTests } from '../../../src/checks/simulator/differential/default-tests.js';
 import { type Hosted, O, systemOf } from '../../../src/index.js';
 import { reliable } from '../../../src/transformers/index.js';
 import { LockHost } from '../../../systems/lock/host.js';
 import * as hosted from '../../../systems/lock/refinement.js';
 import { lockSimulation } from '../../../systems/lock/simulation.js';
 import { lock } from '../../../systems/lock/system.js';
-import { memberConduct } from '../../../systems/raft/checks/groups/conduct.js';
+import { memberObligations } from '../../../systems/raft/checks/groups/conduct.js';
 import { Requests } from '../../../systems/raft/host/requests.js';
 import { raftSystem } from '../../../systems/raft/index.js';
 import { wormlog } from '../../../systems/wormlog/index.js';
@@ -122,7 +122,7 @@ describe('the default differential tests', () => {
 
   it('report a WormSpace head that orders a request before it is in sync', async () => {
     const simulated = await wormspace.simulated();
-    const detours = defaultDetours(simulated.definition);
+    const detours = defaultDifferentialTests(simulated.definition);
     // A peer announces an epoch whose base the head has never copied.
     const draw: typeof detours.draw = ({ state: { constants, link }, packet }) => {
       const chain = { ...link.chain, epoch: link.chain.epoch + 2, base: link.chain.epoch + 1 };
@@ -152,7 +152,9 @@ describe('the default differential tests', () => {
     const unready = (host: unknown): void => {
       Object.assign(host as object, { next: () => expect.unreachable('not booted') });
     };
-    await goodRuns({ ...system, detours: defaultDetours({ ...definition, restore: unready }) }, 1, [], { steps: 30 });
+    await goodRuns({ ...system, detours: defaultDifferentialTests({ ...definition, restore: unready }) }, 1, [], {
+      steps: 30,
+    });
   });
 
   it('apply inside a transformer, unless the inner system states an exception', async () => {
@@ -180,7 +182,9 @@ describe("the obligations behind Raft's exceptions", () => {
 
   it("report a group's member that drops a packet without referring its client", () => {
     const verdictOn = (...steps: readonly [string, string][]) =>
-      memberConduct()({ transitions: steps.map(([tag, source]) => ({ step: { tag, packet: { source } } })) } as never);
+      memberObligations()({
+        transitions: steps.map(([tag, source]) => ({ step: { tag, packet: { source } } })),
+      } as never);
     expect(verdictOn(['admit', 'a'], ['drop', 'a'])).toMatchObject({ _tag: 'Right' });
     expect(verdictOn(['admit', 'a'], ['drop', 'b'])).toMatchObject({ left: { code: 'POLICY_BROKEN' } });
   });

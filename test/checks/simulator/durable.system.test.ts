@@ -5,7 +5,7 @@ import { Random } from '../../../src/checks/simulator/random.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { SimulatedDisk } from '../../../src/checks/simulator/storage/simulated-disk.js';
 import { JournalReader, JournalWriter } from '../../../src/host/journal/index.js';
-import { SyncGate } from '../../../src/storage/group-commit.js';
+import { GroupCommit } from '../../../src/storage/group-commit.js';
 import { sized } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 
@@ -38,14 +38,14 @@ describe('a cluster with power failures and disk faults', () => {
 
   it('is caught if packets do not wait for the WAL', async () => {
     const { append } = JournalWriter.prototype;
-    const { hold } = SyncGate.prototype;
+    const { hold } = GroupCommit.prototype;
     // After a step was written the simulation waits first, and then its packets.
     let isFirst = false;
     vi.spyOn(JournalWriter.prototype, 'append').mockImplementation(function (this: JournalWriter<unknown>, ...given) {
       isFirst = true;
       append.apply(this, given);
     });
-    vi.spyOn(SyncGate.prototype, 'hold').mockImplementation(function (this: SyncGate, leave) {
+    vi.spyOn(GroupCommit.prototype, 'hold').mockImplementation(function (this: GroupCommit, leave) {
       if (isFirst) hold.call(this, leave);
       else leave();
       isFirst = false;

@@ -4,7 +4,7 @@ import { runAt } from '../../../src/checks/simulator/campaign/mix.js';
 import { drawNodeSettings, type NodeSettings } from '../../../src/checks/simulator/node-settings.js';
 import { type RunOptions, simulate } from '../../../src/checks/simulator/simulator.js';
 import { SimulatedDisk } from '../../../src/checks/simulator/storage/simulated-disk.js';
-import { Pace } from '../../../src/client/congestion-control.js';
+import { CongestionControl } from '../../../src/client/congestion-control.js';
 import { Sealing } from '../../../src/network/encryption/sealing.js';
 import { DurableClock } from '../../../src/node/durable-clock.js';
 import { ClientCore } from '../../../src/replication/client/core.js';
@@ -38,8 +38,8 @@ const ironrsm = (run: RunOptions) => simulate(ironrsmSimulation, run);
 const ironkv = (run: RunOptions) => simulate(ironkvSimulation, run);
 
 it.each([
-  ["IronRSM's congestion control", ironrsm, light, () => vi.spyOn(Pace.prototype, 'allows')],
-  ["IronKV's congestion control", ironkv, light, () => vi.spyOn(Pace.prototype, 'allows')],
+  ["IronRSM's congestion control", ironrsm, light, () => vi.spyOn(CongestionControl.prototype, 'allows')],
+  ["IronKV's congestion control", ironkv, light, () => vi.spyOn(CongestionControl.prototype, 'allows')],
   ['batching in clients', ironrsm, light, () => vi.spyOn(ClientCore.prototype, 'flush')],
   ['encryption', lock, withKeys, () => vi.spyOn(Sealing.prototype, 'open')],
   ['the full start', lock, durable, () => vi.spyOn(DurableClock.prototype, 'start')],

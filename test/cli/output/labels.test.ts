@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { birthModel } from '../../../src/bootstrap/checks/model.js';
+import { bootstrapModel } from '../../../src/bootstrap/checks/model.js';
 import { coverageLabel, goalLabel, modelLabel } from '../../../src/cli/output/labels.js';
 import { serviceGoals } from '../../../src/replication/checks/simulation/goals.js';
 
@@ -10,5 +10,5 @@ it('labels built-in goals and models, and leaves other names unchanged', () => {
   expect(coverageLabel('goals never reached: redirect, reply gone')).toBe(
     'goals never reached: redirect, cached reply evicted',
   );
-  expect(modelLabel(birthModel(3, 2).name)).toBe('the bootstrap of 3 members that lose their state 2 times');
+  expect(modelLabel(bootstrapModel(3, 2).name)).toBe('the bootstrap of 3 members that lose their state 2 times');
 });

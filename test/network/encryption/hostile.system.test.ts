@@ -45,7 +45,7 @@ test(`${datagramsCount} random, mutated, replayed and reflected datagrams (seed 
     for (let flips = random(4); flips >= 0; flips--) forged[random(forged.length)] = random(256);
     return { source: kind < 5 ? stranger : source, target, bytes: forged };
   };
-  let fromStranger = 0;
+  let fromUnauthorized = 0;
   let said = 0;
   const heard: string[] = [];
   const say = (): void => {
@@ -69,7 +69,7 @@ test(`${datagramsCount} random, mutated, replayed and reflected datagrams (seed 
   for (let i = 0; i < datagramsCount; i++) {
     const datagram = hostile();
     if (members.includes(datagram.target)) network.inject(datagram);
-    if (datagram.source === stranger) fromStranger += datagram.bytes.length;
+    if (datagram.source === stranger) fromUnauthorized += datagram.bytes.length;
     // Long enough for new keys under the flood.
     if (i % 4 === 0) network.run(1);
     if (i % 500 === 0) say();
@@ -79,7 +79,7 @@ test(`${datagramsCount} random, mutated, replayed and reflected datagrams (seed 
   listen();
   expect(heard.map(Number).sort((x, y) => x - y)).toEqual([...Array(said).keys()]);
   expect(toStranger).toBeGreaterThan(0);
-  expect(toStranger).toBeLessThan(fromStranger);
+  expect(toStranger).toBeLessThan(fromUnauthorized);
   // Not vacuous: every fate was met.
   for (const name of [
     'droppedForged',

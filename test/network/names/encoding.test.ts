@@ -1,13 +1,13 @@
 /** Host names and IPv6 addresses in messages and in the cluster-wide settings. */
 import { expect, test } from 'vitest';
-import { birthCodec } from '../../../src/bootstrap/messages.js';
+import { bootstrapCodec } from '../../../src/bootstrap/messages.js';
 import { decodeHeader, encodeHeader, noDigest } from '../../../src/host/journal/format.js';
 import { codecOf } from '../../../src/network/codec/message-codec.js';
 import { endPointExtraBytes } from '../../../src/network/codec/packed-endpoint.js';
 import { schema } from '../../../src/network/codec/schema.js';
 import { type EndPoint, endPoint, endPointLengthMax } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import { termsOf } from '../../../src/system/serve/cluster-settings.js';
+import { clusterSettingsOf } from '../../../src/system/serve/cluster-settings.js';
 
 const codec = codecOf(schema((S) => S.struct({ at: S.endPoint })));
 const longest = endPoint(`${'a.'.repeat(127)}:65535`);
@@ -54,10 +54,10 @@ test('settings with long names fit into a message and still differ; those of IPv
       parameters: {},
       network,
     };
-    return termsOf(config, { name: 's', applications: [], parameters: {} }, {});
+    return clusterSettingsOf(config, { name: 's', applications: [], parameters: {} }, {});
   };
   const differ = { tag: 'differ', terms: termsWith(longest, [longest]), binding: true, returned: false } as const;
-  expect(birthCodec.decode(birthCodec.encode(differ))).toEqual(E.right(differ));
+  expect(bootstrapCodec.decode(bootstrapCodec.encode(differ))).toEqual(E.right(differ));
   expect(termsWith(endPoint(longest.replace('65535', '65534')), [longest])).not.toEqual(differ.terms);
   const many = Array.from({ length: 30 }, (_, i) => endPoint(`10.0.0.1:${1000 + i}`));
   expect(termsWith(endPoint('10.0.0.2:1'), many)[0]).toEqual({ name: 'administrators', value: many.join(' ') });

@@ -1,6 +1,6 @@
 /** Reports between a node's observer and a tool, over a network in memory. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { birthCodec } from '../../../src/bootstrap/messages.js';
+import { bootstrapCodec } from '../../../src/bootstrap/messages.js';
 import { witnessMessageIn } from '../../../src/bootstrap/rollback-witness.js';
 import { advertisementCodec } from '../../../src/bootstrap/version-agreement.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
@@ -48,11 +48,11 @@ const connected = ({ tool = '127.0.0.1:5000', key, wantsUserData = true, loses, 
   const server = new ReportServer(transport, () => ({ nodes, administrators, ...(key && { keys }) }), observer.report);
   const toNode = (bytes: Uint8Array): void => {
     if (isOld !== true && server.receive(endPoint(tool), bytes)) return;
-    const asked = birthCodec.decode(bytes);
+    const asked = bootstrapCodec.decode(bytes);
     if (E.isLeft(asked) || asked.right.tag !== 'inquire') return;
     const { question } = asked.right;
     const terms = new Uint8Array(16);
-    reply(birthCodec.encode({ tag: 'condition', question, birth: 7, terms, missing: [], understudy: null }));
+    reply(bootstrapCodec.encode({ tag: 'condition', question, birth: 7, terms, missing: [], understudy: null }));
   };
   const client = new ReportClient(
     {
@@ -160,6 +160,6 @@ it('a node of an earlier release takes the request for none of its messages, and
   const { ask, requests } = connected({ isOld: true });
   expect(await ask()).toMatchObject({ tag: 'condition', condition: { birth: 7 } });
   const request = requests[0] ?? new Uint8Array();
-  expect([birthCodec.decode(request), advertisementCodec.decode(request)].map(E.isLeft)).toEqual([true, true]);
+  expect([bootstrapCodec.decode(request), advertisementCodec.decode(request)].map(E.isLeft)).toEqual([true, true]);
   expect(witnessMessageIn(request)).toBeUndefined();
 });

@@ -59,17 +59,17 @@ const shapes: Readonly<Record<TableCall['op'], CallShape>> = {
 };
 
 /** An operation's resulting contents and its reply. */
-interface Told {
+interface Applied {
   readonly held: Held;
   readonly result: Result;
 }
 
 const gone: Held = { value: null, ttlMs: null };
 
-const told = (result: Result, held: Held): Told => ({ held, result });
+const told = (result: Result, held: Held): Applied => ({ held, result });
 
 /** The outcome of a conditional write. If it succeeds, it stores `after` and clears the TTL. */
-const wrote = (took: boolean, held: Held, after: TableValue): Told =>
+const wrote = (took: boolean, held: Held, after: TableValue): Applied =>
   told(took, took ? { value: after, ttlMs: null } : held);
 
 const isInteger = (text: string): boolean => /^-?[0-9]+$/.test(text) && text === String(BigInt(text));
@@ -85,18 +85,18 @@ const summed = (held: Held, by: string, least: bigint, most: bigint): string | {
 
 const safe = BigInt(Number.MAX_SAFE_INTEGER);
 
-const incremented = (held: Held, by: number): Told => {
+const incremented = (held: Held, by: number): Applied => {
   const sum = summed(held, String(by), -safe, safe);
   return typeof sum === 'string' ? told(Number(sum), { ...held, value: sum }) : told(sum, held);
 };
 
-const addedDecimal = (held: Held, by: string, lengthMax: number): Told => {
+const addedDecimal = (held: Held, by: string, lengthMax: number): Applied => {
   const sum = sumOfDecimals(held.value ?? '0', by);
   if (typeof sum !== 'string') return told(sum, held);
   return sum.length > lengthMax ? told({ error: 'VALUE_TOO_LARGE' }, held) : told(sum, { ...held, value: sum });
 };
 
-const added = (held: Held, by: string): Told => {
+const added = (held: Held, by: string): Applied => {
   const long = 2n ** 63n;
   const sum = summed(held, by, -long, long - 1n);
   if (typeof sum === 'string') return told(sum, { ...held, value: sum });
@@ -105,12 +105,12 @@ const added = (held: Held, by: string): Told => {
   return told(isFarOff ? { error: 'NOT_AN_INTEGER' } : sum, held);
 };
 
-const lengthened = (held: Held, after: string, lengthMax: number): Told =>
+const lengthened = (held: Held, after: string, lengthMax: number): Applied =>
   after.length > lengthMax
     ? told({ error: 'VALUE_TOO_LARGE' }, held)
     : told(after.length, after === '' && held.value === null ? held : { ...held, value: after });
 
-const overwritten = (held: Held, at: number, piece: string, lengthMax: number): Told => {
+const overwritten = (held: Held, at: number, piece: string, lengthMax: number): Applied => {
   const before = held.value ?? '';
   if (piece === '') return told(before.length, held);
   // Check before padding: an unauthorized sender may use a huge offset.
@@ -122,7 +122,7 @@ const isAllowed = (when: string, { value }: Held): boolean =>
   when === 'always' || (when === 'absent') === (value === null);
 
 /** The outcomes of `expire`. Only an upper bound of the old TTL is known, so a comparison may go either way. */
-const expiring = (held: Held, ttlMs: number | null, when: string): readonly Told[] => {
+const expiring = (held: Held, ttlMs: number | null, when: string): readonly Applied[] => {
   const yes = told(true, { value: held.value, ttlMs });
   const no = told(false, held);
   if (held.value === null) return [no];
@@ -138,7 +138,7 @@ const expiring = (held: Held, ttlMs: number | null, when: string): readonly Told
 };
 
 /** The possible outcomes of `call` if the key contains `held`. */
-const answered = (held: Held, call: TableCall, lengthMax: number): readonly Told[] => {
+const answered = (held: Held, call: TableCall, lengthMax: number): readonly Applied[] => {
   const { value } = held;
   switch (call.op) {
     case 'get':

@@ -23,7 +23,7 @@ export interface WorkerStart {
 }
 
 /** A run's result, in a form that can be sent between threads. */
-export interface ToldRun {
+export interface ReportedRun {
   readonly result: Omit<RunResult, 'found'>;
   readonly violated: boolean;
   /**
@@ -41,9 +41,9 @@ export type WorkerAnswer =
       readonly silent: readonly string[];
       readonly untried: readonly string[];
       readonly cached: boolean;
-      readonly violating: (ToldRun & { readonly options: RunOptions }) | undefined;
+      readonly violating: (ReportedRun & { readonly options: RunOptions }) | undefined;
     }
-  | { readonly tag: 'ran'; readonly place: number; readonly run: ToldRun }
+  | { readonly tag: 'ran'; readonly place: number; readonly run: ReportedRun }
   /** Out of time: where the run was, if it had begun. */
   | { readonly tag: 'late'; readonly where: string | undefined }
   | { readonly tag: 'failed'; readonly message: string };
@@ -82,7 +82,7 @@ const take = async (simulation: Simulation, order: WorkerOrder): Promise<void> =
   answer({ tag: 'ran', place: order.place, run: told(await runOnceOrTwice(simulation, order)) });
 };
 
-const told = ({ result: { found, ...result }, same }: Omit<CampaignRun, 'options'>): ToldRun => ({
+const told = ({ result: { found, ...result }, same }: Omit<CampaignRun, 'options'>): ReportedRun => ({
   result,
   violated: found !== undefined,
   found: result.endless === true ? found : undefined,

@@ -9,7 +9,7 @@ import { patienceOf, runsOf } from './plan.js';
 import { runConfirmed } from './run.js';
 import type { Simulation } from './simulation.js';
 import { type CampaignResult, CampaignSums } from './sums.js';
-import type { SimulationSource, ToldRun, WorkerAnswer, WorkerOrder, WorkerStart } from './worker.js';
+import type { ReportedRun, SimulationSource, WorkerAnswer, WorkerOrder, WorkerStart } from './worker.js';
 
 /** Runs queued per worker, so that it never waits for the next assignment. */
 const ordersAhead = 2;
@@ -185,7 +185,7 @@ class Crew {
     }
   }
 
-  async #count(place: number, options: RunOptions, { result, violated, found, same }: ToldRun): Promise<void> {
+  async #count(place: number, options: RunOptions, { result, violated, found, same }: ReportedRun): Promise<void> {
     let whole: RunResult = { ...result, found };
     if (violated && found === undefined) {
       this.#again++;

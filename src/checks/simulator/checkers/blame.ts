@@ -13,16 +13,16 @@ const rule = 'unauthorized input changes nothing';
 /** The input that a host had when it failed. */
 export interface AtHand {
   /** Whether the host had a packet from the unauthorized sender. */
-  readonly fromStranger: boolean;
+  readonly fromUnauthorized: boolean;
   /** Whether the step received a packet that its sender had no right to send. */
   readonly withoutRight: boolean;
 }
 
 /** Reclassifies a host failure or a refinement violation as a security violation if unauthorized input was involved. */
-export const blamed = (violation: Violation, { fromStranger, withoutRight }: AtHand): Violation => {
+export const blamed = (violation: Violation, { fromUnauthorized, withoutRight }: AtHand): Violation => {
   const { code, kind, evidence } = violation;
   const check = checkOf(code, kind);
-  if (check === 'HOST' && fromStranger) return { code: 'STRANGER_STOPPED_HOST', rule, evidence };
+  if (check === 'HOST' && fromUnauthorized) return { code: 'STRANGER_STOPPED_HOST', rule, evidence };
   if (check !== 'RC' || !withoutRight) return violation;
   return { code: 'STRANGER_CHANGED_HOST', rule, evidence: { ...evidence, reportedAs: code } };
 };

@@ -2,13 +2,13 @@
  * Tracks cluster bootstrap in a simulation: which nodes are members, whether another node may lose its state, and
  * whether nodes ever serve under two cluster IDs (src/bootstrap/README.md).
  */
-import type { Birth } from '../../../bootstrap/messages.js';
+import type { BootstrapRecord } from '../../../bootstrap/messages.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Progress } from './progress.js';
 
 /** The deadline for bootstrap after the faults heal, in simulated time. */
-const birthMsMax = 2_000;
+const bootstrapMsMax = 2_000;
 
 /** A node's status. `life` is its incarnation ID. */
 export interface LivingNode {
@@ -20,11 +20,11 @@ export interface LivingNode {
 }
 
 /** Checks the bootstrap of one run. */
-export class Births {
+export class BootstrapChecker {
   readonly #hosts: readonly EndPoint[];
   readonly #letsIn: boolean;
   readonly #nodeAt: (host: EndPoint) => LivingNode | undefined;
-  #served: Birth | undefined;
+  #served: BootstrapRecord | undefined;
   readonly #entered = new Set<EndPoint>();
   readonly #lives = new Map<EndPoint, number>();
   /** Nodes that run as a later incarnation than at bootstrap. The value is `true` once the node is readmitted. */
@@ -40,7 +40,7 @@ export class Births {
   }
 
   /** Checks and records that the current incarnation of `host` starts serving under the bootstrap `birth`. */
-  begins(host: EndPoint, birth: Birth): Check {
+  begins(host: EndPoint, birth: BootstrapRecord): Check {
     const life = this.#nodeAt(host)?.life;
     const rule = 'all serving nodes share one bootstrap, and each incarnation of a member joins it once';
     const served = this.#served ?? birth;
@@ -102,7 +102,7 @@ export class Births {
       });
     return {
       withinSteps: Infinity,
-      withinMs: birthMsMax,
+      withinMs: bootstrapMsMax,
       reached: () => waiting().length === 0 || this.isHopeless,
       waitingFor: () => waiting().map((host) => `${host} to take part`),
     };

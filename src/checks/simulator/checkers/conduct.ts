@@ -27,7 +27,7 @@ export interface PassedStep<T extends HostTypes> {
 /** Creates the obligation check for one host process. The check is called with each step, in order. */
 export type Conduct<T extends HostTypes> = () => (step: PassedStep<T>) => Check;
 
-const standingBy = <S>({ isIn, hasLeft, newcomers, parameters }: KnownMembers<S>, at: S) => ({
+const membershipStatusBy = <S>({ isIn, hasLeft, newcomers, parameters }: KnownMembers<S>, at: S) => ({
   isIn: isIn(at),
   hasLeft: hasLeft(at),
   newcomers: newcomers(at),
@@ -35,7 +35,7 @@ const standingBy = <S>({ isIn, hasLeft, newcomers, parameters }: KnownMembers<S>
 });
 
 /** Checks the obligations of one host. A protocol that runs without host code is exempt. */
-export class ConductJudge<T extends HostTypes> {
+export class ObligationChecker<T extends HostTypes> {
   /** Set when the host is asked to prepare for shutdown. */
   isToStop = false;
   readonly #definition: SystemDefinition<T>;
@@ -73,7 +73,7 @@ export class ConductJudge<T extends HostTypes> {
   #standing(state: T['state']): Check {
     const { members, returning } = this.#definition;
     if (members === undefined || returning === undefined) return holds;
-    const [host, protocol] = [standingBy(members, this.#host), standingBy(returning, state)];
+    const [host, protocol] = [membershipStatusBy(members, this.#host), membershipStatusBy(returning, state)];
     if (equalValues(host, protocol)) return holds;
     return violated('TOLD_WRONG', 'host and protocol agree on the current and the removed members', { host, protocol });
   }

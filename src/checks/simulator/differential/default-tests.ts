@@ -22,7 +22,7 @@ const draw = <T extends HostTypes>({ packet, random, bent }: Fork<T>): readonly 
 };
 
 /** The default `detours` of a system with host code. */
-export const defaultDetours = <T extends HostTypes>(definition: SystemDefinition<T>): Detours<T> => ({
+export const defaultDifferentialTests = <T extends HostTypes>(definition: SystemDefinition<T>): Detours<T> => ({
   definition,
   generic: true,
   kindOf: (step) => `${step.tag} ${definition.refinement.protocol.consumes(step)?.message.tag ?? ''}`,

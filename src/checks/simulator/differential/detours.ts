@@ -15,7 +15,7 @@ import type { Conduct, PassedStep } from '../checkers/conduct.js';
 import { Random } from '../random.js';
 import { DifferentialTest, type Leg } from './differential-test.js';
 import { HostInputs, type Starts } from './host-inputs.js';
-import { Bender } from './value-mutator.js';
+import { ValueMutator } from './value-mutator.js';
 
 export { encodedIfValid, type Leg } from './differential-test.js';
 
@@ -53,9 +53,9 @@ const apart = 2 ** 51;
 /** Protocol steps that are kept of each kind. */
 const keptMax = 8;
 
-/** A run gets one test per `stepsPerDetour` host steps, up to `detoursMax`. */
-const stepsPerDetour = 8;
-const detoursMax = 200;
+/** A run gets one test per `stepsPerTest` host steps, up to `testsMax`. */
+const stepsPerTest = 8;
+const testsMax = 200;
 
 /** How far a generic test raises a number. A host's work may grow with it, and must not look like an endless step. */
 const genericLeap = 32;
@@ -72,7 +72,7 @@ interface Kept<T extends HostTypes> extends Starts<T> {
 }
 
 /** The differential tests of one run. */
-export class DetoursOfRun<T extends HostTypes> {
+export class DifferentialTests<T extends HostTypes> {
   readonly #detours: Detours<T>;
   readonly #conduct: Conduct<T> | undefined;
   readonly #constants: T['constants'];
@@ -119,9 +119,9 @@ export class DetoursOfRun<T extends HostTypes> {
     const { definition, generic = false } = this.#detours;
     const { protocol } = definition.refinement;
     const kinds = [...this.#kinds.values()].map(({ kept }) => kept);
-    const bender = new Bender(random, generic ? genericLeap : undefined);
+    const bender = new ValueMutator(random, generic ? genericLeap : undefined);
     for (const { transition } of kinds.flat()) bender.see(protocol.consumes(transition.step));
-    const count = kinds.length === 0 ? 0 : Math.min(detoursMax, this.#steps / stepsPerDetour);
+    const count = kinds.length === 0 ? 0 : Math.min(testsMax, this.#steps / stepsPerTest);
     for (let i = 0; i < count; i++) {
       const from = random.pick(random.pick(kinds));
       const { host, before: state, step } = from.transition;

@@ -13,7 +13,7 @@ import { stackOf } from '../../../spec/error-stack.js';
 import { UnsafeInteger } from '../../../spec/nat.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
-import { type Conduct, ConductJudge } from '../checkers/conduct.js';
+import { type Conduct, ObligationChecker } from '../checkers/conduct.js';
 
 /** One stage of a differential test: time advances, then the host receives `packets`, which may be empty. */
 export interface Leg<M> {
@@ -99,7 +99,7 @@ export class DifferentialTest<T extends HostTypes> {
       definition.restore?.(host, state);
       judge.resume(state);
     }
-    const obligations = new ConductJudge(definition, host, conduct);
+    const obligations = new ObligationChecker(definition, host, conduct);
     for (const record of this.#steps<T['action']>(host)) {
       const verdict = judge.judge(record, host);
       const check = E.isLeft(verdict) ? verdict : obligations.judge(record, verdict.right, judge.state);

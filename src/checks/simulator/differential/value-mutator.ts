@@ -8,7 +8,7 @@ const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
 
 /** Mutates plain values. A result may violate its schema, in which case encoding it fails. */
-export class Bender {
+export class ValueMutator {
   readonly #random: Random;
   readonly #seen = new Map<string, unknown[]>();
   readonly #leap: number;

@@ -1,6 +1,6 @@
 /** The configuration and callbacks of a simulated node. */
 
-import type { Birth } from '../../../bootstrap/messages.js';
+import type { BootstrapRecord } from '../../../bootstrap/messages.js';
 import type { StepRecord } from '../../../host/step/step-io.js';
 import type { TransportSizes } from '../../../network/sizes.js';
 import type { SystemDefinition } from '../../../refinement/definition.js';
@@ -9,7 +9,7 @@ import type { HostOf, HostTypes } from '../../../refinement/system-types.js';
 import type { Check, Violation } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
-import type { ConductJudge } from '../checkers/conduct.js';
+import type { ObligationChecker } from '../checkers/conduct.js';
 import type { Upgrades } from '../checkers/upgrades.js';
 import type { Random } from '../random.js';
 import type { SimulatedProcess } from '../simulated-system.js';
@@ -45,7 +45,7 @@ export interface NodeParts<T extends HostTypes> {
   /** Returns the protocol version that the members have agreed on. Absent if the simulator does not drive upgrades. */
   readonly agreedVersion?: (() => number) | undefined;
   /** Called when the node starts serving under the bootstrap `birth`. */
-  readonly onBegin: (me: EndPoint, birth: Birth) => Check;
+  readonly onBegin: (me: EndPoint, birth: BootstrapRecord) => Check;
   /** Called when the host begins to run. */
   readonly onProcess?: (process: SimulatedProcess<T['state']>) => void;
   /** Called when a node that lost its state rejoins in `state`. */
@@ -58,7 +58,7 @@ export interface NodeParts<T extends HostTypes> {
   readonly onStep: (me: EndPoint, record: StepRecord<T['action']>) => void;
   readonly onTransition: (transition: Transition<T>) => Check;
   /** Creates the checker of the host's obligations, if they are checked. */
-  readonly conductOf: (host: HostOf<T>) => ConductJudge<T> | undefined;
+  readonly conductOf: (host: HostOf<T>) => ObligationChecker<T> | undefined;
   /** Checks that the spec currently justifies a packet to a client. Always fails for a packet to a host. */
   readonly isJustified: (packet: Packet<T['message']>) => Check;
   /** Whether the protocol takes over from a host whose step was refused. */

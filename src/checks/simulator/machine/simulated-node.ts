@@ -1,7 +1,7 @@
 /** One process in a simulation: the `Node` that ships, on a virtual clock, network and disk, and under extra checks. */
 
-import type { Birth } from '../../../bootstrap/messages.js';
-import type { DoorListener, LocalDoor } from '../../../host/local-connections.js';
+import type { BootstrapRecord } from '../../../bootstrap/messages.js';
+import type { LocalConnectionListener, LocalDoor } from '../../../host/local-connections.js';
 import type { LoopParts } from '../../../host/main-loop.js';
 import type { StepRecord } from '../../../host/step/step-io.js';
 import { wireVersion } from '../../../network/frame.js';
@@ -19,8 +19,8 @@ import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
-import type { KeptNode } from '../../../storage/durable-node.js';
-import type { ConductJudge } from '../checkers/conduct.js';
+import type { DurableNode } from '../../../storage/durable-node.js';
+import type { ObligationChecker } from '../checkers/conduct.js';
 import { Releases } from '../checkers/releases.js';
 import { failingAt, isInjected } from '../host-failure.js';
 import { SimulatedStore } from '../storage/simulated-store.js';
@@ -40,7 +40,7 @@ const askPeriodMs = 20;
 const handOverMs = 200;
 
 /** The cluster ID of a run that guards its storage but skips the bootstrap. */
-const presetBirth: Birth = { id: 1, lives: [], wire: wireVersion };
+const presetBootstrap: BootstrapRecord = { id: 1, lives: [], wire: wireVersion };
 
 /** What outlives a process. */
 interface Past<T extends HostTypes> {
@@ -85,8 +85,8 @@ export class SimulatedNode<T extends HostTypes> {
   readonly #time: ProcessTime;
   readonly #releases = new Releases();
   #node: Node<T>;
-  #conductJudge: ConductJudge<T> | undefined;
-  #recovered: KeptNode<T> | undefined;
+  #obligationChecker: ObligationChecker<T> | undefined;
+  #recovered: DurableNode<T> | undefined;
   /** The first state of a new incarnation, until the cluster's judge learns of it. */
   #rejoinState: T['state'] | undefined;
   /** While a refusal is reported: its step, which shows whether unauthorized input is to blame. */
@@ -253,7 +253,7 @@ export class SimulatedNode<T extends HostTypes> {
   }
 
   /** Connects a client in the node's process. */
-  openDoor(client: EndPoint, listener: DoorListener): LocalDoor<T['message']> {
+  openDoor(client: EndPoint, listener: LocalConnectionListener): LocalDoor<T['message']> {
     return this.#node.openDoor(client, listener);
   }
 
@@ -320,8 +320,8 @@ export class SimulatedNode<T extends HostTypes> {
     const shortStart = {
       bootstraps: start === 'bootstrap',
       state: this.#past.state,
-      guardedAs: this.store?.defense && presetBirth,
-      time: (kept: KeptNode<T> | undefined) =>
+      guardedAs: this.store?.defense && presetBootstrap,
+      time: (kept: DurableNode<T> | undefined) =>
         this.#time.loopAt(kept === undefined ? clock.nowMs() : machine.resume(kept.store.life, kept.recoveredClock)),
     };
     return {
@@ -375,7 +375,7 @@ export class SimulatedNode<T extends HostTypes> {
         if (violation.code === 'JOURNAL_NOT_WRITTEN') this.#endByDisk();
         else if (goesOn && isInjected(violation)) {
           this.#hostFailed = true;
-          this.#conductJudge = undefined;
+          this.#obligationChecker = undefined;
         } else if (!goesOn || !understudies) onViolation(me, violation, this.#refusedStep);
       },
       onCannotStart: (why) => {
@@ -414,7 +414,7 @@ export class SimulatedNode<T extends HostTypes> {
     } else if (E.isRight(recovered.kept)) this.#recovered = recovered.kept.right;
   }
 
-  #runs(birth: Birth | undefined): void {
+  #runs(birth: BootstrapRecord | undefined): void {
     const { me, onBegin, onReturn, handsOver } = this.#parts;
     this.#isRunning = true;
     if (birth !== undefined) this.#report(onBegin(me, birth));
@@ -433,9 +433,9 @@ export class SimulatedNode<T extends HostTypes> {
     });
   }
 
-  get #conduct(): ConductJudge<T> | undefined {
-    this.#conductJudge ??= this.#parts.conductOf(this.#node.judge.actor as HostOf<T>);
-    return this.#conductJudge;
+  get #conduct(): ObligationChecker<T> | undefined {
+    this.#obligationChecker ??= this.#parts.conductOf(this.#node.judge.actor as HostOf<T>);
+    return this.#obligationChecker;
   }
 
   /** Adds the simulator's own checks to the node's main loop. */

@@ -12,7 +12,7 @@ import { RegisterHistory, spoiled } from './spoiled-history.js';
 import { losingSends, receivingAfterSends, silentUnlessAsked, steppingOver } from './step-io.js';
 
 /** A system with an injected bug. */
-export interface Canary<System> {
+export interface SelfTest<System> {
   readonly planted: string;
   /** The codes of which one must be reported. */
   readonly codes: readonly string[];
@@ -27,14 +27,14 @@ export interface Canary<System> {
 const stepsBeforeBreach = 20;
 
 /** The self-tests for one seed. `occasions` and `run` describe the unmodified system's run of that seed. */
-export const canariesOf = <T extends SystemTypes>(
+export const selfTestsOf = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   occasions: Occasions,
   run: RunResult,
-): readonly Canary<typeof system>[] => [
-  ...hostCanaries(system, occasions),
-  ...modelCanaries(system, occasions),
-  ...(occasions.specified ? serviceCanaries(system, occasions, run) : []),
+): readonly SelfTest<typeof system>[] => [
+  ...hostSelfTests(system, occasions),
+  ...modelSelfTests(system, occasions),
+  ...(occasions.specified ? serviceSelfTests(system, occasions, run) : []),
   {
     planted: 'a history that is not linearizable',
     codes: ['NOT_LINEARIZABLE'],
@@ -62,10 +62,10 @@ export const canariesOf = <T extends SystemTypes>(
   },
 ];
 
-const hostCanaries = <T extends SystemTypes>(
+const hostSelfTests = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   { sends, changes, changesUnasked }: Occasions,
-): readonly Canary<typeof system>[] => {
+): readonly SelfTest<typeof system>[] => {
   const { definition } = system;
   const withIo = (
     change: (io: StepIo<T['message'], T['action']>) => StepIo<T['message'], T['action']>,
@@ -121,10 +121,10 @@ const hostCanaries = <T extends SystemTypes>(
   ];
 };
 
-const modelCanaries = <T extends SystemTypes>(
+const modelSelfTests = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   { transitions }: Occasions,
-): readonly Canary<typeof system>[] => {
+): readonly SelfTest<typeof system>[] => {
   const withInvariant = (
     change: (model: ModelOf<T>) => Partial<(typeof model)['invariants'][number]>,
   ): typeof system => ({
@@ -155,11 +155,11 @@ const modelCanaries = <T extends SystemTypes>(
   ];
 };
 
-const serviceCanaries = <T extends SystemTypes>(
+const serviceSelfTests = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   { sends }: Occasions,
   { specSteps, livenessSteps }: RunResult,
-): readonly Canary<typeof system>[] => {
+): readonly SelfTest<typeof system>[] => {
   type Service = ReturnType<typeof system.model>['refinement']['service'];
   const withService = (change: Partial<Service>): typeof system => ({
     ...system,

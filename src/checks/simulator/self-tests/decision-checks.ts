@@ -2,17 +2,17 @@
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import type { Decisions } from '../checkers/decisions.js';
 import type { SimulatedSystem } from '../simulated-system.js';
-import type { Canary } from './catalog.js';
+import type { SelfTest } from './catalog.js';
 import type { Occasions } from './occasions.js';
 
 const name = 'a self-test';
 
-/** As `canariesOf`. `decisions` are the system's own, which the other self-tests run without. */
-export const decisionCanariesOf = <T extends SystemTypes>(
+/** As `selfTestsOf`. `decisions` are the system's own, which the other self-tests run without. */
+export const decisionSelfTestsOf = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   decisions: Decisions<T> | undefined,
   { transitions }: Occasions,
-): readonly Canary<typeof system>[] => {
+): readonly SelfTest<typeof system>[] => {
   if (decisions === undefined) return [];
   const only = (parts: Partial<Decisions<T>>): typeof system => ({
     ...system,

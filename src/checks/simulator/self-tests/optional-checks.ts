@@ -7,7 +7,7 @@ import { violated } from '../../../spec/check.js';
 import type { Detours } from '../differential/detours.js';
 import type { RunResult } from '../run-result.js';
 import type { SimulatedSystem } from '../simulated-system.js';
-import type { Canary } from './catalog.js';
+import type { SelfTest } from './catalog.js';
 import type { Occasions } from './occasions.js';
 import { delegating, steppingOver } from './step-io.js';
 
@@ -75,19 +75,19 @@ const failing = <T extends SystemTypes>(detours: Detours<T>): Detours<T> => {
   return { ...detours, generic: false, draw: () => [], definition: { ...detours.definition, createHost } };
 };
 
-/** As `canariesOf`. `detours` are the system's differential tests, which the other self-tests run without. */
-export const optionalCanariesOf = <T extends SystemTypes>(
+/** As `selfTestsOf`. `detours` are the system's differential tests, which the other self-tests run without. */
+export const optionalSelfTestsOf = <T extends SystemTypes>(
   whole: SimulatedSystem<T>,
   detours: Detours<T> | undefined,
   { transitions, sends, changes, hasHostCode }: Occasions,
   { seed, tier, checks }: RunResult,
-): readonly Canary<typeof whole>[] => {
+): readonly SelfTest<typeof whole>[] => {
   // The first seed nearly always suffices, so it is kept short.
   const [system, options] = seed === 1 ? [withoutLiveness(whole), { steps: 20 }] : [whole, {}];
   const { restore, understudy } = system.definition;
   const refusal = { index: 0, violation: { code: moduleStepRefused, rule, evidence: {} } };
   const judgeTiming = () => violated('NOT_AS_SPECIFIED', rule);
-  const canaries: readonly Canary<typeof whole>[] = [
+  const canaries: readonly SelfTest<typeof whole>[] = [
     {
       planted: "a violation in a run's final verdict",
       codes: ['NOT_AS_SPECIFIED'],

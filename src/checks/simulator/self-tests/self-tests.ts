@@ -11,10 +11,10 @@ import { sureOfTheEnd } from '../endless.js';
 import type { RunOptions, RunResult } from '../run-result.js';
 import type { SimulatedSystem } from '../simulated-system.js';
 import type { Patience } from '../watchdog.js';
-import { type Canary, canariesOf } from './catalog.js';
-import { decisionCanariesOf } from './decision-checks.js';
+import { type SelfTest, selfTestsOf } from './catalog.js';
+import { decisionSelfTestsOf } from './decision-checks.js';
 import { Occasions } from './occasions.js';
-import { optionalCanariesOf, withoutLiveness } from './optional-checks.js';
+import { optionalSelfTestsOf, withoutLiveness } from './optional-checks.js';
 
 /** Simulates one run of a system, which may contain an injected bug. */
 type Simulate<T extends SystemTypes> = (system: SimulatedSystem<T>, options: RunOptions) => Promise<RunResult>;
@@ -63,9 +63,9 @@ const tryTier = async <T extends SystemTypes>(
     const unchanged = await sureOfTheEnd(() => simulate(occasions.watch(system), { ...run, ...patience }));
     if (unchanged.found !== undefined)
       return { silent: [], untried: [], violating: { options: run, result: unchanged } };
-    const optional = optionalCanariesOf(system, whole.detours, occasions, unchanged);
-    const ofDecisions = decisionCanariesOf(system, whole.decisions, occasions);
-    for (const canary of [...canariesOf(system, occasions, unchanged), ...optional, ...ofDecisions]) {
+    const optional = optionalSelfTestsOf(system, whole.detours, occasions, unchanged);
+    const ofDecisions = decisionSelfTestsOf(system, whole.decisions, occasions);
+    for (const canary of [...selfTestsOf(system, occasions, unchanged), ...optional, ...ofDecisions]) {
       if (!tally.wants(canary)) continue;
       const { found } = await simulate(canary.changed, { ...run, ...canary.options, ...patience });
       tally.add(canary, found?.code);
@@ -104,7 +104,7 @@ interface Tried {
 
 /** Collects the outcomes of the self-tests. */
 class Tally {
-  readonly #canaries = new Map<string, Tried>();
+  readonly #selfTests = new Map<string, Tried>();
   readonly #prefix: string;
 
   constructor(prefix: string) {
@@ -113,25 +113,25 @@ class Tally {
 
   /** Whether every injected bug was reported. */
   get complete(): boolean {
-    return this.#canaries.size > 0 && [...this.#canaries.values()].every(({ reported }) => reported);
+    return this.#selfTests.size > 0 && [...this.#selfTests.values()].every(({ reported }) => reported);
   }
 
   /** Registers a self-test, and returns whether to run it with the current seed. */
-  wants({ planted, codes, occasion }: Canary<unknown>): boolean {
-    const known = this.#canaries.get(planted) ?? { codes, occasion: false, reported: false, other: undefined };
-    this.#canaries.set(planted, known);
+  wants({ planted, codes, occasion }: SelfTest<unknown>): boolean {
+    const known = this.#selfTests.get(planted) ?? { codes, occasion: false, reported: false, other: undefined };
+    this.#selfTests.set(planted, known);
     known.occasion ||= occasion;
     return occasion && !known.reported;
   }
 
-  add({ planted, codes }: Canary<unknown>, code: string | undefined): void {
-    const canary = this.#canaries.get(planted) as Tried;
+  add({ planted, codes }: SelfTest<unknown>, code: string | undefined): void {
+    const canary = this.#selfTests.get(planted) as Tried;
     canary.reported = code !== undefined && codes.includes(code);
     canary.other ??= code;
   }
 
   report(): Omit<CanaryReport, 'violating'> {
-    const canaries = [...this.#canaries];
+    const canaries = [...this.#selfTests];
     const shown = new Set(canaries.flatMap(([, { reported, codes }]) => (reported ? codes : [])));
     const silent = canaries.filter(([, { occasion, reported }]) => occasion && !reported);
     const untried = canaries.filter(([, { occasion, codes }]) => !occasion && !codes.every((code) => shown.has(code)));

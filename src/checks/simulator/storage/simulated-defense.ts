@@ -6,7 +6,7 @@ import { isAhead, type WalPosition, witnessMessageIn } from '../../../bootstrap/
 import type { HostTypes } from '../../../refinement/system-types.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
-import type { KeptNode, KeptParts } from '../../../storage/durable-node.js';
+import type { DurableNode, DurableParts } from '../../../storage/durable-node.js';
 import { currentReplay } from '../../../storage/replay.js';
 import { StorageGuard } from '../../../storage/storage-guard.js';
 import type { StorageProblem } from '../../../storage/storage-problem.js';
@@ -29,7 +29,7 @@ export type Witnesses = ReadonlyMap<EndPoint, () => boolean>;
 /** A guard for `parts`, whose disk is `disk`, to try a recovery without a node. */
 export const guardOn = <T extends HostTypes>(
   disk: SimulatedDisk,
-  parts: KeptParts<T>,
+  parts: DurableParts<T>,
   process: Pick<ProcessTime, 'after'>,
   mayRejoin: boolean,
 ): StorageGuard<T> =>
@@ -44,8 +44,8 @@ export const guardOn = <T extends HostTypes>(
 /** The checks that need no peer. */
 export const recoverGuarded = <T extends HostTypes>(
   guard: StorageGuard<T>,
-  { definition, constants }: Pick<KeptParts<T>, 'definition' | 'constants'>,
-): E.Either<StorageProblem, KeptNode<T>> => {
+  { definition, constants }: Pick<DurableParts<T>, 'definition' | 'constants'>,
+): E.Either<StorageProblem, DurableNode<T>> => {
   const store = guard.open();
   if (E.isLeft(store)) return store;
   const header = store.right.recordsHeader();

@@ -14,7 +14,7 @@ import { type Check, holds, type Violation, violated } from '../../../spec/check
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
-import type { KeptNode, KeptParts } from '../../../storage/durable-node.js';
+import type { DurableNode, DurableParts } from '../../../storage/durable-node.js';
 import {
   type Identity,
   identityFiles,
@@ -140,11 +140,11 @@ export class SimulatedStore<T extends HostTypes> {
   /** The disk as it was when the power failed, until a process has recovered from that failure. */
   #cut: SimulatedDisk | undefined;
   readonly #parts: SimulatedStoreParts<T>;
-  readonly #limits: Pick<KeptParts<T>, 'recordBytesMax' | 'heldMax' | 'heldBytesMax' | 'preallocatedBytes'>;
+  readonly #limits: Pick<DurableParts<T>, 'recordBytesMax' | 'heldMax' | 'heldBytesMax' | 'preallocatedBytes'>;
   /** The node's state after its last durable step. */
   #state: T['state'];
   #waiting: Waiting<T>[] = [];
-  #kept: KeptNode<T> | undefined;
+  #kept: DurableNode<T> | undefined;
   #onViolation: ProcessParts<T['action']>['onViolation'] = () => undefined;
 
   constructor(parts: SimulatedStoreParts<T>) {
@@ -155,7 +155,7 @@ export class SimulatedStore<T extends HostTypes> {
   }
 
   /** The running process's storage. Throws if no process is running. */
-  get kept(): KeptNode<T> {
+  get kept(): DurableNode<T> {
     if (this.#kept === undefined) throw new Error('the node is not running');
     return this.#kept;
   }
@@ -276,7 +276,7 @@ export class SimulatedStore<T extends HostTypes> {
   }
 
   /** The process has begun its WAL. `Left`: it continues from a state in which the node may not come back. */
-  begins(kept: KeptNode<T>): Check {
+  begins(kept: DurableNode<T>): Check {
     const { me, hosts, start, guarded } = this.#parts;
     const { life, birth } = kept.store;
     const hasJoined = start === 'full' && !this.hasBegun && birth?.lives[hosts.indexOf(me)] !== life;
@@ -511,7 +511,7 @@ export class SimulatedStore<T extends HostTypes> {
 }
 
 /** Opens the store, and validates its WAL header. */
-const opened = <T extends HostTypes>(parts: KeptParts<T>): E.Either<StorageProblem, NodeStore<T>> => {
+const opened = <T extends HostTypes>(parts: DurableParts<T>): E.Either<StorageProblem, NodeStore<T>> => {
   const store = NodeStore.open(parts);
   if (E.isLeft(store)) return store;
   const header = store.right.recordsHeader();

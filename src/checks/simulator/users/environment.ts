@@ -1,6 +1,6 @@
 /** The actors outside the cluster: its clients, and an unauthorized sender. */
 import * as fc from 'fast-check';
-import type { DoorListener, LocalDoor } from '../../../host/local-connections.js';
+import type { LocalConnectionListener, LocalDoor } from '../../../host/local-connections.js';
 import type { Codec } from '../../../network/codec/codec.js';
 import type { Transport } from '../../../network/transport.js';
 import { type EndPoint, endPoint } from '../../../spec/endpoint.js';
@@ -24,11 +24,11 @@ export interface EnvironmentParts<M> {
   /** Called before each packet is sent. */
   readonly onSend: (packet: Packet<M>) => void;
   /** Opens an in-process connection to the host `beside`. */
-  readonly openDoor: (beside: EndPoint, client: EndPoint, listener: DoorListener) => LocalDoor<M>;
+  readonly openDoor: (beside: EndPoint, client: EndPoint, listener: LocalConnectionListener) => LocalDoor<M>;
 }
 
 /** Configures the unauthorized sender. */
-export interface StrangerParts<M> {
+export interface UnauthorizedSenderParts<M> {
   readonly messages: fc.Arbitrary<M>;
   /** Messages that only the node's own runtime may send. */
   readonly inputs?: readonly M[] | undefined;
@@ -88,7 +88,7 @@ export class Environment<M> {
    * address. Random fields rarely match the hosts' current state, so replays are needed to expose a missing sender
    * check.
    */
-  async openStranger({
+  async openUnauthorizedSender({
     messages,
     inputs = [],
     maySend = () => true,
@@ -97,7 +97,7 @@ export class Environment<M> {
     random,
     rate,
     onSend,
-  }: StrangerParts<M>): Promise<void> {
+  }: UnauthorizedSenderParts<M>): Promise<void> {
     const { time } = this.#parts;
     const transport = await this.#open(stranger);
     transport.onMessages(() => {

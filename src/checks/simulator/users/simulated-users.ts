@@ -68,7 +68,7 @@ interface User {
   rests: boolean;
 }
 
-interface UnderWay<O> {
+interface InFlight<O> {
   readonly user: User;
   readonly asked: unknown;
   readonly record: (outcome: O, nowMs: number) => Ending;
@@ -81,7 +81,7 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
   readonly #io: ClientIo<M>;
   readonly #parts: UsersParts<M, A, O, C>;
   readonly #users: readonly User[];
-  readonly #underWay = new Map<number, UnderWay<O>>();
+  readonly #inFlight = new Map<number, InFlight<O>>();
   readonly #wake: (client: C) => void;
   client: C;
   #lastTargets: readonly EndPoint[] = [];
@@ -114,7 +114,7 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
 
   toString(): string {
     const waiting = this.#users.filter((user) => !user.rests).map(({ name }) => name);
-    const requests = [...this.#underWay.values()].map(({ asked }) =>
+    const requests = [...this.#inFlight.values()].map(({ asked }) =>
       typeof asked === 'string' ? `'${asked}'` : showValue(asked),
     );
     const sent = `last sent to ${this.#lastTargets.join(', ') || 'no node'}`;
@@ -142,13 +142,13 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
     const timeoutMs = this.#isPatient ? Infinity : Math.ceil(habits.timeoutMs * random.between(1, 2));
     const recordEnd = record(this.#io, user.name, asked, nowMs + timeoutMs);
     const id = this.client.request(nowMs, asked, timeoutMs);
-    this.#underWay.set(id, { user, asked, record: recordEnd, last: this.#resting });
+    this.#inFlight.set(id, { user, asked, record: recordEnd, last: this.#resting });
     this.#wake(this.client);
   }
 
   readonly #settled = (id: number, outcome: O): void => {
-    const { user, record, last } = this.#underWay.get(id) as UnderWay<O>;
-    this.#underWay.delete(id);
+    const { user, record, last } = this.#inFlight.get(id) as InFlight<O>;
+    this.#inFlight.delete(id);
     const ending = record(outcome, this.#io.nowMs());
     if (ending === 'unknown') this.#unknown++;
     if (last && ending === 'answered') user.rests = true;

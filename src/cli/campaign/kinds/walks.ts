@@ -8,7 +8,7 @@ import { splitModelName } from '../../../registry/model-names.js';
 import { moduleOf, systemNamed } from '../../../registry/systems.js';
 import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
 import { scopeLines } from '../../commands/explore/scope-lines.js';
-import { tellViolations } from '../../commands/explore/traces.js';
+import { printViolations } from '../../commands/explore/traces.js';
 import { again, type ModelFlags, modelOf, requestOf } from '../../commands/explore.js';
 import { explorationPlantNamed } from '../../plants/plants.js';
 import { digestsOf, localName } from '../local-code.js';
@@ -150,7 +150,7 @@ class WalkTally implements Tally<Value> {
     }
     const { item } = this.#violation;
     const replay = replayOf(this.#settings, item);
-    tellViolations(this.#violation.found, replay);
+    printViolations(this.#violation.found, replay);
     const found = this.#violation.found.map((violation) => ({ ...violation, seed: seed + item, replay }));
     return {
       exitCode: exitCodes.violation,

@@ -16,7 +16,7 @@ import type { CheckLevel } from '../../../system/serve/serve.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../../system/tools/outcome.js';
 import { table } from '../../../system/tools/table.js';
 import { svgOf } from '../../output/plot.js';
-import { assertRedisPrograms, loadRedis, type RedisFigures, type RedisLoad, startRedis } from './redis-programs.js';
+import { assertRedisPrograms, loadRedis, type RedisLoad, type RedisMetrics, startRedis } from './redis-programs.js';
 import { benchedSystem } from './run-bench.js';
 
 interface CompareFlags {
@@ -74,13 +74,13 @@ type Loads = (connections: number) => Omit<RedisLoad, 'requests' | 'port'>;
 interface Row {
   readonly contestant: Contestant;
   readonly connections: number;
-  readonly rounds: RedisFigures[];
+  readonly rounds: RedisMetrics[];
   /** The requests per second of the last run, used to size the next. */
   rate: number;
 }
 
 /** Runs the load for about `seconds`. */
-const run = async (row: Row, loads: Loads, seconds: number): Promise<RedisFigures> => {
+const run = async (row: Row, loads: Loads, seconds: number): Promise<RedisMetrics> => {
   const load = loads(row.connections);
   const requests = Math.max(Math.ceil(row.rate * seconds), load.connections * load.pipeline);
   const figures = await loadRedis({ ...load, port: row.contestant.port, requests });
@@ -100,7 +100,7 @@ const warmUp = async (rows: readonly Row[], loads: Loads, seconds: number): Prom
 };
 
 const mediansOf = ({ contestant, connections, rounds }: Row, first: Row) => {
-  const median = (key: keyof RedisFigures): number =>
+  const median = (key: keyof RedisMetrics): number =>
     Number(medianOf(rounds.map((figures) => figures[key])).toFixed(3));
   const ratios = rounds.map((figures, i) => figures.requestsPerSecond / (first.rounds[i]?.requestsPerSecond ?? 0));
   return {

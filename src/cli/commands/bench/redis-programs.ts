@@ -86,7 +86,7 @@ export interface RedisLoad {
 }
 
 /** The results of one `redis-benchmark` run. */
-export interface RedisFigures {
+export interface RedisMetrics {
   readonly requestsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -96,7 +96,7 @@ export interface RedisFigures {
 export const redisKeys = 1000;
 
 /** Parses the header and the single row that `redis-benchmark --csv` prints. Throws if a value is missing. */
-export const figuresIn = (csv: string): RedisFigures => {
+export const figuresIn = (csv: string): RedisMetrics => {
   const lines = csv.trim().split('\n');
   const [names, row] = lines.slice(-2).map((line) => line.replaceAll('"', '').split(','));
   const figure = (name: string): number => Number(row?.[names?.indexOf(name) ?? -1]);
@@ -110,7 +110,7 @@ export const figuresIn = (csv: string): RedisFigures => {
 };
 
 /** Runs `redis-benchmark` once. Throws if it fails, for example after an error reply. */
-export const loadRedis = async (load: RedisLoad): Promise<RedisFigures> => {
+export const loadRedis = async (load: RedisLoad): Promise<RedisMetrics> => {
   const { port, op, connections, pipeline, valueBytes, requests, keys = redisKeys } = load;
   const numbers = { '-p': port, '-c': connections, '-P': pipeline, '-d': valueBytes, '-n': requests, '-r': keys };
   const words = Object.entries(numbers).flatMap(([flag, n]) => [flag, String(n)]);

@@ -5,7 +5,7 @@ import { conclude, exitCodes } from '../../../system/tools/outcome.js';
 import { onInterrupt } from '../../output/interrupt.js';
 import { goalLabel } from '../../output/labels.js';
 import { scopeLines } from './scope-lines.js';
-import { plainTrace, tellViolations, writeTraces } from './traces.js';
+import { plainTrace, printViolations, writeTraces } from './traces.js';
 
 /** The settings of a random search. `replay` is the command that reproduces it. */
 export interface RandomRequest {
@@ -36,7 +36,7 @@ export const runRandom = async (
     const walked = await randomWalks(model, { ...options, seed, signal: interrupted.signal });
     say(`${model.name}: ${walked.walks} random behaviors, ${walked.steps} steps, from seed ${seed}`);
     for (const [name, count] of Object.entries(walked.reached)) say(`reached: ${goalLabel(name)}: ${count} times`);
-    tellViolations(walked.found, replay, model);
+    printViolations(walked.found, replay, model);
     const { found, ...counts } = walked;
     if (traces !== undefined) await writeTraces(system, { model: model.name, found, witnesses: {} }, traces);
     if (found.length === 0) for (const line of scopeLines(walked)) say(line);

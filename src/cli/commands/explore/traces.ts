@@ -19,12 +19,12 @@ const say = (line: string): void => {
 };
 
 /** Prints the steps of a trace, and what each changed. */
-export const tellTrace = (found: Pick<FoundViolation, 'trace' | 'loopFrom'>, model: Showing): void => {
+export const printTrace = (found: Pick<FoundViolation, 'trace' | 'loopFrom'>, model: Showing): void => {
   for (const line of modelLines(found, model).map(shortNames())) say(line);
 };
 
 /** Prints each violation with its trace and the command that reproduces it. */
-export const tellViolations = (violations: readonly FoundViolation[], replay: string, model?: Showing): void => {
+export const printViolations = (violations: readonly FoundViolation[], replay: string, model?: Showing): void => {
   for (const found of violations) {
     const shorten = shortNames();
     const trace = modelLines(found, model).map(shorten);

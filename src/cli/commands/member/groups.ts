@@ -3,23 +3,23 @@
 import type { LoadedCluster } from '../../../registry/cluster-config.js';
 import { groupsOf } from '../../../spec/groups.js';
 import { E } from '../../../spec/prelude.js';
-import type { MemberOffice, MembersTold } from '../../../system/clients/membership-admin.js';
-import { groupOffice } from '../../../system/groups/membership-admin.js';
+import type { MembershipAdmin, MembershipView } from '../../../system/clients/membership-admin.js';
+import { groupMembershipAdmin } from '../../../system/groups/membership-admin.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 
 const answerTimeoutMs = 1000;
 
 interface AskedGroup {
   readonly group: string;
-  readonly office: MemberOffice;
-  readonly told: MembersTold;
+  readonly office: MembershipAdmin;
+  readonly told: MembershipView;
 }
 
 /** The members of each group that answers. */
 export const askGroups = async ({ config, system: { groupCodec } }: LoadedCluster): Promise<readonly AskedGroup[]> => {
   if (groupCodec === undefined) return [];
   const asked = groupsOf(config.nodes).map(async ({ name: group }) => {
-    const office = groupOffice(groupCodec, group);
+    const office = groupMembershipAdmin(groupCodec, group);
     const told = await office.ask(config, answerTimeoutMs);
     return E.isLeft(told) ? [] : [{ group, office, told: told.right }];
   });

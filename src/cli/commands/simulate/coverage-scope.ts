@@ -3,7 +3,7 @@ import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { moduleOf } from '../../../registry/systems.js';
-import { ownFolder } from '../../../system/modules/hooks.js';
+import { ownDirectory } from '../../../system/modules/hooks.js';
 import { isDeployed, isModulePath } from '../../../system/modules.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 
@@ -15,7 +15,7 @@ export interface CoverageScope {
   readonly included: readonly string[];
 }
 
-const ownRoot = fileURLToPath(ownFolder).replace(/dist[\\/]$/, '');
+const ownRoot = fileURLToPath(ownDirectory).replace(/dist[\\/]$/, '');
 
 const below = (directory: string, path: string): string => relative(directory, path).replaceAll(sep, '/');
 

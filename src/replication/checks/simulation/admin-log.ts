@@ -5,7 +5,7 @@
 import { equalValues } from '../../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
-import type { MemberChange, MembersTold, Objection } from '../../../system/clients/membership-admin.js';
+import type { MemberChange, MembershipView, Objection } from '../../../system/clients/membership-admin.js';
 import { type Fate, fateOf } from '../../client/admin-commands.js';
 import { changed } from '../../protocol/membership.js';
 import type { Membership, Message } from '../../shared/messages.js';
@@ -20,7 +20,7 @@ export interface Entry {
   seenIn: number;
 }
 
-const isUnderWay = ({ end }: Entry): boolean => end === 'open' || end === 'awaited';
+const isInFlight = ({ end }: Entry): boolean => end === 'open' || end === 'awaited';
 
 const isIn = ({ members }: Membership, address: EndPoint): boolean => members.some((m) => m.address === address);
 
@@ -49,8 +49,8 @@ export class OrderBook {
   }
 
   /** Updates the pending commands from a reported membership. */
-  told(now: MembersTold): void {
-    for (const entry of this.#entries.filter(isUnderWay)) {
+  told(now: MembershipView): void {
+    for (const entry of this.#entries.filter(isInFlight)) {
       entry.end = fateOf(entry.order.configuration, entry.change, now);
       entry.seenIn = now.configuration;
     }
@@ -58,7 +58,7 @@ export class OrderBook {
 
   /** The commands without a final outcome. */
   get underWay(): readonly Entry[] {
-    return this.#entries.filter(isUnderWay);
+    return this.#entries.filter(isInFlight);
   }
 
   /** Records a membership that a replica has reached. */

@@ -13,7 +13,7 @@ const requestsMax = 24;
 const executionsMax = 5;
 
 /** Opens a session, and then sends invalid requests without waiting for replies. */
-export class Misuser implements ClientProgram<ServiceMessage> {
+export class FaultyClient implements ClientProgram<ServiceMessage> {
   readonly #parts: MachineParts;
   readonly #requestBytesMax: number;
   readonly #window: number;

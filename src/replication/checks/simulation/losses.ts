@@ -4,7 +4,7 @@
  */
 import type { Losses } from '../../../checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
-import type { MemberChange, MembersTold } from '../../../system/clients/membership-admin.js';
+import type { MemberChange, MembershipView } from '../../../system/clients/membership-admin.js';
 import type { ServiceReplica } from '../../protocol/state.js';
 
 /** Members that the cluster has from `configuration` on, or may come to have. */
@@ -28,7 +28,7 @@ export class MemberLosses implements Losses<ServiceReplica> {
   }
 
   /** Records a change that was issued, and may execute for as long as the reported configuration lasts. */
-  ordered({ configuration, members }: MembersTold, { add, remove }: MemberChange): void {
+  ordered({ configuration, members }: MembershipView, { add, remove }: MemberChange): void {
     const rest = members.filter((member) => member !== remove);
     this.#ordered.push(...prospectsOf(configuration, rest, add?.address));
   }

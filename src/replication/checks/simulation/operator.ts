@@ -3,8 +3,8 @@ import type { Random } from '../../../checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
-import { type MemberChange, type MembersTold, objectionTo } from '../../../system/clients/membership-admin.js';
-import { orderFor, toldIn } from '../../client/admin-commands.js';
+import { type MemberChange, type MembershipView, objectionTo } from '../../../system/clients/membership-admin.js';
+import { membershipIn, orderFor } from '../../client/admin-commands.js';
 import type { Limits } from '../../shared/configuration.js';
 import { configurationOf, type Message, type ServiceMessage } from '../../shared/messages.js';
 import { OrderBook } from './admin-log.js';
@@ -86,7 +86,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
     this.#answeredAtMs.set(source, this.#io?.nowMs() ?? 0);
     const before = this.#latest === undefined ? 0 : configurationOf(this.#latest.view);
     if (configurationOf(m.view) >= before) this.#latest = m;
-    if (configurationOf(m.view) > before) this.book.told(this.#toldIn(m));
+    if (configurationOf(m.view) > before) this.book.told(this.#membershipIn(m));
   }
 
   #runs(host: EndPoint): boolean {
@@ -94,8 +94,8 @@ export class Operator implements ClientProgram<ServiceMessage> {
     return silentMs < lateMs && !this.#parts.losses.isLost(host);
   }
 
-  #toldIn(status: Message<'status'>): MembersTold {
-    return toldIn(status, (member) => this.#runs(member));
+  #membershipIn(status: Message<'status'>): MembershipView {
+    return membershipIn(status, (member) => this.#runs(member));
   }
 
   #look(io: ClientIo<ServiceMessage>): void {
@@ -126,7 +126,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
     change: MemberChange,
     hosts: readonly EndPoint[],
   ): void {
-    const told = this.#toldIn(latest);
+    const told = this.#membershipIn(latest);
     const objection = objectionTo(told, change);
     // Replicas cannot know which hosts are up, and would execute this command. They must ignore the other invalid ones.
     if (objection === 'standstill') {

@@ -31,7 +31,7 @@ import { servicePlain } from '../plain-constants.js';
 import type { OrderBook } from './admin-log.js';
 import { clientMachine, type MachineParts, type SessionHabits } from './client.js';
 import { drawLimits, drawSizes, increment, keys, kvCommands, requestsOf, withAnyOperation } from './draw.js';
-import { Misuser } from './faulty-client.js';
+import { FaultyClient } from './faulty-client.js';
 import { RsmClientHistory } from './history.js';
 import { KeyVersions } from './key-versions.js';
 import type { AppendedIn, ProposedIn } from './log-order.js';
@@ -112,7 +112,7 @@ const clientsOf = (scenario: Scenario, c: Configuration, random: Random, parts: 
     );
   });
   const misuses = scenario.alwaysMisused === true || (random.chance(0.6) && scenario.wellBehaved !== true);
-  const misusers = misuses ? [new Misuser(parts, c.parameters, random.chance(0.5))] : [];
+  const misusers = misuses ? [new FaultyClient(parts, c.parameters, random.chance(0.5))] : [];
   return { clients, misusers };
 };
 

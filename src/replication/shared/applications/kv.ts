@@ -86,7 +86,7 @@ const draftedBytesMax = 1024;
 const stored = operationReplyCodec.encode({ tag: 'done', done: true });
 
 /** An operation's next state and reply, and whether the reply is independent of the time. */
-interface Told {
+interface Executed {
   readonly state: KvState;
   readonly reply: KvOperationReply;
   readonly timeless: boolean;
@@ -95,7 +95,7 @@ interface Told {
 const bytesOf = (reply: KvOperationReply): Uint8Array =>
   reply.tag === 'done' && reply.done ? stored : operationReplyCodec.encode(reply);
 
-const answer = ({ state, reply, timeless }: Told): Applied<KvState> => ({ state, reply: bytesOf(reply), timeless });
+const answer = ({ state, reply, timeless }: Executed): Applied<KvState> => ({ state, reply: bytesOf(reply), timeless });
 
 const storedAt = (state: KvState, key: string, endsBefore: number, made: AppliedToKey): KvState => {
   const { value, endsAtMs } = made;
@@ -128,7 +128,11 @@ const rewritten = (state: KvState, key: string): KvState => {
   return watched === state.watched ? state : stateOf(state.values, state.ends, state.swept, watched, state.quota);
 };
 
-const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told & { readonly reply: KvKeyReply } => {
+const applyToKey = (
+  state: KvState,
+  command: KvKeyCommand,
+  timeMs: number,
+): Executed & { readonly reply: KvKeyReply } => {
   const key = stateKey(command.key);
   const value = isBlind(command) ? undefined : BytesMap.borrowed(state.values).get(key);
   const endsAtMs = state.ends.size === 0 ? Infinity : (state.ends.get(key) ?? Infinity);
@@ -141,14 +145,18 @@ const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told
   return { state: after, reply: made.outcome, timeless: endsAtMs === Infinity };
 };
 
-const malformed = (state: KvState): Told => ({ state, reply: { tag: 'refused', error: 'MALFORMED' }, timeless: true });
+const malformed = (state: KvState): Executed => ({
+  state,
+  reply: { tag: 'refused', error: 'MALFORMED' },
+  timeless: true,
+});
 
 /** An expired key is removed first. Otherwise its later removal, which no client can see, would count as a change. */
 const applyVersions = (
   before: KvState,
   { keys, weighted }: KvOperation & { tag: 'versions' },
   timeMs: number,
-): Told => {
+): Executed => {
   let { values, ends, quota, watched = nothingWatched } = before;
   const versions: number[] = [];
   let timeless = true;
@@ -170,7 +178,7 @@ const applyVersions = (
 };
 
 /** A key that has expired has changed, even while it is still stored. */
-const applyAllIf = (before: KvState, command: Extract<KvOperation, { tag: 'allIf' }>, timeMs: number): Told => {
+const applyAllIf = (before: KvState, command: Extract<KvOperation, { tag: 'allIf' }>, timeMs: number): Executed => {
   const { watched = nothingWatched, ends } = before;
   let timeless = true;
   for (const { key: bytes, version } of command.versions) {
@@ -198,7 +206,7 @@ const applyAll = (
   before: KvState,
   { expected, commands }: Extract<KvOperation, { tag: 'all' | 'allIf' }>,
   timeMs: number,
-): Told => {
+): Executed => {
   let timeless = true;
   for (const { key, value } of expected) {
     const told = applyToKey(before, { tag: 'get', key }, timeMs);
@@ -222,7 +230,7 @@ const applyAll = (
   return { state, reply: { tag: 'all', replies }, timeless };
 };
 
-const keysAt = (state: KvState, from: number, count: number, timeMs: number): Told => {
+const keysAt = (state: KvState, from: number, count: number, timeMs: number): Executed => {
   const { entries, next } = BytesMap.borrowed(state.values).partFrom(from, count);
   const keys: Uint8Array[] = [];
   for (const [key] of entries) {
@@ -252,7 +260,7 @@ const swept = (state: KvState, timeMs: number): KvState => {
   return stateOf(values, ends, next ?? 0, watched, quota);
 };
 
-const applyCommand = (state: KvState, command: KvOperation, timeMs: number): Told => {
+const applyCommand = (state: KvState, command: KvOperation, timeMs: number): Executed => {
   switch (command.tag) {
     case 'all':
       return applyAll(state, command, timeMs);
@@ -272,7 +280,7 @@ const applyCommand = (state: KvState, command: KvOperation, timeMs: number): Tol
 };
 
 /** A transaction counts by its net growth, and is refused as a whole. */
-const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number): Told => {
+const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number): Executed => {
   const told = applyCommand(state, command, timeMs);
   return exceeds(state.quota, told.state.quota) ? { state, reply: outOfMemory(command), timeless: false } : told;
 };

@@ -87,7 +87,7 @@ export const answerPlants: readonly Plant[] = [
       },
       {
         file: protocol('roster'),
-        find: "if (standing !== 'member') return isUnderWay(s) ? 'changing' : 'done';",
+        find: "if (standing !== 'member') return isInFlight(s) ? 'changing' : 'done';",
         replace: "if (standing !== 'member') return 'done';",
       },
     ],

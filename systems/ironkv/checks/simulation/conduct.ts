@@ -154,7 +154,7 @@ class Books {
 }
 
 /** The obligations of IronKV's host code beyond its protocol. */
-export const ironkvConduct: Conduct<KvTypes> = () => {
+export const ironkvObligations: Conduct<KvTypes> = () => {
   const books = new Books();
   return (step) => books.judge(step);
 };

@@ -57,7 +57,7 @@ const burst = (fork: At): Legs => {
 };
 
 /** IronKV's differential tests. */
-export const ironkvDetours: Detours<KvTypes> = {
+export const ironkvDifferentialTests: Detours<KvTypes> = {
   definition: ironkvDefinition,
   kindOf: (step) => (step.tag === 'deliver' ? `body ${step.packet.message.body.tag}` : step.tag),
   draw: (fork) => fork.random.pick([pause, bentPacket, bentBody, bentBody, burst])(fork),

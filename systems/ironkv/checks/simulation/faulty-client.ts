@@ -7,7 +7,7 @@ import { type Command, isRead } from '../../shared/commands.js';
 import type { Parameters } from '../../shared/configuration.js';
 import { type KvMessage, type Message, type Session, wireMax } from '../../shared/messages.js';
 import type { MachineParts } from './client.js';
-import type { MisuserHabits } from './steering.js';
+import type { FaultyClientOptions } from './steering.js';
 
 /** Limits per run. Each write has an unknown outcome, which makes the linearizability check more expensive. */
 const requestsMax = 40;
@@ -18,7 +18,7 @@ const sessionsMax = 3;
  * Opens sessions, then breaks their rules. It reuses seqnos, moves floors backward or past pending requests, exceeds
  * the window, mixes ordered and unordered requests, and continues past abandoned ones. It ignores the replies.
  */
-export class Misuser implements ClientProgram<KvMessage> {
+export class FaultyClient implements ClientProgram<KvMessage> {
   readonly #parts: MachineParts;
   readonly #window: number;
   readonly #valueBytesMax: number;
@@ -28,7 +28,7 @@ export class Misuser implements ClientProgram<KvMessage> {
   /** The writes that it has sent, which may have executed. */
   readonly #writes: Message<'request'>[] = [];
 
-  constructor(parts: MachineParts, { sessionWindowMax, valueBytesMax }: Parameters, habits: MisuserHabits = {}) {
+  constructor(parts: MachineParts, { sessionWindowMax, valueBytesMax }: Parameters, habits: FaultyClientOptions = {}) {
     this.#ordered = habits.ordered;
     this.#left = habits.requestsMax ?? requestsMax;
     this.#parts = parts;

@@ -60,18 +60,18 @@ const seen = (source: EndPoint, command: Command, part: KeyCommand): SeenOperati
 
 /** The in-flight requests of an ordered session and its successors, in submission order. */
 export class Sequence {
-  readonly #underWay: CallId[] = [];
+  readonly #inFlight: CallId[] = [];
 
   asked(id: CallId): void {
-    this.#underWay.push(id);
+    this.#inFlight.push(id);
   }
 
   /** Removes a finished request, and returns the earlier ones that are still in flight. */
   ended(id: CallId): readonly CallId[] {
-    const at = this.#underWay.indexOf(id);
+    const at = this.#inFlight.indexOf(id);
     if (at < 0) return [];
-    this.#underWay.splice(at, 1);
-    return this.#underWay.slice(0, at);
+    this.#inFlight.splice(at, 1);
+    return this.#inFlight.slice(0, at);
   }
 }
 

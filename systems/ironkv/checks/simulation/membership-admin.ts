@@ -10,7 +10,7 @@ import { bytesOfKey } from '../../shared/commands.js';
 import type { HostEntry, KvMessage, MemberChange, Message } from '../../shared/messages.js';
 
 /** The membership administrator's settings. */
-export interface RegistrarHabits {
+export interface MembershipAdminOptions {
   readonly bind: EndPoint;
   /** All running hosts, whether or not they have joined. */
   readonly hosts: readonly EndPoint[];
@@ -45,8 +45,8 @@ const firstPauseMsMax = 20;
 const progressOf = (hosts: readonly HostEntry[]): number =>
   hosts.reduce((sum, { standing }) => sum + 1 + ['member', 'leaving', 'left'].indexOf(standing), 0);
 
-export class SimulatedRegistrar implements ClientProgram<KvMessage> {
-  readonly #habits: RegistrarHabits;
+export class SimulatedMembershipAdmin implements ClientProgram<KvMessage> {
+  readonly #habits: MembershipAdminOptions;
   #io: ClientIo<KvMessage> | undefined;
   #known: readonly HostEntry[] = [];
   #change: Change | undefined;
@@ -54,7 +54,7 @@ export class SimulatedRegistrar implements ClientProgram<KvMessage> {
   #resting = false;
   #rested = false;
 
-  constructor(habits: RegistrarHabits) {
+  constructor(habits: MembershipAdminOptions) {
     this.#habits = habits;
   }
 

@@ -9,7 +9,7 @@ import type { Parameters } from '../../shared/configuration.js';
 import { hostsMax, type KvMessage, type Message, opensMax, wireMax } from '../../shared/messages.js';
 
 /** The session forger's settings. */
-export interface InventorHabits {
+export interface ForgerOptions {
   readonly hosts: readonly EndPoint[];
   /** The keys of its ordered reads. It writes only its own key, so that no client's history is affected. */
   readonly keys: readonly string[];
@@ -26,15 +26,15 @@ const ownKey = 'misuse';
 /** The maximum number of sessions in a burst. One burst cannot fill a larger session table. */
 const burstMax = 70;
 
-export class SessionInventor implements ClientProgram<KvMessage> {
-  readonly #habits: InventorHabits;
+export class SessionForger implements ClientProgram<KvMessage> {
+  readonly #habits: ForgerOptions;
   readonly #sent = new Map<string, Message<'request'>>();
   /** By opener: the highest session count that it was seen to issue. */
   readonly #seen: number[];
   #io: ClientIo<KvMessage> | undefined;
   #resting = false;
 
-  constructor(habits: InventorHabits) {
+  constructor(habits: ForgerOptions) {
     this.#habits = habits;
     this.#seen = habits.hosts.map(() => 0);
   }

@@ -30,17 +30,17 @@ import { clientKinds, firstKvSchema, kvSchema, textOfSession } from '../../share
 import { isWrite } from '../../spec.js';
 import { SimulatedAdministrator } from './administrator.js';
 import { clientMachine, type MachineParts } from './client.js';
-import { ironkvConduct } from './conduct.js';
-import { ironkvDetours } from './detours.js';
+import { ironkvObligations } from './conduct.js';
+import { ironkvDifferentialTests } from './detours.js';
 import { commandsOn, drawHabits, drawKeys, drawParameters, drawSizes, ofConnection, withAnyCommand } from './draw.js';
-import { Misuser } from './faulty-client.js';
+import { FaultyClient } from './faulty-client.js';
 import { KvClientHistory } from './history.js';
 import { KeyVersions } from './key-versions.js';
-import { SimulatedRegistrar } from './membership-admin.js';
+import { SimulatedMembershipAdmin } from './membership-admin.js';
 import { answersAndDeliveries } from './progress.js';
 import { redisBackend, redisParameters, redisSizes } from './redis.js';
 import { withReplyChecks } from './reply-checks.js';
-import { SessionInventor } from './session-forger.js';
+import { SessionForger } from './session-forger.js';
 import type { KvSteering } from './steering.js';
 import { probed } from './ttl-probe.js';
 
@@ -249,12 +249,12 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   const gateways = hasRedis ? [...new Set([random.pick(hosts), random.pick(hosts)])] : [];
   const clients = hasRedis ? [] : drawMachines(random, options, constants, parts, commandsBeside);
   const isMisused = steering.misuser !== undefined || (!hasRedis && random.chance(0.6));
-  const misusers = isMisused ? [new Misuser(parts, parameters, steering.misuser)] : [];
+  const misusers = isMisused ? [new FaultyClient(parts, parameters, steering.misuser)] : [];
   const orderers = drawAdministrators(random, steering, administrators, [...hosts, ...spares], bounds);
   const inventors =
     !hasRedis && random.chance(steering.attackedShare ?? attackedShare)
       ? [
-          new SessionInventor({
+          new SessionForger({
             hosts,
             keys,
             parameters,
@@ -268,7 +268,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   const founder = random.pick(hosts);
   const staying = [heirs[0] ?? founder, ...gateways, ...clients.flatMap(({ beside }) => beside ?? [])];
   const registrars = changes
-    ? [new SimulatedRegistrar({ bind: registrar, hosts: all, staying, pauseMsMax: random.pick([20, 100, 400]) })]
+    ? [new SimulatedMembershipAdmin({ bind: registrar, hosts: all, staying, pauseMsMax: random.pick([20, 100, 400]) })]
     : [];
   const resting = [...clients, ...orderers, ...inventors, ...registrars];
   const progress = (healed: Healed<HostState>): Progress => answersAndDeliveries(resting, healed);
@@ -302,8 +302,8 @@ export const ironkvSimulation: SimulatedSystem<KvTypes> = {
     source !== versionSource &&
     (['shard', 'takeBack', 'member'].includes(tag) ? !administrators.includes(source) : !clientKinds.includes(tag)),
   model: ironkvCluster,
-  conduct: ironkvConduct,
-  detours: ironkvDetours,
+  conduct: ironkvObligations,
+  detours: ironkvDifferentialTests,
   strangers: arbitraryOf(kvSchema),
   earlierStrangers: arbitraryOf(firstKvSchema),
   goals,

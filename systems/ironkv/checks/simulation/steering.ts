@@ -27,11 +27,11 @@ export type KvSteering = {
   /** That client invents only the highest session numbers: of all, or of the first announced block. */
   readonly inventsHighest?: boolean;
   /** Every run has a client that misuses its sessions in this way. */
-  readonly misuser?: MisuserHabits;
+  readonly misuser?: FaultyClientOptions;
 };
 
 /** How the client that misuses its sessions behaves. */
-export type MisuserHabits = {
+export type FaultyClientOptions = {
   /** Whether its new requests are ordered; drawn for each by default. */
   readonly ordered?: boolean;
   /** How many messages it sends in a run. */

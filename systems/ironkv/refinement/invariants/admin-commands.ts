@@ -44,7 +44,7 @@ const orders: Readonly<Record<ShardVerdict, (m: Message<'shard'>, s: HostState) 
 };
 
 /** The expected verdict for a repeated command, or `undefined` if it was superseded and gets no reply. */
-const toldAgain = (s: HostState, source: EndPoint, seqno: number): ShardVerdict | undefined => {
+const repeatedVerdict = (s: HostState, source: EndPoint, seqno: number): ShardVerdict | undefined => {
   const last = s.shards.get(source);
   if (last?.seqno !== seqno) return undefined;
   if (last.verdict !== 'accepted') return last.verdict;
@@ -63,7 +63,7 @@ const wrongOrder = ({ consumed, before, after, sends }: HostChange): Evidence =>
     const isTrue = isStranger
       ? verdict === 'NOT_ADMINISTRATOR'
       : message.seqno <= known
-        ? verdict === toldAgain(before, source, message.seqno)
+        ? verdict === repeatedVerdict(before, source, message.seqno)
         : orders[verdict](message, before) && (verdict === 'moving') === after.moves.length > before.moves.length;
     if (!isTrue || answer.seqno !== message.seqno) return { order: message, source, verdict };
   }

@@ -11,9 +11,9 @@ import {
   inFlightBetween,
   invariant,
   isGoneFor,
+  knowledgeIn,
   newlySent,
   statesOf,
-  toldIn,
 } from './form.js';
 
 /**
@@ -41,7 +41,7 @@ const horizonDefect = (cluster: KvCluster, place: string, opener: number, horizo
 
 function* bodyDefects(cluster: KvCluster, { from, to, seqno, body }: InFlight): Iterable<Evidence> {
   const place = `${from} to ${to}, ${seqno}`;
-  for (const { session } of toldIn(body)) yield numberDefect(cluster, place, session.number);
+  for (const { session } of knowledgeIn(body)) yield numberDefect(cluster, place, session.number);
   if (body.tag === 'announce') yield horizonDefect(cluster, place, to, body.horizon);
   if (!('horizons' in body)) return;
   for (const [opener, horizon] of body.horizons.entries()) yield horizonDefect(cluster, place, opener, horizon);

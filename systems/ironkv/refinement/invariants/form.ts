@@ -161,7 +161,7 @@ export function* newlyAccepted(cluster: KvCluster, { before, after }: HostChange
 }
 
 /** The session data in a body. */
-export const toldIn = (body: Body): readonly Knowledge[] => ('sessions' in body ? body.sessions : []);
+export const knowledgeIn = (body: Body): readonly Knowledge[] => ('sessions' in body ? body.sessions : []);
 
 /** Whether a session with this number is expired by these horizons. */
 export const expiredBy = (horizons: readonly number[], number: number): boolean =>

@@ -15,6 +15,7 @@ import {
   inRange,
   inTransit,
   invariant,
+  knowledgeIn,
   newlyAccepted,
   newlyOwned,
   newlySent,
@@ -22,7 +23,6 @@ import {
   type Range,
   rangeOf,
   statesOf,
-  toldIn,
 } from './form.js';
 
 /** Whether the session data covers this write, by its floor or by a record. */
@@ -35,16 +35,17 @@ const knownBy = ({ sessions, horizons }: HostState, { session, number, seqno }: 
 };
 
 // Whether a body covers this write. Announced horizons are ignored, because every later delegate repeats them.
-const toldBy = (body: Body, { session, number, seqno }: Execution): boolean =>
+const coversWrite = (body: Body, { session, number, seqno }: Execution): boolean =>
   ('horizons' in body && expiredBy(body.horizons, number)) ||
-  toldIn(body).some((k) => textOfSession(k.session) === session && tells(k, seqno));
+  knowledgeIn(body).some((k) => textOfSession(k.session) === session && tells(k, seqno));
 
 /** Whether the recipient of a body will know the write once it has accepted the stream up to that body. */
 const knownOnArrival = (cluster: KvCluster, { from, to, seqno }: InFlight, execution: Execution): boolean => {
   const recipient = statesOf(cluster)[to] as HostState;
   if (knownBy(recipient, execution)) return true;
   const received = recipient.peers.get(from)?.received ?? 0;
-  for (const { body } of bodiesBetween(cluster, from, to, received, seqno)) if (toldBy(body, execution)) return true;
+  for (const { body } of bodiesBetween(cluster, from, to, received, seqno))
+    if (coversWrite(body, execution)) return true;
   return false;
 };
 
@@ -74,11 +75,11 @@ function* executionsOfSession({ history }: KvCluster, session: string): Iterable
 /** Whether the entry `is` covers every write that `was` covers. Records ascend. */
 const tellsAll = (is: SessionEntry, was: SessionEntry): boolean => {
   let at = 0;
-  const isTold = (seqno: number): boolean => {
+  const isReported = (seqno: number): boolean => {
     while ((is.records[at]?.seqno ?? seqno) < seqno) at++;
     return is.records[at]?.seqno === seqno;
   };
-  return is.floor >= was.floor && was.records.every(({ seqno }) => seqno < is.floor || isTold(seqno));
+  return is.floor >= was.floor && was.records.every(({ seqno }) => seqno < is.floor || isReported(seqno));
 };
 
 /** The executed writes that the host may have stopped knowing in this step. */
@@ -152,12 +153,14 @@ export const ofAllKnowledge = (
     source,
     function* (cluster) {
       for (const { sessions } of statesOf(cluster)) for (const entry of sessions.values()) yield defect(cluster, entry);
-      for (const body of cluster.history.bodies.values()) for (const told of toldIn(body)) yield defect(cluster, told);
+      for (const body of cluster.history.bodies.values())
+        for (const told of knowledgeIn(body)) yield defect(cluster, told);
     },
     function* (cluster, change) {
       for (const entry of changedSessions(change))
         yield defect(cluster, entry, change.before.sessions.get(textOfSession(entry.session)));
-      for (const { body } of newlySent(cluster, change)) for (const told of toldIn(body)) yield defect(cluster, told);
+      for (const { body } of newlySent(cluster, change))
+        for (const told of knowledgeIn(body)) yield defect(cluster, told);
     },
   );
 
@@ -228,7 +231,7 @@ const knownInTheEnd = (cluster: KvCluster, from: HostState, to: HostState, sessi
   let [floor, next] = [mine?.floor ?? 0, mine?.next ?? 0];
   const records = new Set(mine?.records.map(({ seqno }) => seqno));
   for (const { body } of inFlightBetween(cluster, from, to)) {
-    for (const told of toldIn(body)) {
+    for (const told of knowledgeIn(body)) {
       if (textOfSession(told.session) !== session) continue;
       [floor, next] = [Math.max(floor, told.floor), Math.max(next, told.next)];
       for (const { seqno } of told.records) records.add(seqno);
@@ -271,7 +274,7 @@ function* toldToStep(cluster: KvCluster, change: HostChange): Iterable<Evidence>
   const { before, after } = change;
   const sessions = new Set<string>(after.sessions.diff(before.sessions));
   for (const { body } of newlyAccepted(cluster, change))
-    for (const { session } of toldIn(body)) sessions.add(textOfSession(session));
+    for (const { session } of knowledgeIn(body)) sessions.add(textOfSession(session));
   for (const teller of sessions.size === 0 ? [] : statesOf(cluster)) {
     if (teller === after) continue;
     for (const session of sessions) {

@@ -4,7 +4,7 @@ import { equalValues } from '../../../../src/refinement/values/index.js';
 import { type HostState, type Peer, placeOf, unackedKey } from '../../protocol/protocol.js';
 import type { Body, KvMessage } from '../../shared/messages.js';
 import { bodyKey, type KvCluster, type KvHistory } from '../history/history.js';
-import { type Invariant, indexOf, invariant, isGoneFor, senderOf, statesOf, toldIn } from './form.js';
+import { type Invariant, indexOf, invariant, isGoneFor, knowledgeIn, senderOf, statesOf } from './form.js';
 
 const bodyDefect = (cluster: KvCluster, state: HostState, to: number, seqno: number): Evidence => {
   const body = state.unacked.get(unackedKey(to, seqno));
@@ -50,7 +50,7 @@ export const unackedIsSequential: Invariant = invariant(
 
 /** As README.md, "Messages", defines it. */
 const sizeOf = (body: Body): number => {
-  const told = toldIn(body).map(({ records }) => 16 * (records.length + 1));
+  const told = knowledgeIn(body).map(({ records }) => 16 * (records.length + 1));
   const pairs = body.tag === 'delegate' ? body.pairs.map(({ key, value }) => 16 + key.length + value.length) : [];
   return [...told, ...pairs].reduce((sum, size) => sum + size, 0);
 };

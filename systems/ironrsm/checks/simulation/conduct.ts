@@ -71,7 +71,7 @@ const isBestSuccessor = (s: Replica, to: number, heardMs: ReadonlyMap<EndPoint, 
 };
 
 /** The host's obligations beyond refining the protocol. */
-export const ironrsmConduct: Conduct<RsmTypes> = () => {
+export const ironrsmObligations: Conduct<RsmTypes> = () => {
   const heardMs = new Map<EndPoint, number>();
   return (passed) => {
     for (const { before, step } of passed.transitions) {

@@ -125,7 +125,7 @@ const anyChanges = (fork: At): Legs => {
 const invented = [strayPiece, bentState, bentState, strayRequests, anyChanges];
 
 /** IronRSM's differential tests. */
-export const ironrsmDetours: Detours<RsmTypes> = {
+export const ironrsmDifferentialTests: Detours<RsmTypes> = {
   definition: ironrsmDefinition,
   kindOf: (step) => (step.tag === 'process' ? step.packet.message.tag : `action ${step.tag}`),
   draw: (fork) =>

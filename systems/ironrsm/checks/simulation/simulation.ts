@@ -14,8 +14,8 @@ import type { RsmTypes } from '../../refinement/types.js';
 import { defaultParameters, type Parameters } from '../../shared/configuration.js';
 import { firstRsmSchema } from '../../shared/messages.js';
 import { ironrsmDecisions } from '../decisions/decisions.js';
-import { ironrsmConduct } from './conduct.js';
-import { ironrsmDetours } from './detours.js';
+import { ironrsmObligations } from './conduct.js';
+import { ironrsmDifferentialTests } from './detours.js';
 import { ironrsmGoals, reached } from './goals.js';
 import { drawParameters } from './parameters.js';
 import { answersAndAgreement } from './progress.js';
@@ -39,9 +39,9 @@ const engine: SimulatedEngine<RsmTypes> = {
   leads: (state, host) => replicaHealth(state).leader?.address === host,
   proposedIn: (message) => (message.tag === '2a' ? [message] : []),
   progress: answersAndAgreement,
-  conduct: ironrsmConduct,
+  conduct: ironrsmObligations,
   decisions: ironrsmDecisions,
-  detours: ironrsmDetours,
+  detours: ironrsmDifferentialTests,
   goalsOfFaults: {
     'forgetful replica let in again': 'forget',
     [storageGoals.rollback]: 'rollback',

@@ -4,7 +4,7 @@ import { type EndPoint, holds, violated } from '../../../../src/index.js';
 import type { ReplicatedTypes } from '../../refinement/groups/types.js';
 
 /** A host takes `drop` only for a client that it has referred to the leader in the same step. */
-export const memberConduct: Conduct<ReplicatedTypes> =
+export const memberObligations: Conduct<ReplicatedTypes> =
   () =>
   ({ transitions }) => {
     const referred = new Set<EndPoint | undefined>();

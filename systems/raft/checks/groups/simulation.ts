@@ -25,7 +25,7 @@ import { raftDecisions } from '../decisions/decisions.js';
 import { drawCoreParameters } from '../draw.js';
 import { reachedBy } from '../goals.js';
 import { RoutedClient } from './clients.js';
-import { memberConduct } from './conduct.js';
+import { memberObligations } from './conduct.js';
 import { GroupOperator, type Wish } from './operator.js';
 import { everyVoterLed, groupsRecovered, innerHealed, replicatedProgress } from './progress.js';
 
@@ -231,7 +231,7 @@ export const groupSimulation = (
   const innerGoals = steering.goals ?? simulated.goals.filter((goal) => simulated.goalsOfFaults?.[goal] === undefined);
   return {
     claims,
-    conduct: memberConduct,
+    conduct: memberObligations,
     decisions: raftDecisions<Member>({
       parametersOf: ({ constants }) => constants.parameters,
       readsOf: ({ reads }) => reads,

@@ -11,7 +11,7 @@ import type { HostMachine, MachineIo } from '../../shared/groups/machine.js';
 import type { InnerMessage } from '../../shared/groups/messages.js';
 import { coreComponents, restoreCore } from '../components.js';
 import { ProtocolMachine } from './protocol-machine.js';
-import { type MemberView, memberHealth, standingBy } from './reports.js';
+import { type MemberView, memberHealth, membershipStatusBy } from './reports.js';
 import type { ReplicatedTypes } from './types.js';
 import { type InnerVersions, memberVersion } from './versions.js';
 
@@ -130,7 +130,7 @@ export const hostedGroups = (inner: Inner, machine: AnyMachine, versions?: Inner
       if (outbound && restoreImage) host.consensus.server.outbound = { ...outbound, app: restoreImage(outbound.app) };
       restore(host.machine, s.machine.inner);
     },
-    members: standingBy(viewOf),
+    members: membershipStatusBy(viewOf),
     health: (host) => healthOf(host, health?.(host.machine)),
     ...(counters && { counters: (host: GroupHost) => counters(host.machine) }),
     activeVersion: (host) => memberVersion(versions, host.machine.version),

@@ -48,7 +48,7 @@ const hasLeft = ({ me, server: { lead, applied }, configs, innerHasLeft }: Membe
 };
 
 /** The standing of the member that `viewOf` describes. */
-export const standingBy = <S>(viewOf: (of: S) => MemberView): KnownMembers<S> => ({
+export const membershipStatusBy = <S>(viewOf: (of: S) => MemberView): KnownMembers<S> => ({
   isIn: (of) => {
     const { me, life, configs } = viewOf(of);
     return (configs[0] as Config).members.voters.some((voter) => voter.address === me && voter.life === life);
