@@ -158,8 +158,8 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   }
 
   /**
-   * A timeout can come before the first retry, and is then the only sign of a dead leader. Only the clients of simulated
-   * runs that were saved up to 0.3.0 are not paced. They ignore it, so that those runs replay.
+   * A timeout can come before the first retry, and is then the only sign of a dead leader. Only the clients of
+   * simulated runs that were saved up to 0.3.0 are not paced. They ignore it, so that those runs replay.
    */
   #suspectLeader(): void {
     if (this.#options.paced === true) this.#leader.isSilent();
