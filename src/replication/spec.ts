@@ -108,7 +108,7 @@ export type RsmStep =
       readonly instead: number | null;
     }
   | { readonly tag: 'close'; readonly client: EndPoint; readonly session: number; readonly token: number }
-  /** The client has the outcome of every seqno below `floor`. */
+  /** The client has the outcome of every seqno below `floor`, or has given up on it. */
   | {
       readonly tag: 'raise';
       readonly client: EndPoint;
@@ -382,7 +382,7 @@ const next = (s: RsmSpec, step: RsmStep, c: Configuration): RsmSpec | undefined 
 
 const isSame = (a: Limits, b: Limits): boolean => limitNames.every((name) => a[name] === b[name]);
 
-/** Whether `client` ever sent a message for which `predicate` holds; the newest are looked at first. */
+/** Whether `client` ever sent a message that satisfies `predicate`. It searches the newest first. */
 const didSend = (sent: SentSet<ServiceMessage>, client: EndPoint, predicate: (m: ServiceMessage) => boolean): boolean =>
   sent.from(client).findLast(({ message }) => predicate(message)) !== undefined;
 

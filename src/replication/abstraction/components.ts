@@ -192,8 +192,8 @@ const tables: Components = [
   },
 ];
 
-/** The components in groups, for an engine that compares its own between them. */
+/** The components in groups, so that an engine can place its own between them. */
 export const serviceComponentGroups = { positions: scalars, life, values, ended, tables };
 
-/** They cover `executor`, `transfer` and `life`. The engine adds `reads` and its own state. */
+/** The components for `executor`, `transfer` and `life`. The engine adds `reads` and its own state. */
 export const serviceComponents: Components = Object.values(serviceComponentGroups).flat();

@@ -1,11 +1,11 @@
-/** An engine's constants as a counterexample's file holds them. */
+/** An engine's constants in the form that a counterexample file stores. */
 import { type PlainConstants, plainConstants } from '../../checks/counterexamples/plain-constants.js';
 import { applications } from '../applications.js';
 import type { AnyApplication } from '../shared/application.js';
 import type { Configuration, ServiceParameters } from '../shared/configuration.js';
 import { defaultSizes } from '../shared/sizes.js';
 
-/** For shrinking and for files. `module` is an application of the user's, which the file names by its path. */
+/** Used for shrinking and in files. `module` is a user's application, which the file names by its path. */
 export const servicePlain = <P extends ServiceParameters & Readonly<Record<string, number>>>(
   defaults: P,
   module?: { readonly place: string; readonly application: AnyApplication },

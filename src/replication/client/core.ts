@@ -39,7 +39,7 @@ import { Reads } from './reads.js';
 /** The size limit of a batch of operations. A larger batch gains little, and is executed or lost as a whole. */
 const sharedBytesMax = 65_536;
 
-/** An idle session with more bytes of replies is closed. A gateway has thousands of sessions. */
+/** An idle session is closed if its kept replies exceed this. A gateway has thousands, so its limit is lower. */
 const [libraryKeptBytesMax, gatewayKeptBytesMax] = [2 * 2 ** 20, 128 * 1024];
 
 /** Gives every open operation of `requests` the same outcome. */
@@ -62,7 +62,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   /** Its `bytesMax` shrinks when the cluster refuses a request as too large. */
   #sharing: Sharing;
   #deferred = false;
-  /** The replies since the window was last empty. */
+  /** The bytes of replies received since the window was last empty. */
   #keptBytes = 0;
   /** When the last request was answered. `Infinity` if it was not, because it may then still execute. */
   #idleSinceMs = Infinity;
@@ -91,7 +91,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     return w === undefined ? undefined : { id: w.session.id, floor: w.floor, next: w.next };
   }
 
-  /** Takes a packet. It ignores other senders than replicas, engines' messages, and replies that nothing waits for. */
+  /** Handles a packet. Ignores packets from non-replicas, the engine's own messages, and unexpected replies. */
   onPacket(source: EndPoint, received: unknown, nowMs: number): void {
     if (!this.#leader.isReplica(source)) return;
     const message = received as ServiceMessage;
@@ -158,8 +158,8 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   }
 
   /**
-   * A timeout can come before the first retry, and is then the only sign of a dead leader. Only the clients of
-   * simulated runs that were saved up to 0.3.0 are not paced. They ignore it, so that those runs replay.
+   * A timeout can come before the first retry, and is then the only sign of a dead leader. Unpaced clients ignore it,
+   * so that simulated runs saved up to 0.3.0 still replay.
    */
   #suspectLeader(): void {
     if (this.#options.paced === true) this.#leader.isSilent();

@@ -29,7 +29,7 @@ export class Leader {
     return this.#believed ?? this.#replicas;
   }
 
-  /** All members, as far as it knows. Must not be changed. */
+  /** The members of the latest known configuration. Do not modify the array. */
   get replicas(): readonly EndPoint[] {
     return this.#replicas;
   }

@@ -32,7 +32,7 @@ export const openLocalService = async <H extends ServiceRoles>(
   const send: LocalService['request'] = (command, reads, done) =>
     (reads ? reader : writer).request(reads ? { reads: command } : command, (outcome) => {
       if (outcome.tag === 'reply' || outcome.error.tag !== 'ReplyTooLarge') return done(replyIn(outcome));
-      // The commands that shared a request had too long a reply together, and none of them executed.
+      // The combined reply to the commands that shared a request was too large, so none of them executed.
       const alone = gateway.session();
       alone.request(command, (second) => {
         queueMicrotask(() => alone.close());

@@ -23,7 +23,7 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly token: () => number;
   /** How often the client refreshes the member list while it gets replies. By default, it does so only when needed. */
   readonly membersMs?: number;
-  /** An ordered session that was idle for this long is replaced before its next request. By default, it never is. */
+  /** A session that was idle for this long is replaced before its next request. By default, it never is. */
   readonly idleMsMax?: number;
   /** The client's public key, if the cluster has keys. */
   readonly opener?: string;
@@ -32,7 +32,7 @@ export interface ClientCoreOptions extends RetryOptions {
 /** A session as its client sees it. */
 export interface ClientSession {
   readonly id: number;
-  /** The client has the outcome of every seqno below. */
+  /** The client has the outcome of every seqno below it, or has given up on it. */
   readonly floor: number;
   /** The next seqno. */
   readonly next: number;

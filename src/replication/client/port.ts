@@ -22,8 +22,8 @@ export interface ClientOptions extends SessionClientOptions {
   /** The nodes of the cluster configuration: the founding members in order, then those that joined later. */
   readonly replicas: readonly EndPoint[];
   /**
-   * The cluster's `requestBytesMax`: a larger operation fails at once, and requests of several stay within it. Without
-   * it the replicas refuse what is too large.
+   * The cluster's `requestBytesMax`. A larger operation fails at once, and a request with several operations stays
+   * within it. Without this option, the client relies on the replicas to refuse oversized requests.
    */
   readonly requestBytesMax?: number;
 }

@@ -185,12 +185,14 @@ export class KvClient {
     return this.#ask({ tag: 'append', key, value }, 'number', (r) => r.number, options);
   }
 
-  /** Executes `commands` atomically and in order, and returns their replies. */
+  /**
+   * Executes `commands` atomically and in order, and returns their replies. A failed command does not undo the rest.
+   */
   all(commands: readonly WithText<KvKeyCommand>[], options?: RequestOptions): Result<readonly KvKeyReply[]> {
     return this.#ask({ tag: 'all', expected: [], commands }, 'all', (r) => r.replies ?? [], options);
   }
 
-  /** The number of keys. */
+  /** The number of keys, including expired ones that have not been removed yet. */
   size(options?: RequestOptions): Result<number> {
     return this.#ask({ tag: 'size' }, 'number', (r) => r.number, options);
   }

@@ -10,7 +10,7 @@ const listBytesMax = 13;
 const requestBytesMax = 57;
 const numberBytesMax = 9;
 
-/** What host names and IPv6 addresses add to that. */
+/** The extra bytes of a request's host names and IPv6 addresses. */
 const addressExtraBytes = (request: Request): number => {
   if ('client' in request) return endPointExtraBytes(request.client);
   if (request.tag !== 'change') return 0;
@@ -18,13 +18,16 @@ const addressExtraBytes = (request: Request): number => {
   return (added === null ? 0 : endPointExtraBytes(added.address)) + (remove === null ? 0 : endPointExtraBytes(remove));
 };
 
-/** What a public key adds. The allowance for a request leaves 32 bytes for the opener of an `open`. */
+/** The extra bytes of a public key. `requestBytesMax` already leaves 32 bytes for the opener of an `open`. */
 const keyExtraBytes = (request: Request): number => {
   if (request.tag === 'open') return Math.max(0, Buffer.byteLength(request.opener) - 32);
   return request.tag === 'change' && request.add !== null ? Buffer.byteLength(request.add.key) : 0;
 };
 
-/** How many of the oldest requests surely fit into one batch. One alone may be larger. `reservedBytes` stay free. */
+/**
+ * How many of the oldest requests are certain to fit into one batch, with `reservedBytes` to spare. The first request
+ * always counts, even if it is too large.
+ */
 export const fittingCount = (
   queue: PositionQueue<Request>,
   { batchRequestsMax, batchBytesMax }: ServiceParameters,

@@ -6,7 +6,7 @@ import type { Request } from '../shared/messages.js';
 /** Bytes of a request's value. */
 export const bytesOfRequest = (request: Request): number => (request.tag === 'execute' ? request.value.length : 0);
 
-/** Whether a value of `length` bytes may join `count` others, which have `bytes` together. */
+/** Whether a table of `count` values, totaling `bytes`, has room for another of `length` bytes. */
 export const hasRoom = (parameters: ServiceParameters, count: number, bytes: number, length: number): boolean => {
   const { requestsHeldMax, heldBytesMax } = parameters;
   if (count >= requestsHeldMax) return false;

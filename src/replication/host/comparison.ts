@@ -52,9 +52,9 @@ export class Comparison {
   readonly untold: StateDigest[] = [];
   readonly #cluster: Cluster;
   readonly #comparedPart: NonNullable<AnyApplication['comparedPart']>;
-  /** By the number of batches, the digests by replica. */
+  /** Each replica's digest, by the number of executed batches. */
   readonly #digests = new Map<number, Map<EndPoint, number>>();
-  /** Which comparison comes next. */
+  /** The period of the log's time in which the last comparison started, or a state was installed. */
   #turn = 0;
   #replies = 0;
   /** False after a state transfer, because `#replies` then misses some replies since the last comparison. */

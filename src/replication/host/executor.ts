@@ -60,7 +60,7 @@ export class Executor {
   /** Executed batches by operation number, from `logStart` to `opsComplete - 1`. */
   readonly log = new Map<number, Uint8Array>();
   logStart = 0;
-  /** The lengths of all batches in `log` together. */
+  /** The total size of the batches in `log`. */
   logBytes = 0;
   /** Counts the requests of sessions that had ended; only for monitoring. */
   endedAsked = 0;
@@ -137,7 +137,7 @@ export class Executor {
     // The sender is unauthorized and may have forged the client's address, so send nothing, not even a refusal.
     else if (token !== session.token) return false;
     else if (value.length > requestBytesMax) this.#refuse(client, id, seqno, 'REQUEST_TOO_LARGE');
-    // The client has the outcome, and no longer listens for it.
+    // The client no longer waits for this request.
     else if (seqno < session.floor) return false;
     else if (known !== undefined) this.#answer(client, known, requestDigest(value));
     else if (until <= this.time) this.#refuse(client, id, seqno, 'TOO_LATE');
@@ -159,7 +159,7 @@ export class Executor {
     else this.#tell(client, { tag: 'reply', session, seqno, time: this.time, value: reply });
   }
 
-  /** Tells a client why it gets no reply. */
+  /** Sends a client the reason why it gets no reply. */
   #refuse(client: EndPoint, session: number, seqno: number, reason: Refusal): void {
     this.#tell(client, { tag: 'refused', session, seqno, time: this.time, reason });
   }

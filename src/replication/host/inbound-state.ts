@@ -15,7 +15,7 @@ export class InboundState {
   app: unknown;
   /** Whether a piece came since the last progress check. */
   fresh = true;
-  /** How often the next piece was asked for again. */
+  /** The number of retries for the next piece. */
   tries = 0;
   /** The replica that sends it. */
   readonly supplier: EndPoint;

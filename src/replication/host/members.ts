@@ -26,7 +26,7 @@ export class Members {
   life = 0;
   /** The non-members with which this replica exchanges decided batches. */
   outsiders: ReadonlySet<EndPoint>;
-  /** Whether one of these is still to become a member. */
+  /** Whether one of the `outsiders` has yet to join. */
   expectNewcomer: boolean;
   #current: Membership;
   readonly #cluster: Cluster;

@@ -24,7 +24,7 @@ import { UseOrder } from './use-order.js';
 export interface Session {
   /** The secret that authenticates the session's requests. */
   readonly token: number;
-  /** The client has the outcome of every seqno below it. */
+  /** The client has the outcome of every seqno below it, or has given up on it. */
   floor: number;
   /** The highest seqno executed, 0 before the first. */
   high: number;
@@ -37,13 +37,13 @@ export interface Session {
   usedAt: number;
 }
 
-/** The sessions of one replica. Every replica that executed the same operations has the same. */
+/** The session tables. They are equal on all replicas that have executed the same operations. */
 export class Sessions {
   /** How many sessions were opened and requests executed. */
   uses = 0;
   /** The id of the next session. */
   nextId = 0;
-  /** The lengths of all replies in `done` together. */
+  /** The total size of the replies in `done`. */
   replyBytes = 0;
   /** The live sessions by id, ascending. */
   readonly live = new Map<number, Session>();

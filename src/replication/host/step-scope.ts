@@ -26,7 +26,7 @@ export class StepScope<M, A> {
   answeredBytes = 0;
   readonly #cluster: Cluster;
   #io: StepIo<M, A> | undefined;
-  // Two arrays with one cursor, so that a packet to oneself costs no object.
+  // Parallel arrays with one cursor, so that a self-addressed packet allocates no object.
   #selfMessages: M[] = [];
   #selfIndices: number[] = [];
   #selfTaken = 0;

@@ -37,7 +37,7 @@ export class Ticker {
     this.#leadership = leadership;
   }
 
-  /** When the next tick is due at the latest; `Infinity` while the application waits for no time. */
+  /** The latest time for the next tick; `Infinity` while the application does not depend on time passing. */
   get dueMs(): number {
     const { members, app } = this.#executor;
     if (members.version < 2 || !members.includeMe) return Infinity;

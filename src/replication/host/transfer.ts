@@ -25,7 +25,7 @@ export interface Outbound {
 
 /** The mutable state and the message handlers of catch-up and state transfer. */
 export class Transfer {
-  /** By operation number, batches that a replica ahead supplied. */
+  /** The batches received through catch-up, by operation number. */
   readonly supplied = new Map<number, Uint8Array>();
   /** The replica from which to request more batches. */
   source: EndPoint | null = null;

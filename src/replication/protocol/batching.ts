@@ -5,7 +5,7 @@ import type { ServiceParameters } from '../shared/configuration.js';
 import type { Request } from '../shared/messages.js';
 import type { Queue } from './queue.js';
 
-/** Bytes of an encoded batch without its requests, and of a request without its value, at most. */
+/** Upper bounds on the encoded size of a batch without its requests, and of a request without its value. */
 const emptyBatchBytesMax = 16;
 const emptyRequestBytesMax = 64;
 const natBytesMax = 9;
@@ -22,7 +22,10 @@ const keyBytesIn = (r: Request | undefined): number => {
   return r?.tag === 'open' ? Math.max(0, Buffer.byteLength(r.opener) - 32) : 0;
 };
 
-/** How many of the oldest requests surely fit into one batch; one alone may be larger. `reservedBytes` stay free. */
+/**
+ * How many of the oldest requests are certain to fit into one batch, with `reservedBytes` to spare. The first request
+ * always counts, even if it is too large.
+ */
 export const fittingCount = (
   q: Queue<Request>,
   { batchRequestsMax, batchBytesMax }: ServiceParameters,

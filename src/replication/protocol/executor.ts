@@ -1,4 +1,4 @@
-/** Execution (README.md, "execute"; IronFleet, SOSP 2015, section 5.1). */
+/** Executes decided batches (README.md, "Executing a batch"; IronFleet, SOSP 2015, section 5.1). */
 import { successor } from '../../spec/nat.js';
 import type { Request, View } from '../shared/messages.js';
 import { type Answer, batchIn, ran } from './machine.js';

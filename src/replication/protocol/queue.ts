@@ -22,7 +22,7 @@ export const queueOf = <T>(first: number, items: readonly T[] = []): Queue<T> =>
 export const itemsOf = <T>({ first, next, items }: Queue<T>): T[] =>
   Array.from({ length: next - first }, (_, i) => items.get(first + i) as T);
 
-/** A state that was read from a file has another kind of map. */
+/** Converts the items if necessary: a state that was read from a file has another kind of map. */
 const sequenceOf = <T>(q: Queue<T>): SequenceMap<T> =>
   q.items instanceof SequenceMap ? q.items : SequenceMap.of(q.first, itemsOf(q));
 

@@ -122,7 +122,7 @@ export const encodeSessions = ({ time, sessions: s, membership }: Encoded, windo
 };
 
 // Not simulated: Raft does not call this; other engines do.
-/** Whether an `open` would find room at `time`. Takes linear time if the table is full. */
+/** Whether the table has a free slot or an idle session at `time`. Takes linear time if it is full. */
 export const hasRoom = ({ live }: Sessions, time: number, { sessionsMax, sessionIdleMs }: Limits): boolean => {
   if (live.size < sessionsMax) return true;
   let first: Session | undefined;

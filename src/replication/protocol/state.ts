@@ -68,7 +68,7 @@ export interface Read {
   readonly value: Uint8Array;
   /** The first round whose confirmation counts for it. */
   readonly round: number;
-  /** It is answered once every operation below is executed. */
+  /** The read can be answered once all operations below this position have executed. */
   readonly opn: number;
 }
 

@@ -1,4 +1,4 @@
-/** How a replica that lags catches up (README.md, "catchUpRequest" to "statePiece", "catchUp", "checkProgress"). */
+/** How a lagging replica catches up (README.md, "Catch-up and state transfer"). */
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { equalBytes } from '../../spec/bytes.js';
 import type { EndPoint } from '../../spec/endpoint.js';

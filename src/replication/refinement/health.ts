@@ -27,7 +27,7 @@ export interface HealthParts {
   readonly app?: unknown;
 }
 
-/** An application's own code must not stop a replica for the sake of a report. */
+/** Catches errors, so that a faulty `sizeOf` in the application cannot stop the replica. */
 const sizeOf = ({ application, app }: HealthParts): Pick<NodeHealth, 'size'> => {
   try {
     const { value, unit } = application?.sizeOf?.(app) ?? {};

@@ -40,7 +40,7 @@ import type { ServiceTypes } from './types.js';
 
 type Machine = ServiceReplica['executor']['machine'];
 
-/** An execution that the spec allows, and the application's state and the time in which it began. */
+/** An execution that the spec allows, with the application's state and time before it. */
 interface Execution {
   readonly request: Pick<ExecuteRequest, 'client' | 'value'> & Partial<ExecuteRequest>;
   readonly app: unknown;

@@ -1,4 +1,4 @@
-/** How a new cluster, of any engine, begins from snapshots of an old one (docs/guides/backup-and-restore.md). */
+/** Restores a new cluster, of any engine, from snapshots of an old one (docs/guides/backup-and-restore.md). */
 import type { WrittenCluster } from '../../refinement/definition.js';
 import { clockLeapMsMin } from '../../spec/clock-leap.js';
 import { E } from '../../spec/prelude.js';
@@ -13,8 +13,8 @@ import { applicationTime, batchGapMsMax, versionOf } from '../shared/messages.js
 /** Describes an engine to `serviceSnapshots`. */
 export interface EngineSnapshots<S> {
   /**
-   * The machine after every batch that may have been committed, from the states of enough members. `ahead` has
-   * executed the most, and `c` is the old cluster's configuration. `Left`: one sentence.
+   * The machine after every batch that may have been committed, from the states of enough members. `ahead` has executed
+   * the most, and `c` is the old cluster's configuration. Returns `Left` with the reason on failure.
    */
   readonly recovered: (members: readonly NodeThen<S>[], c: Configuration, ahead: S) => E.Either<string, Machine>;
   /** How many members' snapshots `recovered` needs, given the cluster's size; by default a majority. */

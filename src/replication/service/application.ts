@@ -36,7 +36,7 @@ const quota: QuotaAccess<unknown> = {
   set: (app, limitBytes) => (isManaged(app) ? { ...app, limitBytes } : app),
 };
 
-/** For a state that a replica of an earlier release may receive. */
+/** Serializes a state in the form that a replica of an earlier release can receive. */
 export const compatiblePiece = wholeOrPieceOf(wireMax.pieceBytes);
 
 /** The service that `application` runs, if it is one. */

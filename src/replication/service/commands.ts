@@ -77,8 +77,8 @@ const possibleOverflows = (attempt: () => readonly Overflow[], stackSlots: numbe
 };
 
 /**
- * Tries `operations` on the remaining `stackSlots` words of stack, and discards their effects. Returns the command that
- * must precede them in the log, so that exactly those fail that overflowed here.
+ * Runs `operations` with the remaining `stackSlots` words of stack, and discards their effects. Returns the command
+ * that must precede them in the log, so that every replica fails exactly the operations that overflowed here.
  */
 export const overflowCommand = (
   latest: Definition,

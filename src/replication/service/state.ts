@@ -5,8 +5,8 @@ import { noTimers, type Timers } from './timers.js';
 const marker = 'ironkeel.service';
 
 /**
- * Until protocol version 4, the replicated state is the service's state alone, which earlier releases can read. A
- * service that schedules a timer cannot run on those, so its first timer also ends that form.
+ * Before protocol version 4, the replicated state is the service's state alone, which earlier releases can read. Those
+ * releases have no timers, so a service's first timer also converts its state to this form.
  */
 export interface ManagedState {
   readonly [marker]: 1;
@@ -19,7 +19,7 @@ export interface ManagedState {
   readonly limitBytes: number | null;
   /** Digests of the operations that fail without executing, because they overflowed the leader's stack. */
   readonly overflows: readonly number[];
-  /** Log entries at which a migration failed. */
+  /** The number of switches whose migration failed. */
   readonly failedSwitches: number;
 }
 

@@ -99,7 +99,7 @@ export interface Expiry<A> {
   sweep(state: A, timeMs: number, pausedMs?: number): A;
 }
 
-/** How the log sets the memory quota of a built-in application. */
+/** How the log sets the memory quota of a built-in application or a service. */
 export interface QuotaAccess<A> {
   /** Whether this state can have a quota; by default it can. */
   isSupported?(state: A): boolean;
@@ -119,20 +119,20 @@ export interface AnyApplication extends Application<unknown> {
   /** Whether its answers may depend on the log's time. */
   readonly takesTime?: boolean;
   /**
-   * Built-in applications only: the state once the cluster has switched to this protocol version. It must return a
-   * state of that version unchanged, because a restored cluster switches again.
+   * Built-in applications and services only: the state once the cluster has switched to this protocol version. It must
+   * return a state of that version unchanged, because a restored cluster switches again.
    */
   upgraded?(state: unknown, protocolVersion: number): unknown;
-  /** Built-in applications only. */
+  /** Built-in applications and services only. */
   readonly expiry?: Expiry<unknown>;
-  /** Built-in applications only. */
+  /** Built-in applications and services only. */
   readonly quota?: QuotaAccess<unknown>;
   /** Built-in applications only: skips `count` revisions of a restored state, and compacts its history. */
   bumpRevision?(state: unknown, count: number, timeMs: number): unknown;
   /** Services only: executes a command of the leader's node. */
   command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
-  /** Built-in applications only: the bounded part of the state that replicas compare in a turn. */
+  /** The part of the state that replicas compare in a turn. Without this hook, the digest samples the whole state. */
   comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
-  /** Built-in applications only: further metrics, each with its description. */
+  /** Built-in applications and services only: further metrics, each with its description. */
   healthFigures?(state: unknown): Readonly<Record<string, readonly [number, string]>>;
 }

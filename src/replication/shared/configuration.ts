@@ -36,7 +36,7 @@ export const serviceParameterTable = {
     'sessions that one key may have; a further one ends its least recently used',
     'changes',
   ],
-  // Ids of sessions are below 2^40: keys of requests stay below 2^52.
+  // Session IDs are below 2^40, so this maximum keeps request keys below 2^52.
   sessionWindow: [1024, 1, 4096, 'seqnos above its floor that a session may use'],
   replyBytesMax: [
     1 << 26,

@@ -26,7 +26,7 @@ export * from './view.js';
 /** The name in the datagrams of every engine. It is IronRSM's, so that clients of any release reach any engine. */
 export const serviceWireName = 'ironrsm';
 
-/** Why a replica will not execute a request (README.md, "Messages"). */
+/** Why a request gets no reply. With `REPLY_GONE`, it was executed earlier (README.md, "Messages"). */
 export type Refusal = 'REQUEST_TOO_LARGE' | 'SEQNO_REUSED' | 'TOO_LATE' | 'REPLY_GONE';
 
 /** The start position of a piece in a state transfer (README.md, "The state on the wire"). */

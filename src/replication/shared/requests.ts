@@ -102,7 +102,7 @@ export type Request = ClientRequest | MembersRequest | UpgradeRequest | TickRequ
 /** Whether a request changes the configuration. Clients do not send these. */
 export const isOfMembers = (r: Request): r is MembersRequest => r.tag === 'replace' || r.tag === 'change';
 
-/** Whether a client sent the request, and so waits for an answer. */
+/** Whether a client sent the request. */
 export const isOfClient = (r: Request): r is ClientRequest =>
   r.tag === 'execute' || r.tag === 'open' || r.tag === 'close';
 
@@ -306,7 +306,7 @@ export const stampOf = (batch: Uint8Array): number => {
   return stamp <= natMax ? stamp : 0;
 };
 
-/** A batch as bytes and back. Equal batches have equal bytes. */
+/** The codec of batches. Equal batches have equal bytes. */
 export const batchCodec: Codec<Batch> = {
   encode: ({ stamp, measured, requests }) => {
     const list = requestsCodec.encode(requests);
@@ -349,7 +349,7 @@ export interface SessionRecord {
   readonly usedAt: number;
 }
 
-/** An executed request at or above its session's floor. `reply` null: it is no longer kept. */
+/** An executed request at or above its session's floor. `reply` is null once it has been discarded. */
 export interface DoneRecord {
   readonly session: number;
   readonly seqno: number;
@@ -431,7 +431,7 @@ const versionMark = 0xc1;
 /** Bytes of the mark, the version and `pausedMs`. */
 const prefixBytes = 10;
 
-/** Sessions as bytes and back. From protocol version 2 on, `versionMark`, the version and `pausedMs` come first. */
+/** The codec of sessions. From protocol version 2 on, `versionMark`, the version and `pausedMs` come first. */
 export const sessionsCodec: Codec<SessionsRecord> = {
   encode: (record) => {
     const { version, pausedMs = 0, ...membership } = record.membership;

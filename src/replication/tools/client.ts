@@ -1,4 +1,4 @@
-/** IronRSM's store and its further operations of `ironkeel client`. */
+/** The store and the other operations of `ironkeel client`, for any engine. */
 import { E } from '../../spec/prelude.js';
 import {
   type FailureExitCodes,

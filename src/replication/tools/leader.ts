@@ -1,4 +1,4 @@
-/** Finds the leader of a cluster in processes. */
+/** Finds the leader of a cluster of real processes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeProcess } from '../../harness/processes/node-process.js';
 import type { ProcessCluster } from '../../harness/processes/process-cluster.js';

@@ -1,4 +1,4 @@
-/** The clients of IronRSM in `ironkeel plants --everywhere`. */
+/** An engine's clients in `ironkeel plants --everywhere`. */
 import { judgeHistory, lostIncrements } from '../../harness/service.js';
 import type { ToolContext } from '../../system/tools/context.js';
 import type { RunningService } from '../../system/tools/service.js';

@@ -184,7 +184,7 @@ export const drawServiceParameters = (random: Random): ServiceParameters => ({
   transferTriesMax: random.pick([1, 8]),
 });
 
-/** Small ones, so that queues are compacted, bytes copied and steps cut short within a short run. */
+/** Small thresholds, so that a short run compacts queues, copies bytes and cuts steps short. */
 export const drawSizes = (random: Random): Sizes => ({
   wasteBytesMax: random.pick([0, 100, 16_384]),
   queueUnusedMax: random.pick([0, 2, 1024]),

@@ -57,7 +57,7 @@ export class KeyVersions {
     this.#remembered.splice(0, this.#remembered.length - rememberedMax);
   }
 
-  /** The log executed an operation at `timeMs`. `isSwitched`: under protocol version 2. */
+  /** The log executed an operation at `timeMs`. `isSwitched` means that protocol version 2 or later was active. */
   executed(operation: Uint8Array, reply: Uint8Array, timeMs: number, isSwitched: boolean): void {
     const [command, answer] = decoded(operation, reply) ?? [];
     if (command === undefined || answer === undefined) return;

@@ -29,7 +29,7 @@ const bytesOf = (entries: Iterable<readonly [string, Entry]>): number =>
 const versionsIn = ({ watched, ends }: KvState, timeMs: number): Map<string, number> =>
   new Map([...(watched?.versions ?? [])].filter(([key]) => (ends.get(key) ?? Infinity) > timeMs));
 
-/** The application chooses when it removes expired keys, so counts and quotas have a margin of those. */
+/** The application chooses when it removes expired keys, so key counts and memory use may or may not include them. */
 class KvModel {
   readonly table: TableModel;
   readonly versions: Map<string, number>;

@@ -7,7 +7,7 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 import type { MemberChange, MembershipView } from '../../../system/clients/membership-admin.js';
 import type { ServiceReplica } from '../../protocol/state.js';
 
-/** Members that the cluster has from `configuration` on, or may come to have. */
+/** A member list that the cluster has, or may get, from `configuration` on. */
 interface Prospect {
   readonly configuration: number;
   readonly members: readonly EndPoint[];

@@ -92,7 +92,7 @@ const modelOf = (app: AnyApplication): CallModel<number, RequestCall, Result> =>
 export const dependsOnLog = (app: AnyApplication): boolean =>
   app.takesTime === true || serviceOf(app)?.previous !== undefined;
 
-/** How such histories are recorded. An application that `dependsOnLog` has none, and the spec checks its replies. */
+/** Records the history of a user's application. One that `dependsOnLog` has none, and the spec checks its replies. */
 export const moduleRecording = (app: AnyApplication) => {
   const model = modelOf(app);
   return {

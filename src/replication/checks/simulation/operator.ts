@@ -1,4 +1,4 @@
-/** An operator of IronRSM under simulation: adds, removes and replaces members as long as the run lasts. */
+/** A simulated operator of any engine. It adds, removes and replaces members, and changes the session limits. */
 import type { Random } from '../../../checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
@@ -168,7 +168,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
     return comes && { add: comes, remove: null };
   }
 
-  /** An invalid change: adds a member, removes a non-member, does nothing, or adds a second awaited replica. */
+  /** An invalid change: adds an existing member or a second awaited replica, removes a non-member, or does nothing. */
   #senseless(random: Random, { members, awaited }: Message<'status'>): MemberChange {
     const member = random.pick(members);
     const { bind } = this.#parts;

@@ -49,7 +49,7 @@ class ServiceMonitor {
     this.#fold = foldOfNothing(configuration);
   }
 
-  /** `client`, whose requests are timed. */
+  /** Wraps `client` to record when it first sends each request. */
   watched(client: ClientProgram<ServiceMessage>): ClientProgram<ServiceMessage> {
     const timing = (io: ClientIo<ServiceMessage>): ClientIo<ServiceMessage> => ({
       ...io,

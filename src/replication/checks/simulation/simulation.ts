@@ -48,7 +48,7 @@ import { type Leads, watchableRequests, withWatchers } from './watchers.js';
 
 /** The settings that a campaign fixes. The seed decides the rest. */
 export interface Scenario<P = ServiceParameters> extends Omit<RsmSteering, 'changes' | 'handOvers'> {
-  /** Only the counter, whose exactness is judged. */
+  /** Always runs the counter application, whose final count is checked. */
   readonly counts?: boolean;
   /** Slows clients down by this factor and disables their timeouts, so that many clients do not overload replicas. */
   readonly slowness?: number;
@@ -170,7 +170,7 @@ export interface SimulatedEngine<T extends EngineTypes>
    * linearizability check then lets such a request take effect at any later time.
    */
   readonly keepsDeadlines?: boolean;
-  /** The goals of a campaign with an application of the user's; by default a request and a state transfer. */
+  /** The goals of a campaign with a user's application; by default an executed request and a state transfer. */
   readonly applicationGoals?: readonly string[];
 }
 
@@ -410,8 +410,8 @@ const watching = <T extends EngineTypes>(
 };
 
 /**
- * The `simulation` part of an engine. `place` is the path of an application of the user's; the function throws, in one
- * sentence, if that cannot be simulated.
+ * The `simulation` part of an engine. `place` is `etcd` or the path of a user's application. The function throws if
+ * that application cannot be simulated.
  */
 export const serviceSimulation =
   <T extends EngineTypes>(engine: SimulatedEngine<T>) =>

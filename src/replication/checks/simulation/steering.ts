@@ -1,4 +1,4 @@
-/** The options with which plants steer IronRSM's simulation. The seed decides whatever they leave open. */
+/** The options with which plants steer an engine's simulation. The seed decides whatever they leave open. */
 
 /** Which commands the clients of the key-value application send. */
 export type KvWorkload = {

@@ -1,6 +1,6 @@
 /**
  * Adds watches to a simulated cluster: a node's `WatchServer` for each replica, and a `WatchClient`. The watchers'
- * reads are part of the history. After the heal, each watcher must get the current result.
+ * reads are part of the history. After the faults heal, each watcher must get the current result.
  */
 
 import { followedBy } from '../../../checks/simulator/checkers/progress.js';
@@ -36,7 +36,7 @@ export type Leads<S> = (state: S, host: EndPoint) => boolean;
 /** Runs are short, so the watches' clock runs faster. */
 const speedUp = 10;
 
-/** After the heal, a watcher with an outdated value must start a read within this many renewals. */
+/** After the faults heal, a watcher with an outdated value must start a read within this many renewals. */
 const idleRenewalsMax = 10;
 
 /** The generated requests of a service that a client can watch. */
@@ -152,7 +152,7 @@ class Watchers implements ClientProgram<ServiceMessage> {
     };
   }
 
-  /** Simulated clients have no aside channel. This one loses, duplicates and reorders messages until the heal. */
+  /** Simulated clients have no side channel. This one loses, duplicates and reorders messages until the faults heal. */
   #carry({ random, after }: Io, host: EndPoint, deliver: () => void): void {
     if (this.running !== undefined) {
       if (this.running.includes(host)) after(1, deliver);

@@ -1,6 +1,6 @@
 /**
- * The state machine that chosen operations fold to (README.md, "Executing a batch"), with the steps of the service that
- * each takes. Written for the checks alone: it shares no code with hosts and protocol.
+ * Folds the chosen operations into the replicated state (README.md, "Executing a batch"), and records the spec steps of
+ * each. Only the checks use it, and it shares no execution code with the host or the protocol.
  */
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { equalValues } from '../../../refinement/values/index.js';
@@ -29,7 +29,7 @@ import {
 } from '../../shared/messages.js';
 import { operationsIn, type RsmStep, replyOf, timeSteps } from '../../spec.js';
 
-/** A live session, as README.md's executor has it. */
+/** A live session (README.md, "A replica's state"). */
 export interface FoldedSession {
   readonly token: number;
   readonly floor: number;

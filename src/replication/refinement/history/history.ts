@@ -8,7 +8,7 @@ import type { Membership, Message, ServiceMessage } from '../../shared/messages.
 import { type Executed, type RsmSpec, readName, requestName, type SpecSession } from '../../spec.js';
 import { type Fold, folded, foldOfNothing, sessionsBytes, type Taken } from './fold.js';
 
-/** How many operations had been chosen without a gap, and how many requests were executed by them. */
+/** The length of the committed prefix, and the number of executions, ticks and upgrades in it. */
 export interface Asked {
   readonly opn: number;
   readonly executions: number;
@@ -23,7 +23,7 @@ export class ServiceHistory {
   readonly memberships: Membership[];
   /** The most operations that each replica has ever executed, even if it has since lost its state. */
   readonly reached = new Map<EndPoint, number>();
-  /** `folds[k]`: after the operations 0 to k - 1, as far as they are chosen without a gap. */
+  /** `folds[k]` is the state after the operations 0 to k - 1. It covers the committed prefix. */
   readonly folds: Fold[];
   /** The steps of the service that operation k takes. */
   readonly steps: (readonly Taken[])[] = [];

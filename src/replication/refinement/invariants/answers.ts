@@ -1,4 +1,6 @@
-/** Invariants about what a replica answers. The spec judges answers only by all that a client ever sent. */
+/**
+ * Invariants about a replica's answers. The spec is weaker: it accepts an answer to any message that the client sent.
+ */
 
 import type { Change, Cluster } from '../../../refinement/cluster/cluster.js';
 import { type ClusterInvariant, type Evidence, everyPacket } from '../../../refinement/cluster/cluster.js';

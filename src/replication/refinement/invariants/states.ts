@@ -55,7 +55,7 @@ export const logIsWhole: Invariant = everyHost(
     log.size === opsComplete - logStart ? undefined : { size: log.size, logStart, opsComplete },
 );
 
-/** The parts of a state that follow from the operations executed, of a replica and of the fold, in one form. */
+/** The parts of a replica's state that the executed operations determine, in the same form as `foldedParts`. */
 const partsOf = ({ executor: { machine } }: ServiceReplica) => {
   const { uses, nextSession, live, tokens, ended, done, replyBytes } = machine.sessions;
   return {

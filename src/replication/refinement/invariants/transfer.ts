@@ -33,8 +33,8 @@ export const suppliedOperationsWereChosen: Invariant = everyPacket(
 );
 
 /**
- * The piece of the fold at a cursor. Its cost is that of the piece: the sessions' bytes are kept, and the application
- * cuts its own state.
+ * The expected piece at a cursor. It costs only as much as the piece, because the encoded sessions are cached and the
+ * application splits its own state.
  */
 const foldedPiece = ({ opn, at }: Message<'statePiece'>, history: ServiceHistory): FoldedPiece | undefined => {
   const { app, parameters } = history.configuration;

@@ -85,7 +85,7 @@ export type KvReply =
 
 const bounds = { keyBytes: keyBytesMax, valueBytes: valueBytesMax };
 
-/** What protocol version 2 adds. Until the switch these are `MALFORMED`, as they are for a replica of version 1. */
+/** The commands of protocol version 2. Until the switch they are `MALFORMED`, as on a replica of version 1. */
 export type KvVersionCommand =
   /** Gives each key a version, unless it has one. */
   | {
@@ -105,10 +105,10 @@ export type KvVersionCommand =
 /** Everything that the application executes. */
 export type KvOperation = KvCommand | KvVersionCommand;
 
-/** Everything that it answers. */
+/** The reply to a `KvOperation`. */
 export type KvOperationReply = KvReply | { readonly tag: 'versions'; readonly versions: readonly number[] };
 
-// A kind is encoded by its index, so those of later protocol versions come after these.
+// The commands of version 1. A kind is encoded by its index, so later versions add theirs after these.
 const firstCommands = <S>(S: IronSchemable<S>) => ({
   ...commandSchemas(S, bounds),
   all: S.struct({
@@ -169,16 +169,16 @@ export const kvOperationReply: Schema<KvOperationReply> = schema((S) =>
   }),
 );
 
-/** Operations as bytes, and back. A `KvCommand` has the same bytes as with `commandCodec`. */
+/** The codec of operations. A `KvCommand` has the same bytes as with `commandCodec`. */
 export const operationCodec = codecOf(kvOperation);
 
-/** Their replies as bytes, and back. */
+/** The codec of the replies to operations. */
 export const operationReplyCodec = codecOf(kvOperationReply);
 
-/** Commands as the bytes of an operation, and back. */
+/** The codec of commands. An encoded command is one operation of a request. */
 export const commandCodec = codecOf(kvCommand);
 
-/** Replies as bytes, and back. */
+/** The codec of the replies to commands. */
 export const replyCodec = codecOf(kvReply);
 
 /** Encodes a command into bytes that the caller owns. Throws if a key or value is too long. */

@@ -14,7 +14,7 @@ import { E } from '../../../spec/prelude.js';
 import type { Piece } from '../application.js';
 import { keyBytesMax } from './kv-commands.js';
 
-/** The keys that were asked for their version and have not changed since. */
+/** The keys whose version a client has requested, and that have not changed since. */
 export interface Watched {
   readonly versions: PersistentMap<string, number>;
   /** The highest version so far. */

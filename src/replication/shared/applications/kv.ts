@@ -52,7 +52,7 @@ export interface KvState {
   readonly quota?: Quota;
 }
 
-/** Field by field, because each Set makes a state and a spread costs several times as much. */
+/** Builds a state field by field, because each Set needs one and a spread costs several times as much. */
 const stateOf = (
   values: KvState['values'],
   ends: KvState['ends'],
@@ -243,8 +243,8 @@ const keysAt = (state: KvState, from: number, count: number, timeMs: number): Ex
 const sweptAtOnce = 8;
 
 /**
- * Checks the next few keys with a TTL and removes the expired ones, which would otherwise stay until they are accessed.
- * Every replica removes the same keys at the same request.
+ * Checks the next few keys with a TTL and removes the expired ones, since a read does not remove an expired key. Every
+ * replica removes the same keys at the same request.
  */
 const swept = (state: KvState, timeMs: number): KvState => {
   if (state.ends.size === 0) return state;
@@ -285,11 +285,11 @@ const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number):
   return exceeds(state.quota, told.state.quota) ? { state, reply: outOfMemory(command), timeless: false } : told;
 };
 
-/** Commands on single keys, on one draft, as long as no key has a TTL and the replies are short. */
+/** Applies single-key commands on one draft, as long as no key has a TTL and the replies are short. */
 const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: number): AppliedMany<KvState> => {
   const replies: Uint8Array[] = [];
   let state = before;
-  // These share their draft with those of other requests too.
+  // Plain Sets come first, because they can also share their draft with other requests.
   for (const request of requests) {
     const command = operationCodec.decode(request);
     const after = E.isRight(command) ? afterPlainSet(state, command.right) : undefined;
