@@ -176,7 +176,7 @@ const resultOf = (state: KvSpec, step: ExecuteRequest, valueBytesMax: number): O
   return O.some(isRefused ? { held: new Map(), outcome: outOfMemory(command) } : result);
 };
 
-/** The state in which the key of a `version` command has one, unless the step's version was issued before. */
+/** Issues the step's version to the key of a `version` command, unless the key has one or the number is too low. */
 const withVersion = (state: KvSpec, { packet, version }: ExecuteRequest): KvSpec => {
   const { command } = packet.message;
   if (command.tag !== 'version' || version === undefined) return state;

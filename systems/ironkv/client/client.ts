@@ -165,8 +165,9 @@ export class KvStoreClient {
   }
 
   /**
-   * Applies all `writes` atomically if every `expected` key has its value (null means absent), and otherwise none.
-   * Returns whether the expectations held. Fails with `KEYS_APART` if the keys are not on one host.
+   * Applies `writes` atomically if every `expected` key has its value (null means absent), and otherwise none. Returns
+   * whether the expectations held. A write that fails, such as an increment of a non-integer, is skipped without an
+   * error. Fails with `KEYS_APART` if the keys are not on one host.
    */
   all(
     writes: readonly [WithText<KeyWrite>, ...WithText<KeyWrite>[]],
@@ -177,15 +178,15 @@ export class KvStoreClient {
   }
 
   /**
-   * The keys that begin with `prefix`, ascending. It takes a request for each page and range, so it is no snapshot: a
-   * key that is written or deleted meanwhile may or may not be listed.
+   * The keys that begin with `prefix`, ascending. Each page and range takes a request, so the result is not a snapshot:
+   * a key that is written or deleted meanwhile may or may not be listed.
    */
   async keys(prefix: BytesOrText, options?: RequestOptions): Answer<readonly Uint8Array[]> {
     const start = asBytes(prefix);
     if (!(start instanceof Uint8Array)) return E.left(badArgument(notBytesOrText));
     const hasPrefix = (key: Uint8Array): boolean => Buffer.compare(key.subarray(0, start.length), start) === 0;
     const found: Uint8Array[] = [];
-    // The keys with a prefix are adjacent. Stopping behind them spares the hosts of later ranges, which may be down.
+    // The keys with a prefix are adjacent. Stop after them, because the owners of later ranges may be down.
     for (let from: Uint8Array | null = start; from !== null && hasPrefix(from); ) {
       const page: Awaited<Answer<KeysPage>> = await this.#ask(
         { tag: 'keys', key: from, count: wireMax.keys },

@@ -198,7 +198,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   #onRefused(window: Window, host: number, pending: Pending, message: Message<'refused'>, nowMs: number): void {
     switch (message.reason) {
       case 'SESSION_EXPIRED':
-        // The reliable host has answered every copy of this request, and executed none.
+        // If only the reliable host saw this request, it answered every copy and executed none, so a resend is safe.
         if (this.#options.survivesExpiry && window.size === 1 && !pending.maybeUnheard) pending.sentAtMs = undefined;
         this.#sessions.expired(window, nowMs);
         this.end(this.#abandon(window, nowMs, (lost) => (lost === pending ? sessionExpired : sessionGone)));

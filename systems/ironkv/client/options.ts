@@ -25,17 +25,17 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly renewMs: number;
   /** An unpredictable number of 53 bits. */
   readonly nonce: () => number;
-  /** The index of a host, if any, whose link neither loses nor reorders messages. */
+  /** The `directory` number of a host, if any, whose link neither loses nor reorders messages. */
   readonly reliableHost?: number;
   /** Commands that go only to `reliableHost`. If it does not own their key, they fail with `KEYS_APART`. */
   readonly localOnly?: WeakSet<Command>;
-  /** Whether a lone request that only `reliableHost` has seen goes on in a new session if its own has expired. */
+  /** Whether to resend a lone request in a new session if its session expired and only `reliableHost` has seen it. */
   readonly survivesExpiry?: boolean;
   /** The index of the host to ask first; by default `reliableHost`, or a random one. */
   readonly firstHost?: number;
   /**
-   * Whether an ordered session sends a read as unordered once all earlier requests are settled. The order stays,
-   * because nothing follows a read until it is answered. A replicated group answers such a read without its log.
+   * Whether an ordered session sends a read as unordered once all earlier requests are settled. This preserves the
+   * order, because nothing follows a read until it is answered. A replicated group answers such a read without its log.
    */
   readonly unorderedReads?: boolean;
   /** The cache of range owners. Clients may share it if they also share `directory`. */

@@ -60,8 +60,8 @@ export const orderLost: ClientError = {
 };
 
 /**
- * Another request of the session was refused with `SESSION_EXPIRED`. The owner of this request's key may not have
- * learned of the expiry yet, and may still execute it.
+ * Another request of the session was refused with `SESSION_EXPIRED`, or the cluster ID changed. After an expiry, the
+ * owner of this request's key may not have learned of it yet, and may still execute the request.
  */
 export const sessionGone: ClientError = {
   tag: 'SessionExpired',

@@ -46,7 +46,7 @@ const fallible: ReadonlySet<Command['tag']> = new Set([
   'togetherIf',
 ]);
 
-/** Commands that only the memory quota makes fail. */
+/** Commands that can fail only because of the memory quota. */
 const storing: ReadonlySet<Command['tag']> = new Set(['set', 'setWithTtl', 'compareAndSet']);
 
 /** Whether this kind of outcome is possible for the command. */

@@ -212,10 +212,10 @@ export class KvRespSession implements StoreSession {
     const { versions: watched, expected } = splitConditions(conditions);
     const read = byText([...expected, ...commands]);
     const keys = byText([...conditions, ...commands]);
-    // Reading them first would take memory for a request that cannot be sent.
+    // Fail before reading the values, which would take memory for a request that cannot be sent.
     if (keys.size > wireMax.together) return tooMuch;
     for (let tries = 0; tries < triesMax; tries++) {
-      // The session keeps this order, so a write that the reads see has already made its key's version stale.
+      // The session gets the versions before the values, so a write that the reads miss makes its key's version stale.
       const [found, held] = await Promise.all([this.#versionsOf([...keys.values()]), this.#held(read)]);
       if (found.tag === 'failed') return found;
       if (!(held instanceof Map)) return held;
@@ -278,8 +278,8 @@ const byText = (all: readonly { readonly key: Uint8Array }[]): ReadonlyMap<strin
   new Map(all.map(({ key }) => [textOfKey(key), key]));
 
 /**
- * The request that commits a draft unless one of `keys` has changed: by their `versions`, or else by the values read.
- * `undefined` if a single read has already decided.
+ * The request that commits a draft unless one of `keys` has changed. It compares their `versions`, or else the values
+ * that were read. Returns `undefined` if no commit is needed, because at most one read decided the result.
  */
 const commitOf = (
   { expected, writes: commands }: Draft,

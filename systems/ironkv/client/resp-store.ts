@@ -12,7 +12,7 @@ import { sharedRuns } from './shared-runs.js';
 
 const countKeysTimeoutMs = 1000;
 
-/** What a store learns from its host instead of through its sessions. */
+/** The information that a store reads directly from its host, bypassing its sessions. */
 interface LocalHost extends Omit<SessionParts, 'cursors'>, Pick<RespStore, 'keyBytesMax' | 'sizeOf'> {
   readonly nearby: Nearby;
 }

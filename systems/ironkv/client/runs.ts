@@ -13,7 +13,7 @@ import { eventLoop } from '../../../src/network/event-loop.js';
 import { type Command, type Expected, textOfKey, wireMax } from '../shared/commands.js';
 import type { Settlement } from './outcome.js';
 
-/** Bytes of the keys and values of a run. */
+/** The maximum total size of a run's keys and values. */
 export const runBytesMax = 64 * 1024;
 
 /** The longest value to guess. A longer one would cost more than a separate request. */

@@ -130,8 +130,8 @@ export class Sessions {
   }
 
   /**
-   * Stops opening a session, because all requests have timed out. The next attempt goes to another host, since short
-   * timeouts leave no time for the retries that would. Only runs saved up to 0.3.0 have clients that are not paced.
+   * Stops opening a session, because all requests have timed out. The next attempt goes to another host, since a short
+   * timeout can end before a retry would switch hosts. Unpaced clients stay, so that runs saved up to 0.3.0 replay.
    */
   endQuestion(): void {
     const { paced, reliableHost } = this.#options;

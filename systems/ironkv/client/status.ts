@@ -124,8 +124,7 @@ export const statusOver = async (
   const running = others.filter((other) => named.some((h) => h.address === other && h.standing !== 'left'));
   if (running.length > 0)
     for (const [address, first] of await askPage(transport, running, lowestKey, timeoutMs)) firsts.set(address, first);
-  // The caller may know a host under another name than the cluster does. Listed twice, it would seem to contest its
-  // keys.
+  // The caller and the cluster may have different names for a host. Listing both would report its keys as contested.
   const identityOf = (host: EndPoint): EndPoint =>
     named.some(({ address }) => address === host)
       ? host

@@ -52,7 +52,7 @@ export class KeyVersions {
     this.#scope.touchAt('versions', key);
   }
 
-  /** The range goes to another host. A version that stayed would be wrong if the range came back changed. */
+  /** Drops the versions of a range that moves away. They would be stale if the range came back changed. */
   leave(lo: string, hi: string | null): void {
     const from = this.#positionOf(lo);
     const to = hi === null ? this.#keys.length : this.#positionOf(hi);

@@ -27,10 +27,10 @@ const expiring = repeated('expire');
 const informingPeers = repeated('introduce', 'announce', 'settle');
 const finishing = repeated('farewell', 'resend');
 
-/** The plan of most entries. It has no action that looks at the peers, so its cost does not depend on their number. */
+/** The plan of most entries. No action in it visits the peers, so its cost does not depend on their number. */
 const ofRequests: Plan = { before: ticking, after: [...expiring, ...ticking] };
 
-/** Values up to this length do not count towards the size of a batch. */
+/** Reads count toward the size of a batch only once the table has held a value longer than this. */
 const shortValueBytesMax = 4096;
 
 const droppedVersionsMax = 256;
@@ -58,7 +58,7 @@ const everything: readonly (WholeComponent | TableComponent)[] = [
 
 /** One member's copy of a host. */
 export class KvMachine implements HostMachine<KvMessage> {
-  /** A state transfer replaces it. Others may look at its state, and must not change it. */
+  /** A state transfer replaces it. Other code may read its state, but must not modify it. */
   host: KvHost;
   readonly piece = pieceOfImage;
   readonly #configuration: Configuration;
@@ -67,7 +67,7 @@ export class KvMachine implements HostMachine<KvMessage> {
   #sweep: ExpirySweep;
   /** The witness of the last action that the host recorded. */
   #witness: unknown;
-  /** Reads and entries alternate, and their times need not ascend. Load is counted by the latest. */
+  /** The latest time so far, which selects the load period. The times of reads and entries need not ascend. */
   #latestMs = 0;
   /** Whether the applied state may have an action for a peer enabled, and whether a queued packet may enable one. */
   #mayOwePeers = true;
@@ -118,7 +118,7 @@ export class KvMachine implements HostMachine<KvMessage> {
       const { command } = message;
       const { ttls } = this.#parts;
       if (command.tag === 'version' || this.#hasLeaped) return undefined;
-      // A read removes the expired keys that it meets, and only an entry may do that.
+      // A read removes the expired keys that it finds, and only a log entry may change the state.
       const key = ttls.ends.size === 0 ? undefined : textOfKey(command.key);
       if (key !== undefined && (command.tag === 'keys' ? this.#passesExpired(key, command.count) : ttls.isOver(key)))
         return undefined;
@@ -181,7 +181,7 @@ export class KvMachine implements HostMachine<KvMessage> {
     return Math.min(this.#parts.versions.excess, droppedVersionsMax);
   }
 
-  /** Whether a `keys` command would meet an expired key. */
+  /** Whether a `keys` command might pass an expired key. */
   #passesExpired(from: string, count: number): boolean {
     const { table, ttls } = this.#parts;
     let left = count;

@@ -187,7 +187,7 @@ export class SessionTable {
     return found;
   }
 
-  /** The `expire` action: if there are too many sessions, expires the oldest of the opener that has the most. */
+  /** The `expire` action: if there are too many sessions, expires the oldest eighth of the opener with the most. */
   expire(): boolean {
     if (this.entries.size <= this.#cluster.parameters.sessionsMax) return false;
     this.#scope.record(expireAction);

@@ -30,7 +30,7 @@ export class Ttls {
   #round = this.ends.entries();
   /** No key expires before this time. */
   #earliestMs = 0;
-  /** The earliest expiry time that the current round has met. */
+  /** The earliest expiry time seen in the current round. */
   #roundEarliestMs = Infinity;
   #nextSweepMs = 0;
 
@@ -133,9 +133,7 @@ export class Ttls {
     this.tick();
   }
 
-  /**
-   * Action `tick` after a change of clocks: only `measuredMs` of the time since the last one are known to have passed.
-   */
+  /** The `tick` action after a change of clocks. At most `measuredMs` of the time since the last tick counts. */
   countAtMost(measuredMs: number): void {
     const pauseMs = this.#scope.now - (this.seenMs ?? Infinity) - measuredMs;
     if (pauseMs > 0 && this.ends.size > 0) this.pausedMs = add(this.pausedMs, pauseMs);

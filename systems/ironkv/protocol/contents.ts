@@ -201,8 +201,8 @@ export const buried = (s: HostState, now: number, key: string) =>
     : undefined;
 
 /**
- * The expired keys that a host without host code removes. It inspects another few keys after each write, after each
- * removal and in each second, so it goes on for as long as it finds some.
+ * The expired keys that a node without host code removes. The sample changes with each write, each removal and each
+ * second, so removal continues as long as it finds expired keys.
  */
 export const perhapsOver = (s: HostState, _: unknown, nowMs: number): readonly string[] => {
   const { ends, counts } = s;

@@ -36,7 +36,7 @@ const { on, onAt, at, when, choosing } = actionsOf<HostState, KvMessage>();
 /** Positions of the moves, the oldest first. */
 const moves = (s: HostState): readonly number[] => [...s.moves.keys()];
 
-/** Indices of the other hosts. */
+/** Indices of the other hosts that have not left. */
 const peers = (s: HostState): readonly number[] => [...s.peers.keys()];
 
 /**

@@ -73,7 +73,7 @@ export interface Counts {
   readonly opened: number;
 }
 
-/** The owned keys that were asked for their version and have not changed since. */
+/** The owned keys whose version a client has requested, and that have not changed since. */
 export interface Watched {
   /** By key text. */
   readonly versions: OrderedMap<number>;

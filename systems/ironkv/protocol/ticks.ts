@@ -9,8 +9,8 @@ export const hasLeaped = ({ seenMs }: HostState, now: number): boolean =>
   seenMs !== undefined && now - seenMs >= clockLeapMsMin;
 
 /**
- * `undefined` before version 2, and if `seenMs` is up to date. A group passes `measuredMs` when another clock has taken
- * over: no more of the time since `seenMs` counts.
+ * The `tick` action. Disabled before version 2, and if `seenMs` is up to date. A group passes `measuredMs` when another
+ * clock has taken over; at most that much of the time since `seenMs` then counts toward TTLs.
  */
 export const ticked = (s: HostState, now: number, measuredMs?: number): Effect | undefined => {
   if (versionOf(s) < 2 || s.seenMs === (s.ends.size === 0 ? undefined : now)) return undefined;

@@ -12,7 +12,7 @@ export const processUpgrade = (s: HostState, { source, message: { version } }: P
   sends: [],
 });
 
-/** `undefined` for an input without a quota. */
+/** Sets the memory quota. Returns `undefined` for an input without one. */
 export const processQuota = (s: HostState, { source, message }: Packet<Message<'upgrade'>>): Effect | undefined => {
   if (message.quotaBytes === undefined) return undefined;
   if (source !== versionSource || versionOf(s) < quotaVersion) return { state: s, sends: [] };

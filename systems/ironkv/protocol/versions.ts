@@ -8,11 +8,11 @@ import type { Effect, HostState, Watched } from './state.js';
 
 const nothingWatched: Watched = { versions: OrderedMap.empty(), issued: 0 };
 
-/** The host's table, which is empty before its first version. */
+/** The host's key versions, which are empty until it issues the first. */
 export const watchedIn = ({ watched }: HostState): Watched => watched ?? nothingWatched;
 
 /**
- * The version of an owned key, and the state that has it. The host's index keeps it apart from other hosts' versions.
+ * An owned key's version, and the state that has it. A version encodes the host's index, so no other host issues it.
  */
 export const withVersion = (s: HostState, key: string): { readonly state: HostState; readonly version: number } => {
   const { versions, issued } = watchedIn(s);
@@ -30,7 +30,7 @@ export const withoutVersions = (s: HostState, keys: readonly string[]): HostStat
   return versions.size === watched.versions.size ? s : { ...s, watched: { versions, issued: watched.issued } };
 };
 
-/** The state of a host that gives a range away. Absent keys count too: the next owner may create and delete them. */
+/** Drops the versions of a range that moves away, even of absent keys: the next owner may create and delete those. */
 export const withoutVersionsIn = (s: HostState, { lo, hi }: KeyRange): HostState => {
   const keys: string[] = [];
   for (const key of watchedIn(s).versions.keysFrom(lo)) {
@@ -40,7 +40,7 @@ export const withoutVersionsIn = (s: HostState, { lo, hi }: KeyRange): HostState
   return withoutVersions(s, keys);
 };
 
-/** `undefined` unless there are keys, and each has a version. */
+/** The `dropVersions` action. Disabled unless `keys` is not empty and each key has a version. */
 export const versionsDropped = (s: HostState, keys: readonly string[]): Effect | undefined => {
   const { versions } = watchedIn(s);
   const isEnabled = Array.isArray(keys) && keys.length > 0 && keys.every((key) => versions.has(key));

@@ -12,9 +12,9 @@ type Table = HostState['table'];
 /** The keys of the old cluster, and where they were. */
 export interface OldShards {
   readonly table: Table;
-  /** Its hosts are numbered without gaps. Neighbors may be equal. */
+  /** The old owners, renumbered without gaps. Adjacent entries may name the same host. */
   readonly owners: readonly MapEntry[];
-  /** The highest quota of a host, if they had any. */
+  /** The highest memory quota among the old hosts, if any had one. */
   readonly quotaBytes: number | undefined;
 }
 
@@ -72,7 +72,7 @@ export const layoutOf = (
   const oldLoads = loadsOf(table, owners);
   const maps: Record<Placement, () => DelegationMap> = {
     first: () => initialMap,
-    // The new cluster could not send a bound that is longer than its keys.
+    // Drops bounds above the new cluster's `keyBytesMax`, which its hosts could not send.
     keep: () =>
       kept(
         owners.filter(({ lo }) => lo.length <= parameters.keyBytesMax),

@@ -25,17 +25,17 @@ export interface Copy {
   readonly mayBeVoid?: boolean;
 }
 
-/** A range within which the snapshots make no distinction. */
+/** A range that no snapshot has a boundary inside. */
 export interface Segment extends KeyRange {
   /** The copies that no other is known to supersede, the most trusted one last. */
   readonly copies: readonly Copy[];
-  /** Whether they have every write that was acknowledged before the first save. */
+  /** Whether the copies have every write that was acknowledged before the first save. */
   readonly isComplete: boolean;
 }
 
 const rangeOf = ({ lo, hi }: Delegate): KeyRange => ({ lo: textOfKey(lo), hi: hi === null ? null : textOfKey(hi) });
 
-/** Whether the sender had taken a piece back by the first save; `undefined` if its snapshot does not tell. */
+/** Whether the sender had taken a piece back by the first save; `undefined` if its snapshot does not show that. */
 const wasTakenBack = (sender: SavedHost | undefined, to: number, seqno: number): boolean | undefined => {
   const peer = sender?.state.peers.get(to);
   if (sender === undefined || peer === undefined) return undefined;
@@ -84,7 +84,7 @@ const knowsFutureOf = (a: HostState, b: HostState): boolean => {
   return received > (back?.sent ?? 0) || acked > (back?.received ?? 0);
 };
 
-/** For each host, the hosts whose states are older than its own. */
+/** For each host: itself, and the hosts whose snapshots are causally older than its own. */
 const olderHosts = (hosts: readonly SavedHost[]): ReadonlyMap<SavedHost, ReadonlySet<SavedHost>> =>
   new Map(
     hosts.map((host) => {
@@ -96,7 +96,7 @@ const olderHosts = (hosts: readonly SavedHost[]): ReadonlyMap<SavedHost, Readonl
 
 const isComplete = ({ host, mayBeVoid }: Copy): boolean => host.incomplete !== true && mayBeVoid !== true;
 
-/** All keys, cut wherever a snapshot has a boundary, ascending. */
+/** Splits the key space at every boundary of any snapshot, in ascending order. */
 export const segmentsOf = (hosts: readonly SavedHost[]): readonly Segment[] => {
   const all = hosts.flatMap((host) => copiesAt(host, hosts));
   const older = olderHosts(hosts);

@@ -142,7 +142,7 @@ const lacksOf = (stale: readonly Segment[], owners: readonly string[]): string =
   ].join(', and ');
 };
 
-/** The keys that the snapshots hold. It refuses to lose a range that another round of saves would find. */
+/** The keys that the snapshots hold. Fails if a range is missing that saving all hosts again would recover. */
 const exported = (
   saved: readonly NodeThen<HostState>[],
   was: WrittenCluster,

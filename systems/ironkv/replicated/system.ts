@@ -9,7 +9,7 @@ import { kvSchemaOf } from '../shared/messages.js';
 import { ironkv } from '../system.js';
 import type { ReplicatedKvTypes } from './types.js';
 
-/** The members of a group need equal constants, so these say that every group may have joined, and list none. */
+/** A group's members need equal constants, so these list no joined groups, and allow any group to have joined. */
 const ofGroups = systemOf({
   ...ironkv.parts,
   constants: (cluster) => {
@@ -18,7 +18,7 @@ const ofGroups = systemOf({
   },
 });
 
-/** IronKV under the transformer, before it gets its tools. */
+/** IronKV wrapped by `replicated`, without its tools. */
 export const replicatedKv = replicated(ofGroups, {
   // An ordered read changes its session, and `version` may issue a version.
   isRead: (m) =>

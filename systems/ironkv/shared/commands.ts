@@ -65,7 +65,7 @@ export type Together = Extract<Write, { tag: 'together' | 'togetherIf' }>;
 export const isTogether = (command: Command): command is Together =>
   command.tag === 'together' || command.tag === 'togetherIf';
 
-/** The versions that it requires. */
+/** The key versions that the command requires. */
 export const versionsIn = (command: Together): readonly ExpectedVersion[] =>
   command.tag === 'togetherIf' ? command.versions : [];
 
@@ -135,7 +135,7 @@ const togetherFields = <S>(S: IronSchemable<S>) => {
   };
 };
 
-// A kind is encoded by its index, so those of later protocol versions come after these.
+// The commands of version 1. A kind is encoded by its index, so later versions add theirs after these.
 const firstCommands = <S>(S: IronSchemable<S>) => ({
   ...kv.commandSchemas(S, wireMax),
   keys: S.struct({ tag: S.literal('keys'), key: S.bytes(wireMax.keyBytes), count: S.int(1, wireMax.keys) }),

@@ -26,7 +26,7 @@ const pieceCodec = codecOf(
   }),
 );
 
-/** The first of the ascending `keys` that fill `bytesMax`, and the key at which the next piece starts. */
+/** Encodes the ascending `keys` until they fill `bytesMax`. `next` is the key at which the next piece starts. */
 export const pieceOf = (
   keys: Iterable<StoredKey>,
   bytesMax: number,
@@ -76,7 +76,7 @@ const revived = (_: string, value: unknown): unknown =>
     ? new Uint8Array(Buffer.from(String(value[bytesTag]), 'base64'))
     : value;
 
-/** The inverse of `headOf`; `undefined` for bytes that are no JSON object. Only a group's leader sends heads. */
+/** The inverse of `headOf`; `undefined` if the bytes are not a JSON object. Only a group's leader sends heads. */
 export const stateIn = (head: Uint8Array): object | undefined => {
   try {
     const state: unknown = JSON.parse(Buffer.from(head).toString(), revived);

@@ -41,7 +41,7 @@ const refusals = [
 /** Why a host did not execute this copy of a request. With `SESSION_EXPIRED`, an earlier copy may have executed. */
 export type Refusal = (typeof refusals)[number];
 
-/** The reply to a `shard`: in progress, complete, or the reason for a refusal. */
+/** The reply to a `shard` or `takeBack`: in progress, complete, or the reason for a refusal. */
 export type ShardVerdict = 'moving' | 'done' | ShardRefusal;
 
 /** Why a move was refused or cancelled. */
@@ -260,7 +260,7 @@ export type KvMessage =
       readonly hi: Uint8Array | null;
       readonly recipient: EndPoint;
     }
-  /** With `full`, the recipient itself sends it, in place of `ack(seqno)`. */
+  /** With `full`, it is not an admin command: a recipient that lacks memory sends it in place of `ack(seqno)`. */
   | { readonly tag: 'takeBack'; readonly seqno: number; readonly recipient: EndPoint; readonly full?: true }
   | { readonly tag: 'shardReply'; readonly seqno: number; readonly verdict: ShardVerdict }
   | { readonly tag: 'member'; readonly host: EndPoint; readonly key: string; readonly change: MemberChange }

@@ -32,7 +32,7 @@ export const store: StoreTool = {
   exitCodes: { Failed: exitCodes.usage },
 };
 
-/** Opens an administrator of the cluster. Throws a `UsageError` if this machine has no administrator address. */
+/** Opens an admin client. Throws a `UsageError` if no administrator address is available on this machine. */
 export const openAdministrator = async (config: ClusterConfig): Promise<kv.Administrator> => {
   const administrator = await kv.Administrator.open(clientOptionsFor(config));
   if (E.isLeft(administrator)) throw new UsageError(`Cannot send admin commands: ${administrator.left}.`);
@@ -50,7 +50,7 @@ const groupNamed = (groups: readonly NodeGroup<ClusterConfig['nodes'][number]>[]
   );
 };
 
-/** Resolves a host by its configured ID, or by its address, which need not be in the configuration. */
+/** Resolves a group by its name. Without groups, resolves a host by its configured ID or by any address. */
 const hostNamed = ({ nodes }: ClusterConfig, word: string): EndPoint => {
   const groups = groupsOf(nodes);
   if (groups.length > 0) return groupNamed(groups, word);

@@ -33,9 +33,9 @@ const lastingFaults: readonly string[] = [
   'stranger',
 ];
 
-/** The defaults of `simulate`. */
+/** Mixes light and full runs, as `simulate` does by default. */
 export const defaults: KvHunt = { runs: 2000, steps: 1000, mixed: true };
-/** Full runs with only network and clock faults. */
+/** Full runs with network faults, clock faults, pauses and unauthorized senders, but no crashes. */
 export const hunt: KvHunt = { runs: 150, steps: 800, faults: lastingFaults };
 /** For bugs in handling other hosts' packets. It omits unauthorized senders, which would be blamed wrongly. */
 export const amongHosts: KvHunt = { ...hunt, faults: lastingFaults.filter((name) => name !== 'stranger') };

@@ -27,8 +27,8 @@ export class KeyVersions {
   readonly #switched = new Set<EndPoint>();
 
   /**
-   * `next`, with commands on versions once any host has switched. A gateway waits for the host that it is `beside`: it
-   * never resends to that host, so a request that the host ignored would wait for ever.
+   * Mixes version commands into `next` once any host has switched. A gateway waits until the host that it is `beside`
+   * has switched: it never resends to that host, so an ignored request would wait forever.
    */
   mixedInto(
     next: (random: Random) => Command,

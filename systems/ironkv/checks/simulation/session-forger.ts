@@ -16,7 +16,7 @@ export interface ForgerOptions {
   readonly parameters: Pick<Parameters, 'sessionsMax' | 'sessionsAnnounced'>;
   /** The longest pause between two bursts. */
   readonly pauseMsMax: number;
-  /** It invents only the highest session numbers: of all, or of the first announced block. */
+  /** It forges only the highest possible session numbers, or the highest of the first announced block. */
   readonly inventsHighest?: boolean | undefined;
 }
 

@@ -24,7 +24,7 @@ export type KvSteering = {
   readonly changingShare?: number;
   /** The share of runs in which a client invents sessions; 0.3 by default. */
   readonly attackedShare?: number;
-  /** That client invents only the highest session numbers: of all, or of the first announced block. */
+  /** That client forges only the highest possible session numbers, or the highest of the first announced block. */
   readonly inventsHighest?: boolean;
   /** Every run has a client that misuses its sessions in this way. */
   readonly misuser?: FaultyClientOptions;
