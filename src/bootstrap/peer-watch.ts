@@ -56,10 +56,10 @@ export class PeerWatch {
     this.#transport = transport;
   }
 
-  /** The node has entered the cluster `birth`. */
+  /** Records that the node has joined the cluster whose ID is `birth`. */
   enter(birth: number): void {
     this.#birth = birth;
-    // While it waited, the node asked more often, and its peers may not have been up yet.
+    // Forget the missed polls: while waiting, the node polled more often, and its peers may not have been up yet.
     for (const heard of this.#heard.values()) if (heard.otherBirth === undefined) heard.missed = 0;
   }
 

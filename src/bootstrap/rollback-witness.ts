@@ -1,6 +1,6 @@
 /**
- * Members remember how far each other's write-ahead logs had come, so that a node can find out that its data directory
- * was replaced by an older copy (docs/adr/0037-storage-that-went-back-in-time.md).
+ * Members remember each other's write-ahead log (WAL) positions, so that a node can detect that its data directory was
+ * replaced by an older copy (docs/adr/0037-storage-that-went-back-in-time.md).
  *
  * A node reports only positions that are already durable, and only the node itself draws the conclusion. A lost, late
  * or duplicated message can therefore delay a verdict, but never cause a wrong one.
@@ -42,7 +42,7 @@ export interface OwnProgress {
 
 /** The only message. Builds that do not know it drop it, and so count as silent. */
 export interface WitnessMessage {
-  /** Keeps it apart from the other messages on the bootstrap's channel. */
+  /** Distinguishes this message from the others on the control channel. */
   readonly magic: string;
   /** Null for an in-memory node. */
   readonly own: OwnProgress | null;
@@ -81,7 +81,7 @@ export const witnessMessageIn = (bytes: Uint8Array): WitnessMessage | undefined 
 export const isAhead = (a: WalPosition, b: WalPosition): boolean =>
   a.start > b.start || (a.start === b.start && a.step > b.step);
 
-/** Whether `mark` was durable once, and is no longer in the storage of the process `own`. */
+/** Whether the storage of the process `own` has lost the position `mark`, which was once durable. */
 const showsLoss = (mark: ProgressMark, own: OwnProgress): boolean =>
   mark.life === own.life && isAhead(mark, (mark.run === own.run ? own.reached : null) ?? own.recovered);
 
@@ -115,7 +115,7 @@ const checkPeriods = 20;
 /** All peers get a report at this interval, because the last report may have been lost. */
 const repeatPeriods = 10;
 
-/** One node's part: it answers for its peers, and it checks and reports its own progress. */
+/** Answers the peers' rollback checks, and checks and reports this node's own progress. */
 export class Witness {
   /** The members as the system knows them, which the configuration may not list. */
   members: () => readonly EndPoint[] = () => [];

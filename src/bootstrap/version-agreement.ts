@@ -12,9 +12,12 @@ import { baseVersion } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 
-/** What a node tells its peers. Builds without this message drop it, and so count as supporting version 1. */
+/**
+ * The versions that a node reports to its peers. Builds without this message drop it, and so count as supporting
+ * version 1.
+ */
 export interface Advertisement {
-  /** Keeps it apart from the messages of the bootstrap, which share the channel. */
+  /** Distinguishes this message from the bootstrap messages, which share the channel. */
   readonly magic: string;
   readonly birth: number;
   readonly supported: number;
@@ -49,7 +52,7 @@ export interface AgreementParts {
   readonly me: EndPoint;
   /** The version of this build. */
   readonly current: number;
-  /** The highest version that this node proposes, at most `current`. At 1 it only listens. */
+  /** The highest version that this node proposes, at most `current`. At 1, the node is silent until it is pinned. */
   readonly proposed: number;
   /** A version that every member is known to support, so that it needs no agreement. */
   readonly versionMin?: number | undefined;
@@ -64,7 +67,7 @@ export interface AgreementParts {
   readonly onAgreed: (version: number) => void;
   /** `peer` reports that the cluster uses a version above `current`. Called once; the agreement has stopped. */
   readonly onTooOld: (version: number, peer: EndPoint) => void;
-  /** `peer` keeps sending under a version below the agreed one. Called once while that lasts. */
+  /** Called once if `peer` keeps sending under a version below the agreed one. */
   readonly onOutdatedPeer: (peer: EndPoint, version: number) => void;
 }
 
@@ -79,11 +82,11 @@ const laggardsMax = 256;
 
 const digestOf = (members: readonly EndPoint[]): string => hash('sha256', members.toSorted().join(), 'base64');
 
-/** One node's part. Its owner calls `tick` about once a second. */
+/** Runs the agreement on one node. Its owner calls `tick` about once a second. */
 export class VersionAgreement {
   readonly #parts: AgreementParts;
   #versions: AgreedVersions;
-  /** `undefined` until it is started, and after it has stopped. */
+  /** The cluster ID; `undefined` before `start` and after `stop`. */
   #birth: number | undefined;
   #tick = 0;
   readonly #heard = new Map<EndPoint, { readonly advertisement: Advertisement; readonly tick: number }>();
@@ -99,7 +102,7 @@ export class VersionAgreement {
     return this.#versions;
   }
 
-  /** The members that keep the cluster from agreeing on the version that this node proposes. */
+  /** The members that are not known to support the version that this node proposes. Empty once it is agreed. */
   get waitingFor(): readonly EndPoint[] {
     const { me, proposed } = this.#parts;
     if (this.#versions.agreed >= proposed) return [];

@@ -13,7 +13,7 @@ import type { ClientEffects } from './session-port.js';
 export interface ClientWords<M, Asked, Answer> {
   /** The nodes to send to. The client tries one at a time, and moves to the next if there is no reply. */
   readonly targets: readonly EndPoint[];
-  /** Further nodes whose replies count, although they take no requests. */
+  /** Additional nodes that may reply, although the client sends them no requests. */
   readonly repliers?: readonly EndPoint[];
   /**
    * Builds the request message. It may arrive more than once, at several targets, or after the client has timed out. A
@@ -164,7 +164,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
       this.#target = this.#words.targets.indexOf(target);
   }
 
-  /** The current target has not replied. */
+  /** Moves on to the next target, because the current one has not replied. */
   #askNext(): void {
     this.#target = (this.#target + 1) % this.#words.targets.length;
     this.clock.spreadAnew();

@@ -90,7 +90,7 @@ export class GroupRouter<T> {
     }
   }
 
-  /** When `onTime` has something to do; `Infinity` while no group owes a reply. */
+  /** When to call `onTime` next, or `Infinity` if no reply is awaited. */
   get wakeAtMs(): number {
     let atMs = Infinity;
     for (const { probeAtMs } of this.#groups.values()) atMs = Math.min(atMs, probeAtMs);

@@ -106,7 +106,7 @@ const groupsProblem = (groups: GroupMembers): string | undefined => {
 
 /**
  * Like `openClientSocket`, for a cluster of replicated groups. A message to a group's address goes to its leader, and
- * replies come from that address. `codec` must include `groupSchema`. `Left`: one sentence.
+ * replies come from that address. `codec` must include `groupSchema`. A `Left` is a one-sentence error.
  */
 export const openGroupSocket = async <M>(
   system: string,
@@ -117,7 +117,7 @@ export const openGroupSocket = async <M>(
   const problem = groupsProblem(options.groups);
   if (problem !== undefined) return E.left(problem);
   const request = (nonce: number): Uint8Array => codec.encode({ tag: 'groupRequest', nonce });
-  // Nodes send clients no other group message than a status, and the transport keeps those from its caller.
+  // The cast is safe: the only group message that clients receive is a status, which the transport consumes.
   const made = clientTransportOptions(system, codec as Codec<M>, options, me);
   if (E.isLeft(made)) return made;
   return openTransport(made.right, (...parts) => new GroupTransport(options.groups, request, ...parts));

@@ -19,18 +19,18 @@ export abstract class InFlightCore<M, A, F, R, S> extends RequestCore<M, A, E.Ei
   protected readonly failed = (error: Timeout | Closed): E.Either<Timeout | Closed, never> => E.left(error);
   readonly #retryMs: number;
 
-  /** `retryMs` is the wait of `retryLater`. */
+  /** `retryMs` is the delay that `retryLater` uses. */
   constructor(effects: ClientEffects<M, E.Either<F | Timeout | Closed, R>>, retryMs: number) {
     super({ retryMs, retryMsMax: retryMs, random: () => 0.5 }, effects);
     this.#retryMs = retryMs;
   }
 
   protected abstract initialState(asked: A): S;
-  /** Takes a new request. It must not call `finish`. */
+  /** Starts a new request. It must not call `finish`. */
   protected abstract begin(request: InFlight<A, S>, nowMs: number): void;
   /** Called once after each `retryLater`, unless the request has ended. */
   protected abstract retry(request: InFlight<A, S>, nowMs: number): void;
-  /** The request has timed out, or the client closes. Returns whether the request may have an effect. */
+  /** Called when the request times out or the client closes. Returns whether the request may still take effect. */
   protected abstract abandon(request: InFlight<A, S>): boolean;
 
   protected retryLater(request: InFlight<A, S>, nowMs: number): void {

@@ -1,6 +1,6 @@
 /** A replicated application as a gateway in a replica's process sees it. */
 
-/** Why a command has no reply. Only after `unavailable` may it have executed. */
+/** Why a command has no reply. It may have executed only if the failure is `unavailable`. */
 export type CommandFailure = 'too large' | 'overloaded' | 'unavailable';
 
 /** Commands go to the leader through client sessions. The state is that of the local replica. */

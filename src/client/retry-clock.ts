@@ -58,7 +58,7 @@ export class RetryClock {
     this.#wakeAtMs = timeMs;
   }
 
-  /** An answer took `ms`. Congestion control (`paced`) counts only answers that come with `nowMs`. */
+  /** Records a reply latency of `ms`. Congestion control (`paced`) uses the sample only if `nowMs` is given. */
   answeredAfter(ms: number, nowMs?: number): void {
     this.#usualMs += (ms - this.#usualMs) * smoothing;
     if (nowMs !== undefined) this.#congestion?.answeredAfter(ms, nowMs);

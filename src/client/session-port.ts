@@ -23,11 +23,13 @@ export interface ClientSocketOptions {
    * and lets the system choose for all others. With `dgram`, the default is 127.0.0.1.
    */
   readonly address?: string;
-  /** Another resolver for host names, and a callback for events such as a name that does not resolve. */
+  /** A custom resolver for host names, and a callback for events such as a failed lookup. */
   readonly names?: NameOptions | undefined;
-  /** Bytes of the largest datagram to send. Default 1200, which passes every network. */
+  /** The maximum datagram size in bytes. The default, 1200, fits within IPv6's minimum MTU. */
   readonly datagramBytesMax?: number;
-  /** For a client that takes its packets later, in steps: how many may wait. They then keep their encoded form. */
+  /**
+   * The inbox capacity, for a client that reads its packets later, in steps. If set, packets keep their encoded bytes.
+   */
   readonly inboxMessagesMax?: number;
   /** For a cluster that has keys. */
   readonly keys?: ClientKeys | undefined;

@@ -1,5 +1,6 @@
 /**
- * Lets the connections of a gateway share requests, which cost several times as much as a short command.
+ * Lets the connections of a gateway share requests, because a request's overhead is several times the cost of a short
+ * command.
  *
  * A connection borrows a session only while it has commands in flight. The lone commands that arrive in one event-loop
  * turn borrow one session together, as a batch. Nothing else enters that session meanwhile, so a command never waits
@@ -33,7 +34,7 @@ export interface SharingSession<A, O> extends GatewaySession<A, O> {
   request(asked: A, settled: (outcome: O) => void, batch?: SendBatch<A, O>): void;
 }
 
-/** A replicated service takes this many operations in one request. */
+/** The maximum number of commands in one shared request. */
 const batchMax = 64;
 
 interface Command<A, O> {

@@ -133,7 +133,7 @@ export const startNode = async <M, W>(parts: NodeParts<M, W>): Promise<E.Either<
     codec: parts.codec,
     datagramBytesMax: parts.datagramBytesMax,
     inboxMessagesMax: parts.inboxMessagesMax,
-    // The base grows faster than a node can send chunked messages, so a restart does not reuse message IDs.
+    // A restart reuses no message ID, unless the node averaged more than 16 chunked messages per millisecond.
     messageIdBase: Date.now() * 16,
     nowMs: realTime.nowMs,
   });

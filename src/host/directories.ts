@@ -46,8 +46,8 @@ export const privateFileMode = 0o600;
 const privateDirectoryMode = 0o700;
 
 /**
- * Takes all access to an existing directory away from its group and from others. That fails on a volume that belongs
- * to another user, where the mode of each file still protects the data.
+ * Removes the group's and others' permissions from an existing directory. That fails on a volume that belongs to
+ * another user, where the mode of each file still protects the data.
  */
 export const restrictToOwner = (directory: string): void => {
   try {

@@ -38,7 +38,7 @@ export const realTimeAt = (nowMs: number): LoopTime => realTimeFrom(nowMs - mono
 
 /** One reading of a machine's clocks, in whole milliseconds. */
 export interface MachineTime {
-  /** Identifies the current boot; null if the operating system does not tell. */
+  /** Identifies the current boot; null if the operating system provides no boot ID. */
   readonly boot: string | null;
   /** Monotonic, and the same for all processes of one boot. Setting the date does not affect it. */
   readonly uptimeMs: number;

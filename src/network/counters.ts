@@ -2,7 +2,7 @@
 
 /** The reasons for dropping a whole datagram. */
 export type DatagramDrop =
-  /** From port 0, or from or for another host than its envelope names. */
+  /** The source port is 0, or the envelope names the wrong source or target host. */
   | 'droppedSource'
   | 'droppedTooShort'
   | 'droppedMagic'

@@ -3,7 +3,7 @@
  * that code, so a direct call of Node's functions there would make simulated runs nondeterministic.
  */
 
-/** The functions have the meaning of Node's. Timers return a function that cancels them. */
+/** These functions behave like Node's, except that timers return a function that cancels them. */
 export interface EventLoop {
   nextTick(callback: () => void): void;
   setImmediate(callback: () => void): void;

@@ -35,7 +35,7 @@ const shortBytesMax = 1024;
 export class Inbox<M> {
   /** May replace a packet as it arrives. */
   screen?: (datum: Datum<M>) => Datum<M>;
-  /** While it holds more than this, only short packets are added. */
+  /** While the inbox holds more than this many bytes, it drops packets above `shortBytesMax`. */
   crowdedBytes?: number;
   readonly #capacity: number;
   readonly #bytesMax: number;

@@ -127,7 +127,7 @@ export class Sender {
     } else outbox.messages.push(bytes);
   }
 
-  /** Emits all that was collected. */
+  /** Sends the collected messages. Large ones, and those queued behind them, may leave later. */
   flush(): void {
     for (const outbox of this.#waiting) {
       const { messages = [] } = outbox;

@@ -10,7 +10,7 @@ import { type Corkable, corkableOf, machineDgram, type Shield, shieldOf } from '
 import type { Place } from './direct/socket-address.js';
 import { errorCode } from './names/resolver.js';
 
-/** With the system's default, a receiver that stalls for a moment keeps few packets. The system may grant less. */
+/** The default buffer overflows if the receiver stalls briefly. The kernel may grant less than this. */
 const recvBufferBytes = 4 * 1024 * 1024;
 
 /** Sockets get IP addresses only. Answering at once saves a trip through the event loop for each datagram. */
@@ -33,7 +33,7 @@ export interface BoundSocket extends Place {
 const create = (address: string, module: typeof dgram | undefined): SocketAsPromised =>
   DgramAsPromised.createSocket({ ...socketOptionsFor(address), dgram: module ?? machineDgram() });
 
-/** Binds a socket; port 0 means any free one. `Left`: the code of the error. */
+/** Binds a socket; port 0 means any free one. A `Left` is the error code. */
 export const bindSocket = async (
   { address, port }: Place,
   module: typeof dgram | undefined,
@@ -151,7 +151,7 @@ export class Sockets {
     for (const { socket } of before) if (!bound.some((kept) => kept.socket === socket)) void socket.close();
   }
 
-  /** Stops listening to the sockets, and hands them over. */
+  /** Stops listening to the sockets, and returns them to the caller, still open. */
   release(): readonly BoundSocket[] {
     const entries = this.#entries;
     this.#entries = [];

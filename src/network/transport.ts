@@ -72,7 +72,7 @@ export interface TransportOptions<M> {
    * Messages with a false claim are dropped.
    */
   readonly openerOf?: ((message: M) => string | undefined) | undefined;
-  /** The source that a message has in the inbox; null drops it. */
+  /** Maps a message's source to the address that the protocol sees. Return null to drop the message. */
   readonly sourceFor?: ((source: EndPoint, message: M) => EndPoint | null) | undefined;
   /** The inverse of `sourceFor`, for `send`; null drops the message. */
   readonly targetFor?: ((target: EndPoint) => EndPoint | null) | undefined;
@@ -83,7 +83,7 @@ export interface TransportOptions<M> {
   readonly onOtherBuild?: ((source: EndPoint, version: number) => void) | undefined;
   /** For clients: until anything arrives, each target gets one probe that a node of wire version 2 answers. */
   readonly probesWire2?: boolean;
-  /** Another dgram module than `machineDgram()`, such as the simulated network's. */
+  /** A replacement for `machineDgram()`, such as the simulated network's module. */
   readonly dgram?: typeof dgram;
 }
 
@@ -546,7 +546,7 @@ const bindAll = async <M>(options: TransportOptions<M>): Promise<E.Either<string
 
 /**
  * Binds a socket; `Left` says in one sentence why that is not possible. A member with a host name waits until the name
- * leads to this machine. Throws on limits that make no sense. `create` makes a subclass.
+ * resolves to this machine. Throws on invalid limits. Pass `create` to construct a subclass.
  */
 export const openTransport = async <M>(
   options: TransportOptions<M>,

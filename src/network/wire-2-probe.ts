@@ -1,7 +1,7 @@
 /**
- * Lets a client find out that a silent node speaks wire version 2. Such a node drops datagrams of other versions
- * without a word. It does answer a version 2 chunk that asks for an ack, whatever its system is, and the answer names
- * its version.
+ * Lets a client find out that a silent node speaks wire version 2. Such a node silently drops datagrams of other
+ * versions. It does answer a version 2 chunk that asks for an ack, whatever its system is, and the answer names its
+ * version.
  */
 import { crc32 } from 'node:zlib';
 import { addressOf, type EndPoint, portOf } from '../spec/endpoint.js';

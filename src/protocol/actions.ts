@@ -284,8 +284,8 @@ type Table<S> = Readonly<Record<string, Action<S, Tagged>>>;
 type MessageIn<S, T extends Table<S>> = NonNullable<T[keyof T]['types']>['message'];
 
 /**
- * `protocolOf` without the checks that actions are pure and that states can be stored, which run each action twice.
- * A node whose protocol breaks those rules may acknowledge requests that it cannot recover.
+ * `protocolOf` without the checks that actions are pure and that states can be stored, which run each action at least
+ * twice. A node whose protocol breaks those rules may acknowledge requests that it cannot recover.
  */
 export const uncheckedProtocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageIn<S, T>>(
   name: string,
@@ -345,7 +345,8 @@ const advice = {
  * tries the actions in table order. A packet is delivered only to its target, so actions need not check that. If no
  * action can consume a packet, the built-in action `ignore` does. Throws if the table has an action of that name.
  *
- * A step throws if its action is not pure, or if its state cannot be stored (docs/pure-steps.md).
+ * A step throws if its action is not deterministic, or if its state cannot be stored. An in-memory node skips these
+ * checks. docs/pure-steps.md also covers actions that modify their arguments.
  */
 export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageIn<S, T>>(
   name: string,

@@ -79,7 +79,7 @@ const checkNames: Readonly<Record<string, string>> = {
   JUDGE: 'checker failure',
 } satisfies Record<CheckKind, string>;
 
-/** The name of a kind of check in reports for people. Any other text is returned as it is. */
+/** The human-readable name of a kind of check. Any other text is returned unchanged. */
 export const checkName = (kind: string): string => (Object.hasOwn(checkNames, kind) && checkNames[kind]) || kind;
 
 /** The code of a check that gave up. The checkers report it as inconclusive, not as a violation. */
@@ -94,6 +94,6 @@ export const reported = ({ kind, ...violation }: Violation): Violation & { reado
   check: checkOf(violation.code, kind),
 });
 
-/** Checks that stop a node before its packets leave. */
+/** Whether this kind of check finds faults in host code. It must do so before the step's packets are sent. */
 export const stopsNode = (kind: CheckKind): boolean =>
   kind === 'RC' || kind === 'RED' || kind === 'SEC' || kind === 'HOST';

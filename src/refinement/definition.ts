@@ -188,7 +188,7 @@ export interface NodeDefinition<T extends HostTypes> {
   readonly constantsFor?: ConstantsFor<T['constants']>;
   /** Named values, other than parameters, that must be identical on all members. */
   readonly agreed?: (constants: T['constants']) => Readonly<Record<string, string>>;
-  /** Set by the engines, `raft`, `primaryBackup` and `handlers`, whose nodes refuse undeclared edits of user code. */
+  /** Set for systems that run a user's service or state machine, so that their nodes refuse undeclared edits of it. */
   readonly userCode?: UserCode<T['constants'], T['state'], T['host']>;
   /** The fields of a node's state that come from the constants and never change. Traces and checkpoints omit them. */
   readonly fixed: readonly (keyof T['state'])[];
@@ -202,8 +202,8 @@ export interface NodeDefinition<T extends HostTypes> {
   /** Absent: the protocol is at version 1. */
   readonly versions?: Versions<T['constants'], T['state'], T['message']>;
   /**
-   * A node refuses a checkpoint with another number than this one (1 by default). To migrate old checkpoints instead,
-   * leave it unchanged and use `versions`.
+   * A node refuses a checkpoint whose state version differs from this one (1 by default). To migrate old checkpoints
+   * instead, leave it unchanged and use `versions`.
    */
   readonly stateVersion?: number;
   /**

@@ -12,7 +12,7 @@ export interface NodeHealth {
   readonly joining?: readonly EndPoint[];
   /** Former members, if the system remembers them. */
   readonly removed?: readonly EndPoint[];
-  /** Grows with each membership change; absent if the members never change. Tools believe the highest number. */
+  /** Grows with each membership change; absent if the members never change. Tools trust the highest number. */
   readonly configuration?: number;
   /** For a member of a group, whose other fields describe that group: the cluster's groups, by their addresses. */
   readonly groups?: Pick<NodeHealth, 'members' | 'removed' | 'configuration'>;

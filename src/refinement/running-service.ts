@@ -1,7 +1,7 @@
 /** What a node's runtime does for a user's service, outside the steps of its protocol. */
 import type { Packet } from '../spec/packet.js';
 
-/** A replica's state after `position` requests. It and `timeMs` are the same on every replica at that position. */
+/** A replica's state after `position` requests. `state` and `timeMs` are the same on every replica at that position. */
 export interface ReplicaState {
   readonly position: number;
   readonly timeMs: number;

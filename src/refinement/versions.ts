@@ -1,4 +1,4 @@
-/** What follows from a system's `versions` (docs/adr/0032-protocol-versions.md). */
+/** Validates a system's `versions`, and converts states between them (docs/adr/0032-protocol-versions.md). */
 import { codecOf } from '../network/codec/message-codec.js';
 import type { Schema } from '../network/codec/schema.js';
 import type { ActionProtocol } from '../protocol/actions.js';
@@ -11,13 +11,13 @@ import type { HostTypes } from './system-types.js';
 /** The version of a system that declares none, and of files and builds that name none. */
 export const baseVersion = 1;
 
-/** A system, as far as its versions are concerned. */
+/** The fields of a system that determine its versions. */
 export interface Versioned {
   readonly name: string;
   readonly versions?: VersionHistory | undefined;
 }
 
-/** The parts of `defineSystem` that replay a WAL. The `parts` of a system fit. */
+/** The parts of `defineSystem` that replay a WAL. A system's `parts` can be passed as they are. */
 export interface RuleParts<C, S, M, Step> {
   readonly protocol: ActionProtocol<C, S, M, Step>;
   readonly schema: Schema<M>;

@@ -33,7 +33,7 @@ export const canonicalIpv6 = (text: string): string | undefined => {
   return /^[\da-f:.]+$/i.test(text) && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : undefined;
 };
 
-/** The results below are the canonical address, or the rest of a sentence that starts with the endpoint. */
+/** This parser and the next two return the canonical address, or an error text that follows the quoted endpoint. */
 const ipv4In = (text: string): E.Either<string, string> => {
   const octets = text.split('.').map(Number);
   return octets.some((n) => n > 255) ? E.left('has a part of the address above 255') : E.right(octets.join('.'));
@@ -57,7 +57,7 @@ const hostNameIn = (text: string): E.Either<string, string> => {
 
 /**
  * The canonical form of an IPv4 address, an IPv6 address in brackets (returned without them), or a host name. `Left` is
- * the rest of a sentence that starts with the text.
+ * an error message without its subject, which is `text`.
  */
 export const parseAddress = (text: string): E.Either<string, string> => {
   if (text.startsWith('[') && text.endsWith(']')) return ipv6In(text.slice(1, -1));

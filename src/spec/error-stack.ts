@@ -1,6 +1,6 @@
 /** The stack of an exception, for the evidence of a violation. */
 
-/** A chain of causes may be a cycle. */
+/** Bounds the walk, because a chain of causes may be cyclic. */
 const causesMax = 8;
 
 /** The stacks of `error` and of its causes, the original one first. `undefined` if it is not an `Error`. */

@@ -4,13 +4,13 @@ import { type EndPoint, endPoint } from './endpoint.js';
 /** Names under `.invalid` never resolve (RFC 6761), so no node can have a group's address. */
 const suffix = '.group.invalid:1';
 
-/** A node as far as groups are concerned. */
+/** The fields of a node's configuration that determine its group. */
 interface Assigned {
   readonly joined?: boolean;
   readonly group?: string;
 }
 
-/** The nodes of a cluster configuration that have one `group`. */
+/** The nodes of a cluster configuration that have the same `group`. */
 export interface NodeGroup<N> {
   readonly name: string;
   /** The endpoint of the replicated host. */
@@ -23,7 +23,7 @@ export interface NodeGroup<N> {
 /** Whether `text` can name a group: 1 to 63 lowercase letters, digits, `_` and inner `-`, as in a host name. */
 export const isGroupName = (text: string): boolean => /^(?!-)[a-z0-9_-]{1,63}(?<!-)$/.test(text);
 
-/** The endpoint of a group's host. It depends on no member, so it stays when all are replaced. */
+/** The endpoint of a group's host. It depends only on the name, so it survives the replacement of every member. */
 export const groupAddress = (name: string): EndPoint => endPoint(`${name}${suffix}`);
 
 /** The inverse of `groupAddress`; `undefined` for any other endpoint. */

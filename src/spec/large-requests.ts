@@ -1,5 +1,5 @@
 /**
- * How a client announces a large request to the followers of a group: by a `groupRequest` whose nonce is the request's
+ * A client announces a large request to the followers of a group with a `groupRequest` whose nonce is the request's
  * size. A member of an earlier release just answers it, so this needs no protocol version.
  */
 

@@ -4,17 +4,17 @@ import type { EndPoint } from './endpoint.js';
 
 /** One role. */
 export interface Role {
-  /** The fewest nodes with this role in a cluster. */
+  /** The minimum number of nodes with this role in a cluster. */
   readonly min: number;
   readonly max: number;
-  /** How many of them may be lost for good while the system stays live. The simulator loses no more. */
+  /** How many of these nodes may fail permanently while the system stays live. The simulator respects this limit. */
   readonly tolerates: 'none' | 'minority' | 'allButOne' | 'all';
 }
 
 /** The roles of a system, by name. */
 export type RoleTable = Readonly<Record<string, Role>>;
 
-/** A node as far as roles are concerned. A node without `roles` has all of them. */
+/** The fields of a node's configuration that determine its roles. A node without `roles` has all of them. */
 interface Assigned {
   readonly address: EndPoint;
   readonly roles?: readonly string[] | undefined;

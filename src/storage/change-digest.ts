@@ -1,6 +1,6 @@
 /**
- * A digest of the difference between two states, at a cost that follows the size of the change. It depends only on the
- * two values: a state from a checkpoint shares other objects with its successor than the original did.
+ * A digest of the difference between two states, computed in time proportional to the change. It depends on values,
+ * never on object identity, because a state read from a checkpoint shares structure differently from the original.
  *
  * Data directories store these digests, so the function must never change.
  */
@@ -12,7 +12,7 @@ import { equalBytes } from '../spec/bytes.js';
 
 const unchanged = 0;
 
-/** A value's contribution to the digest when it replaces a value of another kind. */
+/** Tags that keep the digests of different kinds of values apart. */
 const kinds = { map: 1, array: 2, object: 3, bytes: 4 } as const;
 
 const mix = (a: number, b: number): number => {
@@ -35,7 +35,7 @@ const mapChange = (before: unknown, after: MapValue<string | number, unknown>): 
   return sum;
 };
 
-/** How often an array's old items are searched for. After that, each moved item counts as changed. */
+/** The maximum number of searches for a moved item per array. After that, each moved item counts as changed. */
 const searchesMax = 8;
 
 const arrayChange = (before: unknown, after: readonly unknown[]): number => {

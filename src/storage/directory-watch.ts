@@ -137,7 +137,7 @@ export class DirectoryWatch {
     if (!this.check()) throw Object.assign(new Error('the data directory is gone'), { code: 'ESTALE' });
   }
 
-  /** Starts to watch `path` if it exists and recovery needs it. Returns whether it does. */
+  /** Starts to watch `path` if it exists and recovery needs it. Returns whether it is now watched. */
   #remember(path: string): boolean {
     const name = basename(path);
     const isNeeded =

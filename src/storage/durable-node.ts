@@ -40,7 +40,7 @@ export interface DurableParts<T extends HostTypes> extends StoreParts<T> {
   readonly preallocatedBytes?: number;
   /** Called once if the disk fails. The packets of unsynced steps are never sent. */
   readonly onFailure: (error: Error) => void;
-  /** The steps up to `step` are durable, and their packets have not left yet. It may throw a `JournalWriteError`. */
+  /** Called when the steps up to `step` are durable, before their packets are sent. May throw `JournalWriteError`. */
   readonly onDurable?: (step: number) => void;
   /** Reports a failed checkpoint. No data is lost, but the WAL grows until a checkpoint succeeds. */
   readonly onStateNotWritten: (message: string) => void;
@@ -136,7 +136,7 @@ export class DurableNode<T extends HostTypes> {
   }
 
   #sync(done: (error: Error | undefined) => void, waits: boolean): void {
-    // Steps that are appended while the disk works may miss this sync.
+    // Read this first: steps that are appended during the sync may not be covered by it.
     const step = this.#lastStep;
     this.#writer.sync((error) => done(error ?? this.#reportDurable(step)), waits);
   }

@@ -64,7 +64,7 @@ export class LineBuffer {
     this.#addSimple(']\n');
   }
 
-  /** Adds `plainText(value)`. Records, numbers, simple strings and short byte strings need no text in between. */
+  /** Adds `plainText(value)`. Records, numbers, simple strings and short byte strings are written directly. */
   #addValue(value: unknown): void {
     if (typeof value === 'string' && value.length <= shortBytesMax) this.#addString(value);
     else if (typeof value === 'boolean' || Number.isFinite(value)) this.#addSimple(`${value}`);

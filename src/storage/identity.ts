@@ -120,7 +120,7 @@ export const readIdentity = (
   return E.mapLeft((why: string) => `${path} ${why}`)(identityIn(readText(disk, path)));
 };
 
-/** Says that `node.json` is missing or corrupt; `undefined` if it is intact. Throws the system's error. */
+/** A message if `node.json` is missing or corrupt; otherwise `undefined`. Throws on I/O errors. */
 export const identityDamage = (disk: Disk, directory: string): string | undefined => {
   const path = join(directory, fileName);
   if (!disk.exists(path)) return `${path} is missing`;

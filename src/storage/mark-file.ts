@@ -24,7 +24,7 @@ const checksumAt = slotBytes - 4;
 /** The maximum number of slots in a file. */
 export const slotsMax = 1024;
 
-/** With the time that the sync takes, a mark is durable within a second. */
+/** A mark is durable within a second, unless the disk is slow. */
 const syncDelayMsDefault = 500;
 
 const encode = (mark: ProgressMark): Buffer => {
@@ -42,7 +42,7 @@ const decode = (slot: Buffer): ProgressMark | undefined => {
   return { birth: field('birth'), life: field('life'), run: field('run'), start: field('start'), step: field('step') };
 };
 
-/** The intact marks in the file at `path`; none if there is no such file. Throws the system's error. */
+/** The intact marks in the file at `path`; none if there is no such file. Throws on I/O errors. */
 export const readMarks = (disk: Disk, path: string): readonly ProgressMark[] => {
   if (!disk.exists(path)) return [];
   const bytes = readUpTo(disk, path, slotsMax * slotBytes);
@@ -56,7 +56,7 @@ export const readMarks = (disk: Disk, path: string): readonly ProgressMark[] => 
 export interface MarkFileParts {
   readonly disk: Disk;
   readonly directory: string;
-  /** Writes all of `bytes` at `position` of an open file. Throws the system's error. */
+  /** Writes all of `bytes` at `position` of an open file. Throws on I/O errors. */
   readonly overwrite: (file: number, bytes: Uint8Array, position: number) => void;
   readonly time: Pick<LoopTime, 'nowMs' | 'at'>;
   /** The time from a write to the start of its sync. */
@@ -104,7 +104,7 @@ export class MarkFile {
     this.#scheduleSync();
   }
 
-  /** Syncs what is pending, for a clean shutdown. Throws the system's error. */
+  /** Syncs pending writes, for a clean shutdown. Throws on I/O errors. */
   flush(): void {
     if (this.#file !== undefined && this.#cancelSync !== undefined) this.#parts.disk.sync(this.#file);
   }

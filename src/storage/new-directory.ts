@@ -52,7 +52,7 @@ export const makeDataDirectory = (
     writeIdentity(disk, directory, withVersions(first, { pinned: protocolVersion, agreed: baseVersion }));
     return E.right(undefined);
   } catch (error) {
-    // A part of the data would fill the disk, and make the next attempt refuse the directory.
+    // Partial files would waste disk space, and make the next attempt refuse the directory.
     if (wasEmpty) E.tryCatch(() => removeFiles(disk, directory), String);
     return E.left(`the data directory ${directory} cannot be written: ${refusalWords(error)}`);
   }

@@ -34,7 +34,10 @@ const leapingMsMax = 2 ** 48 - 2 ** 44;
 const leapMs = (lastMs: number, random: () => number): number =>
   lastMs < leapingMsMax ? clockLeapMsMin + Math.floor(random() * 2 ** 33) : 0;
 
-/** The clock by the machine's uptime; `undefined` if the machine has rebooted or is another one. */
+/**
+ * The node's clock according to the machine's uptime; `undefined` unless the anchor is known to be from this boot. A
+ * new node's clock reads 0.
+ */
 const measuredMs = ({ anchor, lastMs }: StoredClock, machine: MachineTime): number | undefined => {
   if (anchor === undefined) return lastMs === 0 ? 0 : undefined;
   if (anchor.boot === null || anchor.boot !== machine.boot) return undefined;

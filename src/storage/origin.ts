@@ -23,7 +23,7 @@ export interface OriginHead extends Pick<StateHead, 'protocolVersion'> {
 export const restoredFrom = ({ terms }: Pick<Identity, 'terms'>): string | undefined =>
   terms.find(({ name }) => name === snapshotTerm)?.value;
 
-/** The first state of the node's cluster, in the form of this build. `Left`: one sentence. */
+/** The initial state of the node's cluster, in this build's format. A `Left` is a one-sentence error. */
 export const readOrigin = <T extends HostTypes>(
   { disk, directory, definition, constants, me }: FollowedParts<T>,
   identity: Identity,

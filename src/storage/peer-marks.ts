@@ -1,6 +1,6 @@
 /**
- * How far the other members had come, in the data directory. The marks must outlive the process: a disk is typically
- * restored after an outage in which its peers restarted too.
+ * Stores the other members' WAL positions in the data directory. The marks must outlive the process: a disk is
+ * typically restored after an outage in which its peers restarted too.
  */
 import { join } from 'node:path';
 import type { ProgressMark, WitnessMemory } from '../bootstrap/rollback-witness.js';
@@ -25,7 +25,7 @@ export class PeerMarks implements WitnessMemory {
     this.#parts = parts;
   }
 
-  /** Reads the stored marks, and changes nothing on disk. Throws the system's error. */
+  /** Reads the stored marks, and changes nothing on disk. Throws on I/O errors. */
   load(): void {
     const { disk, directory } = this.#parts;
     for (const mark of readMarks(disk, join(directory, fileName)))
@@ -57,7 +57,7 @@ export class PeerMarks implements WitnessMemory {
     }
   }
 
-  /** Throws the system's error. */
+  /** Syncs pending writes. Throws on I/O errors. */
   flush(): void {
     this.#file?.flush();
   }

@@ -40,7 +40,7 @@ const rulesAt = async <T extends HostTypes>(
   }
 };
 
-/** Loads the rules for the WAL in `directory` that begins with `header`. `Left`: one sentence. */
+/** Loads the rules for the WAL in `directory` that begins with `header`. A `Left` is a one-sentence error. */
 export const replayFor = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   directory: string,

@@ -18,7 +18,7 @@ import { placeOfFile } from './wal-recovery.js';
 /** Holds the anchor of the node's clock. */
 export const clockFileName = 'clock.json';
 
-/** The file that says how far this node's WAL was durable. */
+/** The file that records the last durable position of this node's WAL. */
 export const highWaterFile = 'high-water';
 
 /** The file that keeps a peer's evidence of a rollback, since that peer may be down at the next start. */
@@ -46,11 +46,11 @@ const belongsToIncarnation = (name: string): boolean => {
   return fixed.includes(finalName) || placeOfFile(finalName) !== undefined;
 };
 
-/** Decides durably that `next` replaces the current incarnation. Throws a `JournalWriteError`. */
+/** Durably records that `next` replaces the current incarnation. Throws a `JournalWriteError`. */
 export const beginSetAside = (disk: Disk, directory: string, next: Identity): void =>
   writeIdentity(disk, directory, next, identityFiles.next);
 
-/** The new identity of unfinished work; `undefined` if there is none. Throws the system's error. */
+/** The new identity of an interrupted replacement; `undefined` if there is none. Throws on I/O errors. */
 export const pendingIdentity = (disk: Disk, directory: string): E.Either<string, Identity | undefined> => {
   const isMoved = disk.exists(join(directory, identityFiles.ready));
   return readIdentity(disk, directory, isMoved ? identityFiles.ready : identityFiles.next);

@@ -12,7 +12,7 @@ export interface NodeThen<S> {
   readonly incomplete?: boolean;
 }
 
-/** Keys from `lo` up to `hi`, or without end, that may lack acknowledged writes after a restore. */
+/** A key range that may lack acknowledged writes after a restore. A null `hi` means no upper bound. */
 export interface StaleRange {
   readonly lo: string;
   readonly hi: string | null;
@@ -28,8 +28,8 @@ export interface Beginning<S> {
   /** For a sharded system: the only key ranges to which `lacks` applies, ascending. */
   readonly staleRanges?: readonly StaleRange[];
   /**
-   * Whether release 0.2.0 made another state of these snapshots. Nodes with different first states would diverge, so
-   * this node must not join a cluster that was restored with that release.
+   * Whether release 0.2.0 computed a different state from these snapshots. Nodes with different first states would
+   * diverge, so this node must not join a cluster that was restored with that release.
    */
   readonly revised?: boolean;
 }
@@ -85,17 +85,17 @@ export interface PlacementRequest {
 
 /** Exported data with its owners in the new cluster. */
 export interface PlacedData {
-  /** For `imported`. */
+  /** The data to pass to `imported`. */
   readonly exported: unknown;
   readonly placement: Placement;
-  /** Nodes that differ in this refuse each other. Absent if the first host owns everything. */
+  /** Identifies the placement, which must match on all nodes. Absent if the first host owns everything. */
   readonly fingerprint?: string;
   /** The bytes that each host gets, and the result of `limitFor`. */
   readonly loads: readonly number[];
   readonly limitBytes: number;
 }
 
-/** `restored` in two halves, of which different systems can run one each. */
+/** Splits `restored` into an export and an import, which different systems can run. */
 export interface PortableSnapshots<S> {
   /** Systems with the same name here accept each other's exported values. */
   readonly service: string;
@@ -123,7 +123,7 @@ export const importedBy = <S>(
     : E.left(wrong);
 };
 
-/** `SnapshotParts.restored`, made of its two halves. */
+/** Builds `SnapshotParts.restored` from a system's export and import. */
 export const restoredBy =
   <S>(portable: PortableSnapshots<S>): SnapshotParts<S>['restored'] =>
   (initial, then, was, lost) =>

@@ -32,8 +32,8 @@ const matchesDigest = (digest: StateDigest, before: unknown, after: unknown): bo
   typeof digest === 'number' ? digest === changeDigest(before, after) : digest.whole === changeDigest(undefined, after);
 
 /**
- * Reports a replayed step that shows edited code, as the rest of a sentence about that step. `after` is absent if the
- * protocol did not allow the step at all, as when a reply has changed.
+ * If a replayed step shows that the code was edited, returns the error text that follows the step's name. `after` is
+ * absent if the protocol did not allow the step at all, as when a reply has changed.
  */
 export const editIn = <T extends HostTypes>(
   { userCode }: SystemDefinition<T>,

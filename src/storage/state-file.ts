@@ -157,7 +157,7 @@ const newline = 0x0a;
 
 /**
  * Passes all lines of a file but the last to `onLines`, many at a time, in a buffer that is valid during the call.
- * Returns the last line, which may lack its end.
+ * Returns the last line, which may lack its newline.
  */
 const readLines = (disk: Disk, path: string, onLines: (lines: Buffer) => void): string => {
   const file = disk.open(path, 'r');
@@ -230,9 +230,9 @@ const built = (shape: Shape, maps: Collected, model: unknown): unknown => {
 export const damagedSnapshot = 'it is damaged or truncated';
 
 /**
- * Reads a file that `writeSnapshot` wrote. `allocate` provides the memory of short byte strings in maps. `model` is a
- * state of the same system, and shows which maps host and judge can share. A `Left` is the error text that follows the
- * file's path.
+ * Reads a file that `writeSnapshot` wrote. `allocate` provides the memory of a map's short byte strings, and of the
+ * byte fields of its records. `model` is a state of the same system, and shows which maps host and judge can share. A
+ * `Left` is the error text that follows the file's path.
  */
 export const readSnapshot = (
   disk: Disk,

@@ -51,7 +51,7 @@ export interface GuardParts extends Pick<MarkFileParts, 'overwrite' | 'time' | '
 
 const positionText = ({ start, step }: WalPosition): string => `step ${step} of start ${start}`;
 
-/** The guard of one process. */
+/** Guards the storage of one node process. */
 export class StorageGuard<T extends HostTypes> {
   /** What this node remembers of its peers, once `open` has succeeded. */
   readonly peerMarks: PeerMarks;
@@ -122,7 +122,7 @@ export class StorageGuard<T extends HostTypes> {
     });
   }
 
-  /** The peer called `witness` remembers `mark`, which this storage lacks. Stores that verdict if the disk allows. */
+  /** Records that the peer `witness` remembers `mark`, which this storage lacks. The write is best effort. */
   rolledBack(mark: ProgressMark, witness: string): Damage {
     const { directory } = this.#parts;
     // If this write fails, the node still stops, and the next start asks the peers again.
@@ -131,7 +131,7 @@ export class StorageGuard<T extends HostTypes> {
     return { cause: 'rolledBack', finding, birth: mark.birth };
   }
 
-  /** Replaces a damaged incarnation by a new one. `Left`: why the node must not start, in one sentence. */
+  /** Replaces a damaged incarnation with a new one. A `Left` says in one sentence why the node must not start. */
   setAside(problem: StorageProblem): E.Either<string, void> {
     const { disk, directory, draw, wallMs } = this.#parts;
     const old = this.#identity;
@@ -150,7 +150,7 @@ export class StorageGuard<T extends HostTypes> {
     });
   }
 
-  /** Begins the WAL and the marks. Call it once, before the first step, when the store has its cluster ID. */
+  /** Opens the WAL and the mark files. Call it once, before the first step, when the store has its cluster ID. */
   begin(kept: DurableNode<T>): E.Either<string, DurableNode<T>> {
     const begun = kept.begin();
     if (E.isLeft(begun)) return begun;
@@ -168,7 +168,7 @@ export class StorageGuard<T extends HostTypes> {
     });
   }
 
-  /** Makes the marks durable at a clean shutdown. A failure only leaves older marks, which are true as well. */
+  /** Makes the marks durable at a clean shutdown. A failure only leaves older marks, which remain valid. */
   flush(): void {
     this.#attempt(() => {
       this.#highWater?.flush();
@@ -182,7 +182,7 @@ export class StorageGuard<T extends HostTypes> {
     this.peerMarks.close();
   }
 
-  /** Runs before the step's packets leave, so after a mere process crash the mark covers all that was acknowledged. */
+  /** Runs before the step's packets are sent, so after a process crash the mark covers every acknowledged write. */
   #advance(step: number): void {
     const progress = this.#progress;
     if (progress?.reached == null || step <= progress.reached.step) return;

@@ -9,13 +9,13 @@ export interface Damage {
   readonly birth?: number;
 }
 
-/** A plain message means that the files may well be intact: they are unreadable, another node's or another build's. */
+/** A string means that the files may be intact, but are unreadable or belong to another node or build. */
 export type StorageProblem = Damage | string;
 
 /** Corrupt or missing files. */
 export const damaged = (finding: string): Damage => ({ cause: 'damaged', finding });
 
-/** One sentence, for a node or a command that cannot go on. */
+/** The one-sentence error of a node or command that cannot continue. */
 export const messageOf = (problem: StorageProblem): string =>
   typeof problem === 'string'
     ? problem

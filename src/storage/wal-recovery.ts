@@ -72,7 +72,7 @@ export interface FollowedParts<T extends HostTypes> extends RecordsParts {
   readonly me: EndPoint;
   /** Whether the node may be running, and appending to the WAL. */
   readonly mayRun?: boolean;
-  /** With it, a WAL whose state digests do not match is reported and replayed, not refused. */
+  /** If set, a WAL whose state digests do not match is replayed and reported here, instead of being refused. */
   readonly onStateChanged?: ((message: string) => void) | undefined;
 }
 
@@ -221,7 +221,8 @@ const runThrough = <T extends HostTypes>(
       if (mayRun === true && reader.wasOverwritten) break;
       return E.left(damaged(`${reader.path} is damaged: ${String(item.violation.evidence.why)}`));
     }
-    // The repair of a step that stopped the node may add a field to the initial state. All later changes have matched.
+    // The fix for a step that stopped the node may add a field to the initial state. Accept that mismatch, because the
+    // digests of all later changes have matched.
     if (item.tag === 'ended' && item.why.endsWith('was refused') && onStateChanged === undefined) firstEdit = undefined;
     if (item.tag !== 'step') continue;
     const { record } = item;
@@ -272,7 +273,7 @@ const ofNow = <T extends HostTypes>(
   );
 };
 
-/** The state after the steps from `place` on. `checkpoint`: the one at `place`, if there is one. */
+/** The state after the steps from `place` on. `checkpoint` is the checkpoint at `place`, if any. */
 const replayed = <T extends HostTypes>(
   parts: FollowedParts<T>,
   identity: Identity,
@@ -334,7 +335,7 @@ const readCheckpoint = <T extends HostTypes>(
   if (version !== stateVersion) return E.left(`${path} ${otherVersion(version, stateVersion)}`);
   const problem = versionProblem(definition, protocolVersion);
   if (problem !== undefined) return E.left(`${path} ${problem}`);
-  // The build that wrote these files declared no rules for the WAL's version, and so moved on within one WAL.
+  // The build that wrote these files declared no rules for the WAL's version, so its checkpoint is newer.
   if (protocolVersion > replay.version)
     return E.left(
       `${path} has protocol version ${protocolVersion}, but this build would replay its WAL under version ${replay.version}: restore versions.earlier[${replay.version}] to what was released`,

@@ -141,7 +141,7 @@ export function encodeCommand(command: KvCommand): Uint8Array;
 export function encodeCommand(command: LegacyKvCommand): Uint8Array;
 export function encodeCommand(command: KvCommand | LegacyKvCommand): Uint8Array {
   const single = (one: EitherKeyCommand): KvKeyCommand => {
-    // Its two replies would shift those behind it, and only KvClient can put them right.
+    // A swap has two replies, which would shift the later ones. Only `KvClient` can realign them.
     if (one.tag === 'swap')
       throw new Error(
         'encodeCommand cannot encode "swap" any more. Use KvClient.swap, or "get" and "set" in an "all".',

@@ -40,7 +40,7 @@ const shared = serviceNodes<RsmTypes>({ parameters: parameterTable, mistakes: mi
 export const ironrsmConstants: (cluster: ClusterDescription) => E.Either<readonly string[], Configuration> =
   shared.constants;
 
-/** Checked on every step of every node. */
+/** The judge checks these on every step that it replays. */
 const stepInvariants: readonly StepInvariant<Replica>[] = [
   {
     name: "a replica's promise and position never go back",

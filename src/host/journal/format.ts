@@ -57,10 +57,10 @@ export const portSpan = 65_536;
 export const bodyBytesMax = 2 ** 31;
 
 /**
- * The kinds of blocks. The packets of a `step` are sent once it is written. Those of a `queuedStep` are sent only after
- * a `released` mark for that step or a later one. `durable` and `recovered` are for durable nodes. `ended` closes the
- * last file, and `rotated` any other. `returned` precedes the first step of a node whose incarnation ID is not one from
- * the cluster's bootstrap, because the node is new or lost its state.
+ * The kinds of blocks. The packets of a `step` are sent once it is written. Those of a `queuedStep` wait until the WAL
+ * is synced, which only an audit journal records, with a `released` mark. `durable` and `recovered` are for durable
+ * nodes. `ended` closes the last file, and `rotated` any other. `returned` precedes the first step of a node whose
+ * incarnation ID is not one from the cluster's bootstrap, because the node is new or lost its state.
  */
 export const blockKinds = {
   step: 1,
@@ -153,7 +153,7 @@ export interface JournalIdentity {
 
 /** The header of a journal file. */
 export interface JournalHeader extends JournalIdentity {
-  /** A digest of the settings that all nodes of the cluster share. */
+  /** The `commonDigest` of this journal's identity. It can differ between nodes. */
   readonly common: string;
   /** The file's number within the incarnation, from 1. */
   readonly file: number;
@@ -166,7 +166,7 @@ export interface JournalHeader extends JournalIdentity {
   readonly salt?: string;
 }
 
-/** The hexadecimal digest of the cluster-wide fields of `identity`. */
+/** The hexadecimal digest of the cluster configuration in `identity`, including any node-local parameters. */
 export const commonDigest = (identity: JournalIdentity): string => {
   const { system, cluster, configuration, application, nodes, administrators = [], parameters } = identity;
   const sorted = Object.keys(parameters).sort();

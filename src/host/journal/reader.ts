@@ -234,7 +234,7 @@ export class JournalReader<W> {
   }
 }
 
-/** The header of a file, and its format version. Throws the system's error if the file cannot be read. */
+/** The header of a file, and its format version. Throws the OS error if the file cannot be read. */
 export const readJournalStart = (
   path: string,
   disk: Disk = systemDisk,

@@ -147,7 +147,7 @@ export class JournalWriter<W> {
 
   /**
    * Appends a step. If `released`, its packets are sent as soon as this returns, so a step with packets is flushed.
-   * Otherwise, its packets wait for a later mark.
+   * Otherwise, its packets wait until the WAL is synced.
    */
   append(record: StepRecord<W>, released = true): void {
     if (this.#fileBytes + this.#end >= this.#fileBytesMax) this.#rotate(record.step);

@@ -30,7 +30,10 @@ export interface StepRecord<W> {
   readonly events: readonly StepEvent[];
   readonly actions: readonly W[];
   readonly touches: readonly Touch[];
-  /** Only in the WAL of a user's code: a digest of the step's change to that code's state, or of the whole state. */
+  /**
+   * Only in the WAL of a node that runs user code: a digest of the step's change to that code's state, or of the whole
+   * state.
+   */
   readonly stateDigest?: number | { readonly whole: number };
 }
 

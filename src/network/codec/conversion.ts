@@ -1,4 +1,4 @@
-/** Rewrites values along their schema. Anything that does not fit is left for a guard or the codec to refuse. */
+/** Rewrites values according to their schema. Anything that does not fit is left for a guard or the codec to refuse. */
 import { type IronSchemable1, interpret } from './schema.js';
 
 type Convert = (value: unknown) => unknown;
@@ -28,7 +28,7 @@ const struct = (fields: Readonly<Record<string, Convert>>): Convert => {
   };
 };
 
-/** The words of `normalizerOf`, for other conversions to override. */
+/** The schema interpreter behind `normalizerOf`. Other conversions override parts of it. */
 export const conversionWords: IronSchemable1<'IronConversion'> = {
   URI: 'IronConversion',
   literal: () => unchanged,

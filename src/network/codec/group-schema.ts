@@ -18,7 +18,7 @@ export interface GroupRoster {
 /** What a node knows about its group. `members` are the voters. */
 export interface GroupStatus extends GroupRoster {
   readonly tag: 'groupStatus';
-  /** That of the request; 0 if a node that does not lead refers a client to the leader. */
+  /** The request's nonce, or 0 if a follower is redirecting a client to the leader. */
   readonly nonce: number;
   /** The node's incarnation ID. */
   readonly life: number;
@@ -43,12 +43,12 @@ export type GroupMessage =
   | { readonly tag: 'groupFound'; readonly life: number; readonly key: string }
   /** Tells a group where the members of another group are. */
   | ({ readonly tag: 'groupIntroduce' } & GroupRoster)
-  /** Asks the leader of `term` to hand over to the voter `to`, or to the best one. */
+  /** Asks the leader of `term` to transfer leadership to the voter `to`, or to one of its choice if `to` is null. */
   | { readonly tag: 'transferLeadership'; readonly term: number; readonly to: EndPoint | null };
 
 const [nameLengthMax, keyLengthMax, membersMax, groupsMax] = [63, 64, 64, 256];
 
-/** Join it directly behind the replicated system's schema, so that clients need no other part of the whole. */
+/** Join it directly after the replicated system's schema, so that clients can omit the schemas that follow. */
 export const groupSchema: Schema<GroupMessage> = schema((S) => {
   const member = S.struct<GroupMember>({ address: S.endPoint, key: S.text(keyLengthMax) });
   const members = S.list<GroupMember>(member, membersMax);

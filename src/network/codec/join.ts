@@ -1,4 +1,4 @@
-/** Joins message schemas that were written apart, such as those of a service and of a replication engine. */
+/** Joins message schemas that were written separately, such as those of a service and of a replication engine. */
 import { guardOf, type IronSchemable, type Schema, type TypeOf } from './schema.js';
 
 type Members = Readonly<Record<string, unknown>>;

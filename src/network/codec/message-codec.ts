@@ -30,7 +30,7 @@ interface Packed extends Uint8Array {
 
 let isReleaseDue = false;
 
-/** A step encodes a large value several times, and fresh memory is slow, so the buffer is kept until its end. */
+/** A step encodes a large value several times, and fresh memory is slow, so the buffer is kept until the step ends. */
 const releaseBufferSoon = (packr: Packr): void => {
   if (isReleaseDue) return;
   isReleaseDue = true;

@@ -58,7 +58,7 @@ const foldKeyOf = (): readonly [number, number] => {
   return foldKey;
 };
 
-/** The word by which a filter knows an address. A host name has none: its member is spared by its IP addresses. */
+/** An address as the 32-bit word that a filter compares. A host name gives 0; its member is exempted by IP address. */
 const numberOf = (address: string): number => {
   if (isHostName(address)) return 0;
   if (!address.includes(':')) return address.split('.').reduce((sum, octet) => 256 * sum + Number(octet), 0);

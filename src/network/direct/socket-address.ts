@@ -4,7 +4,7 @@
  */
 import { canonicalIpv6 } from '../../spec/endpoint.js';
 
-/** Bytes of the larger one. The kernel accepts this length for both. */
+/** The size of `sockaddr_in6`. The kernel accepts this length for both families. */
 export const socketAddressBytes = 28;
 
 /** `AF_INET` and `AF_INET6`. */

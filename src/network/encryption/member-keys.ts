@@ -53,7 +53,7 @@ export class MemberKeys {
     };
   }
 
-  /** The keys that have rights now. Its `members` leave out nodes that were removed, or are not added yet. */
+  /** The currently authorized keys. `members` omits nodes that were removed or have not been added yet. */
   get ring(): KeyRing {
     const members = [...this.#learned, ...this.#configured].filter(
       ([node]) => !this.#removals.has(node) && this.#holders?.current?.includes(node) !== false,

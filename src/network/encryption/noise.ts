@@ -175,7 +175,7 @@ export const open = (plain: Uint8Array, cipher: Uint8Array, nonce: Uint8Array, k
   }
 };
 
-/** A MAC of `text` under 32 secret bytes: 16 bytes. */
+/** The 16-byte MAC of `text` under a 32-byte secret key. */
 export const macOf = (text: Uint8Array, key: Uint8Array): Buffer => {
   const mac = Buffer.alloc(16);
   packages().sodium.crypto_generichash(mac, text, key);

@@ -68,7 +68,7 @@ export class Assembly {
     return this.#missing;
   }
 
-  /** Whether all chunks have come. */
+  /** Whether all chunks have arrived. */
   get complete(): boolean {
     return this.#missing === this.#shape.count;
   }

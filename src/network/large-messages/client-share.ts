@@ -11,12 +11,12 @@ export interface ClientShare {
 /** A client that has been silent for this long no longer keeps others waiting. */
 export const stalledMsMin = 2000;
 
-/** Shorter messages of a client that holds little always pass. */
+/** A message always passes if its client's total stays within this size. */
 export const smallBytesMax = 64 * 1024;
 
 /**
  * Whether a message of `bytes` for `party` may join those in `held`. The second half of the share is for clients that
- * ask for little, so that a busy client waits before the others do.
+ * use little memory, so that a busy client waits before the others do.
  */
 export const fitsShare = (
   share: ClientShare,

@@ -81,7 +81,7 @@ export class Flight {
     this.startedMs = nowMs;
   }
 
-  /** The memory that the message holds until it ends. */
+  /** The memory that the message holds until it is acknowledged or dropped. */
   get heldBytes(): number {
     return this.cut.message.length + flightOverheadBytes;
   }

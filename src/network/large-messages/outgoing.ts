@@ -28,7 +28,7 @@ export class Outgoing {
   readonly #parts: OutgoingParts;
   readonly #lanes = new Map<EndPoint, PeerQueue>();
   readonly #flights = new Map<number, Flight>();
-  /** By destination and checksum, to find an equal one. */
+  /** Indexed by destination, checksum and length, to detect duplicates. */
   readonly #byContent = new Map<string, Flight>();
   #heldBytes = 0;
   #nextId: number;

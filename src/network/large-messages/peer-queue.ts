@@ -173,7 +173,7 @@ export class PeerQueue {
     this.#parts.onEnd(flight, how);
   }
 
-  /** Gives up the messages of a destination that has acknowledged nothing since `timeMs`. */
+  /** If the destination has acknowledged nothing since `timeMs`, drops the messages queued before then. */
   dropIfSilentSince(timeMs: number): void {
     if (this.#progressMs >= timeMs) return;
     for (const flight of this.#flights) if (flight.startedMs < timeMs) this.end(flight, 'chunkedPushedOut');

@@ -30,7 +30,7 @@ type Resume = (target: EndPoint, messages: readonly Uint8Array[], untilMs: numbe
 export class SendOrder {
   readonly #time: TransportTime;
   readonly #resume: Resume;
-  /** The most that waits for all destinations together: 8 MiB by default. Further messages overtake. */
+  /** The limit on queued bytes across all destinations, 8 MiB by default. Further messages are sent out of order. */
   readonly #bytesMax: number;
   readonly #queues = new Map<EndPoint, Queue>();
   #heldBytes = 0;

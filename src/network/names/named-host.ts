@@ -2,7 +2,7 @@
 import { E } from '../../spec/prelude.js';
 import type { NameEvent } from './options.js';
 
-/** The least time between two lookups of one name. */
+/** The minimum time between two lookups of one name. */
 export const lookupPauseMs = 1000;
 /** A host that has not answered for this long is resolved again. */
 export const silenceMs = 1000;
@@ -77,8 +77,8 @@ export class NamedHost {
   }
 
   /**
-   * A datagram from `address` claims to come from this host; whether the name resolves to that address. If it does not,
-   * the host may have moved, so the name is resolved again.
+   * Handles a datagram from `address` that claims to come from this host. Returns whether the name resolves to that
+   * address. If it does not, the host may have moved, so the name is resolved again.
    */
   heardAt(address: string): boolean {
     const isOwn = this.addresses.includes(address);
@@ -90,7 +90,7 @@ export class NamedHost {
     return true;
   }
 
-  /** Whether the name leads to `address`; `undefined` until a lookup that is recent enough has ended. */
+  /** Whether the name resolves to `address`; `undefined` while a lookup is needed to decide that. */
   resolvesTo(address: string): boolean | undefined {
     const nowMs = this.#parts.nowMs();
     const isOwn = this.addresses.includes(address);

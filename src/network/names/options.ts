@@ -13,7 +13,7 @@ export interface NameEvent {
 
 /** The part of a transport's options that concerns host names. */
 export interface NameOptions {
-  /** Endpoints that may send first, such as members and administrators. Targets become known by themselves. */
+  /** Endpoints that may send first, such as members and administrators. Send targets are added automatically. */
   readonly known?: readonly EndPoint[] | undefined;
   /** The current members. Two that resolve to one address and port are reported as a `conflict`. */
   readonly members?: (() => readonly EndPoint[]) | undefined;

@@ -11,14 +11,14 @@ import { addressesOf } from './resolver.js';
 /** How often a running node resolves its own name. */
 export const ownLookupMs = 3000;
 
-/** What listening under a name needs. */
+/** The dependencies for listening under a host name. */
 export interface OwnNameParts {
   readonly me: EndPoint;
   readonly names: NameOptions;
   readonly dgram: typeof dgram | undefined;
 }
 
-/** Why nothing could be bound. `isPassing`: a change of DNS records or interfaces may fix it. */
+/** Why no socket could be bound. `isPassing` means that a change of DNS records or interfaces may fix it. */
 interface NotBound {
   readonly message: string;
   readonly isPassing: boolean;
@@ -70,7 +70,7 @@ const reportListening = ({ me, names }: OwnNameParts, bound: readonly BoundSocke
 
 /**
  * Binds the addresses of a name. With `waits`, retries without limit while the name does not lead to this machine,
- * because an orchestrator may publish it only after the process has started. `Left`: one sentence.
+ * because an orchestrator may publish it only after the process has started. A `Left` is a one-sentence error.
  */
 export const bindName = async (
   parts: OwnNameParts,
@@ -91,7 +91,7 @@ export const bindName = async (
   }
 };
 
-/** Moves `sockets` whenever the name gets other local addresses. The result stops that. */
+/** Rebinds `sockets` whenever the name's local addresses change. Returns a function that stops this. */
 export const followName = (parts: OwnNameParts, sockets: Sockets, after: After): (() => void) => {
   const abort = new AbortController();
   let reported: string | undefined;

@@ -30,11 +30,11 @@ export interface RouterParts extends Pick<NamedHostParts, 'nowMs' | 'reaches' | 
 
 interface Route {
   readonly host: NamedHost;
-  /** `undefined` if datagrams to this host have none. */
+  /** `undefined` if datagrams to this host need no envelope. */
   readonly envelope: Buffer | undefined;
 }
 
-/** Far above the members that a cluster has at one time. The oldest name makes room, and is learned again on use. */
+/** Far above any cluster's size. The oldest name is evicted, and is added again on its next use. */
 const namesMax = 4096;
 
 const enclosed = (envelope: Buffer | undefined, datagram: Buffer): Buffer =>
@@ -116,7 +116,7 @@ export class Router {
     }
     const { source, target, content } = openEnvelope(datagram);
     const host = this.#byTag.get(source);
-    // First, so that a host that moved is resolved again even if it has an outdated address for this one.
+    // Do this first, so that a peer that moved is resolved again even if its datagram was meant for another host.
     const isGenuine = host?.heardAt(address);
     if (target !== noTag && target !== this.#ownTag) reject(datagram, address, port);
     else if (host === undefined) deliver(content, this.#askedAs(address, port), port, isMember && source !== noTag);
@@ -143,7 +143,7 @@ export class Router {
     shield.mute(resolved(senders), sieve && { ...sieve, spared, anyPortBytes: sieve.anyPortBytes + envelope });
   }
 
-  /** Drops what waits for a lookup, and cancels the lookups that have not started. */
+  /** Drops the datagrams that wait for a lookup, and cancels the lookups that have not started. */
   close(): void {
     this.#abort.abort();
     for (const { host } of this.#routes.values()) host.close();
@@ -192,9 +192,7 @@ export class Router {
     }
   }
 
-  /**
-   * The address under which this transport asked the sender. A port that it never asked is a quiet port of a server.
-   */
+  /** The name or address by which this transport contacted the sender. An unknown port is a server's quiet port. */
   #askedAs(address: string, port: number): string {
     const ports = this.#asked.get(address);
     const host = ports?.has(port) === true ? ports.get(port) : ports?.values().next().value;

@@ -1,4 +1,4 @@
-/** A node relays between clients and other nodes, and answers each client on the path that it used last. */
+/** A node relays between clients and other nodes, and answers each client on the path that the client used last. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { RelayMessage } from './relay-messages.js';
 import { setBounded, Tunnel, type TunnelParts } from './tunnel.js';

@@ -23,7 +23,7 @@ export interface TunnelParts {
   readonly deliver: (source: EndPoint, datagram: Uint8Array) => void;
 }
 
-/** Halves that wait for their other half. */
+/** The limit on half datagrams that await their other half. */
 const halvesMax = 64;
 
 /** The longest endpoint with an IP address. A client does not know under which address a relay sees it. */
@@ -36,7 +36,7 @@ export const setBounded = <K, V>(map: Map<K, V>, key: K, value: V, sizeMax: numb
   if (map.size > sizeMax) map.delete(map.keys().next().value as K);
 };
 
-/** What clients and nodes share. */
+/** The base class of the client's and the node's tunnel. */
 export abstract class Tunnel {
   protected readonly parts: TunnelParts;
   readonly #halves = new Map<string, Half>();
@@ -71,7 +71,7 @@ export abstract class Tunnel {
     return message !== undefined;
   }
 
-  /** Whether any datagram is being diverted now. */
+  /** Whether any peer is currently reached through a relay. */
   abstract get isInUse(): boolean;
 
   protected abstract relayOf(peer: EndPoint): EndPoint | undefined;

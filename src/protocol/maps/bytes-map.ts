@@ -46,7 +46,7 @@ const bytesOf = (text: string): Uint8Array => {
 };
 
 /**
- * A `PersistentMap` whose readers get copies of its values. A writer gives up a value that is longer than
+ * A `PersistentMap` whose readers get copies of its values. A writer transfers ownership of a value that is longer than
  * `stringBytesMax`, and must not change it afterwards.
  */
 export class BytesMap extends PersistentMap<string, Uint8Array> {
@@ -73,8 +73,8 @@ export class BytesMap extends PersistentMap<string, Uint8Array> {
   }
 
   /**
-   * Whether `other` has the same entries. If so, this map drops its own memory and uses that of `other`. The cost
-   * follows the writes since the two last shared their memory.
+   * Whether `other` has the same entries. If so, this map drops its own memory and uses that of `other`. The cost is
+   * proportional to the writes since the two last shared their memory.
    */
   adoptIfEqual(other: BytesMap): boolean {
     const { stored: own } = this;

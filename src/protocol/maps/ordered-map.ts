@@ -44,7 +44,7 @@ export class OrderedMap<V> extends MapValue<string, V> {
     return new OrderedMap<V>();
   }
 
-  /** The map of `entries`; of two entries with one key the last wins. */
+  /** The map of `entries`. If a key appears twice, the last entry wins. */
   static of<V>(entries: Iterable<readonly [string, V]>): OrderedMap<V> {
     // Checkpoints and copies provide ascending keys, from which the tree is built without searches.
     const keys: string[] = [];
@@ -123,12 +123,12 @@ export class OrderedMap<V> extends MapValue<string, V> {
     return equalTrees(this.root, other.root as Node<V>, equal);
   }
 
-  /** The number of keys below `key`. It costs one path. */
+  /** The number of keys below `key`. The cost is proportional to the tree's depth. */
   rank(key: string): number {
     return rankOf(this.root, key);
   }
 
-  /** The key that has `rank` keys below it, if any. It costs one path. */
+  /** The key that has `rank` keys below it, if any. The cost is proportional to the tree's depth. */
   keyAt(rank: number): string | undefined {
     return keyAtRank(this.root, rank);
   }

@@ -36,8 +36,8 @@ export interface MapPart<K extends MapKey, V> {
 const deferredMax = 1024;
 
 /**
- * Deferred writes of all maps are numbered, and this table holds the last number for each class of hashes. A lookup
- * need not search writes that began after that number.
+ * Deferred writes are numbered across all maps, and this table holds the latest number for each hash bucket. A lookup
+ * can skip a list whose first write has a higher number.
  */
 const lastWrites = new Float64Array(16 * deferredMax);
 let writeCount = 0;
@@ -113,7 +113,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return new PersistentMap<K, V>(emptyNode, 0);
   }
 
-  /** The map of `entries`; of two entries with one key the last wins. */
+  /** The map of `entries`. If a key appears twice, the last entry wins. */
   static of<K extends MapKey, V>(entries: Iterable<readonly [K, V]>): PersistentMap<K, V> {
     return PersistentMap.empty<K, V>().withMutations((draft) => {
       for (const [key, value] of entries) draft.set(key, value);
@@ -131,7 +131,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return lookup(this.root, 0, hashOf(key), key);
   }
 
-  /** As `get`, for a read between two calls of `put`: their writes still share one draft. */
+  /** Like `get`, but does not apply the deferred writes, so a series of `put` calls stays in one batch. */
   protected static peek<K extends MapKey, V>(map: PersistentMap<K, V>, key: K): V | undefined {
     const hash = hashOf(key);
     let write = map.deferred;
@@ -141,7 +141,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return lookup(map.trie, 0, hash, key);
   }
 
-  /** Whether both are one trie with equal deferred writes. Such maps are equal, so only one needs to do the writes. */
+  /** Whether both maps share a trie and have equal deferred writes. If so, only one needs to apply the writes. */
   protected static haveSameWrites<K extends MapKey, V>(
     a: PersistentMap<K, V>,
     b: PersistentMap<K, V>,

@@ -47,8 +47,8 @@ export class SharedOrderedMap<V> extends OrderedMap<V> {
   }
 
   /**
-   * Whether `other` has equal entries. If so, this map drops its own memory and uses that of `other`. The cost follows
-   * the writes since the two last shared their memory.
+   * Whether `other` has equal entries. If so, this map drops its own memory and uses that of `other`. The cost is
+   * proportional to the writes since the two last shared their memory.
    */
   adoptIfEqual(other: SharedOrderedMap<V>, equal: (a: V, b: V) => boolean): boolean {
     if (this.isSharedWith(other)) return true;

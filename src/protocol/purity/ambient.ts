@@ -1,6 +1,7 @@
 /**
- * Replaces the process's clocks and random sources while a user's step runs. The replacements give the same readings
- * in every call, so a WAL replay reaches the same result and the same verdict as the original step.
+ * Replaces the process's clocks and random sources while a user's step runs. The clocks and `Math.random` give the same
+ * readings in every call, so a WAL replay reaches the same result and verdict as the original step. For cryptographic
+ * sources, see secrets.ts.
  */
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
@@ -27,8 +28,8 @@ export class Probe {
   #draws = 0;
 
   /**
-   * A level is from 0 to 1. These two lie on opposite sides of any realistic deadline or probability. Without
-   * `secretLevel`, cryptographic values are real.
+   * `level` is from 0 to 1. The readings at these two extremes lie on opposite sides of any realistic deadline or
+   * probability. Without `secretLevel`, cryptographic values are real.
    */
   constructor(level: number, secretLevel?: number) {
     this.#level = level;
@@ -162,7 +163,8 @@ export const abandonProbe = (): void => {
 
 /**
  * Loads a module while the sources are watched, so that a reference such as `const now = Date.now` is watched too.
- * `onRead` is called at each reading, and may return a probe to replace it. Of loads that overlap, the first decides.
+ * `onRead` is called at each reading, and may return a probe to replace it. If loads overlap, only the first one's
+ * `onRead` is used.
  */
 export const loadWatched = async <A>(load: () => Promise<A>, onRead: () => Probe | undefined): Promise<A> => {
   if (probeOfModule !== undefined) return load();

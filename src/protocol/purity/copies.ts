@@ -14,7 +14,7 @@ const keysOf = (value: Fields): readonly (string | number)[] =>
 
 /** The copies of one run. An object that is reachable twice becomes two copies, as it does in a checkpoint. */
 export class Copies {
-  /** By copy. Each comes after its parts. */
+  /** Maps each copy to its original. A container is inserted after its parts. */
   readonly #originals = new Map<unknown, unknown>();
   readonly #ancestors: object[] = [];
   readonly #includesMaps: boolean;

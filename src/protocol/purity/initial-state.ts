@@ -11,7 +11,7 @@ export const declareStoredForm = (init: object, strip: Strip): void => {
   storedForms.set(init, strip);
 };
 
-/** `init`, which throws an `ImpureStep` unless it is deterministic and its result can be stored. */
+/** Wraps `init` to throw an `ImpureStep` unless it is deterministic and its result can be stored. */
 export const pureInit = <A extends readonly unknown[], S>(init: (...args: A) => S): ((...args: A) => S) => {
   const advice = 'Start from a constant, and set the field in onStart or in an onBoot action';
   // The constants become a part of the frozen state, and `init` may sort its list of nodes, for example.

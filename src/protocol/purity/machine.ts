@@ -18,7 +18,7 @@ export const applyWords = (name: string): StepWords => ({
 });
 
 /**
- * The machine's `apply`, which throws an `ImpureStep` if a restart could not replay it. It works on a copy of the
+ * Wraps the machine's `apply` to throw an `ImpureStep` if a restart could not replay it. It works on a copy of the
  * request, and the caller gets a copy of the reply.
  */
 export const pureApply = <S, R extends Applied<S>>(

@@ -15,7 +15,7 @@ export class ImpureStep extends StopNode {
   override readonly name = 'ImpureStep';
 }
 
-/** How messages name a function, and what they advise in place of a clock and of a random source. */
+/** A function's name in error messages, and the advice to give if it reads a clock or a random source. */
 export interface StepWords {
   readonly name: string;
   readonly clock: string;
@@ -96,7 +96,7 @@ const runUnder = <A extends readonly unknown[], R>(
   }
 };
 
-/** The two extremes alone would miss a test for one face of a die. */
+/** Testing only the two extremes would miss a branch on a middle value, such as one face of a die. */
 const randomLevels = 32;
 
 const placeOf = (path: (string | number)[]): string => (path.length === 0 ? '' : ` at ${pathText(path)}`);
@@ -141,8 +141,9 @@ class SecretCheck {
 }
 
 /**
- * `step`, which throws an `ImpureStep` if its result depends on more than its arguments. Each call runs it twice.
- * `accept` sees the first result before the second run, and may throw. `wrap` changes how every run is made.
+ * Wraps `step` to throw an `ImpureStep` if its result depends on more than its arguments. Each call runs it at least
+ * twice, and more often if it uses randomness or has a `twin`. `accept` sees the first result before the second run,
+ * and may throw. `wrap` is applied to every run.
  */
 export const deterministic = <A extends readonly unknown[], R>(
   words: StepWords,
@@ -206,8 +207,8 @@ export const copying =
 const noCopies: readonly CopyScope[] = ['nothing'];
 
 /**
- * `step`, which throws an `ImpureStep` unless it is deterministic and returns a state that can be stored. It leaves its
- * state and its input unchanged. `inputOf` selects the input among the arguments.
+ * Wraps `step` to throw an `ImpureStep` unless it is deterministic and returns a state that can be stored. It leaves
+ * its state and its input unchanged. `inputOf` selects the input among the arguments.
  */
 export const pureStep = <A extends readonly [unknown, ...unknown[]], R extends { readonly state: unknown } | undefined>(
   words: StepWords,

@@ -1,4 +1,4 @@
-/** Checks that a checkpoint can hold a state, and freezes the state. The cost follows the size of the change. */
+/** Checks that a checkpoint can hold a state, and freezes the state. The cost is proportional to the change. */
 import { MapValue } from '../maps/map-value.js';
 import { isPlainObject, type PlainObject } from '../values/kind.js';
 
@@ -11,7 +11,7 @@ interface Finding {
   readonly what: string;
 }
 
-/** `finding`, seen from the parent of the part in which it was made. */
+/** Prepends `key` to the path of `finding`. */
 const within = (key: string | number, finding: Finding): Finding => {
   finding.path.unshift(key);
   return finding;
@@ -81,7 +81,7 @@ const settleMap = (before: unknown, after: MapValue<string | number, unknown>, d
   return undefined;
 };
 
-/** How often an array's old items are searched for. After that, each moved item is checked again. */
+/** The maximum number of searches for a moved item per array. After that, each moved item is checked again. */
 const searchesMax = 4;
 
 const settleArray = (before: unknown, after: readonly unknown[], depth: number): Finding | undefined => {

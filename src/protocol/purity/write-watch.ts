@@ -8,7 +8,7 @@ import { isFreezing } from './storable.js';
 const partsMax = 64;
 const bytesMax = 16 * 1024;
 
-/** Outside maps, for a step that may write. It can only be run again if its writes can be undone. */
+/** The budget for bytes outside maps, if the step may write. A step can be retried only if its writes can be undone. */
 const undoneBytesMax = 1024 * 1024;
 
 const partsOf = (value: object): Iterable<unknown> => {

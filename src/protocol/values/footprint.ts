@@ -1,6 +1,6 @@
 /**
  * What a value counts toward a memory quota (docs/memory.md). The count depends only on the value, and never on which
- * of its parts are shared. Changing the formula changes what a log executes to, and needs a protocol version.
+ * of its parts are shared. Changing the formula changes the result of executing a log, and needs a protocol version.
  */
 import { MapValue } from '../maps/map-value.js';
 import type { PlainObject } from './kind.js';
@@ -51,7 +51,9 @@ const count = (sum: Footprint, sign: 1 | -1, value: unknown, bytesMax = Infinity
   }
 };
 
-/** The size of `value`. The result is exact up to `bytesMax`, and the cost follows the smaller of the two. */
+/**
+ * The size of `value`. The result is exact up to `bytesMax`, and the cost is proportional to the smaller of the two.
+ */
 export const bytesOfValue = (value: unknown, bytesMax = Infinity): number => {
   const sum = { bytes: 0, entries: 0 };
   count(sum, 1, value, bytesMax);
@@ -97,7 +99,7 @@ const compare = (sum: Footprint, before: unknown, after: unknown): void => {
   }
 };
 
-/** The size of `after` minus that of `before`. The cost follows the parts that the two do not share. */
+/** The size of `after` minus that of `before`. The cost is proportional to the parts that the two do not share. */
 export const growthOf = (before: unknown, after: unknown): Footprint => {
   const sum = { bytes: 0, entries: 0 };
   compare(sum, before, after);

@@ -12,7 +12,7 @@ const valuesPerEntry = 8;
 
 const charactersPerValue = 32;
 
-/** One of the runs of `length` positions in `size`, and the turn for its entries: how often it has been chosen. */
+/** Selects the window of `length` positions for `turn`. `innerTurn` counts how often it was selected before. */
 const windowOf = (size: number, length: number, turn: number): readonly [from: number, innerTurn: number] => {
   const windows = Math.max(1, Math.ceil(size / length));
   return [(turn % windows) * length, Math.floor(turn / windows)];

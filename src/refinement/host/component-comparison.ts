@@ -118,7 +118,7 @@ export class ComponentComparison<H, S> {
   #slice: { readonly index: number; readonly entries: Iterator<unknown> } | undefined;
   #nextSlice = 0;
 
-  /** With `sharesValues`, the host adopts each of the protocol's shareable maps that it has computed too. */
+  /** With `sharesValues`, each shareable map of the host adopts the protocol's memory if their contents are equal. */
   constructor(components: readonly Component<H, S>[], sharesValues = false) {
     this.#sharesValues = sharesValues;
     this.#components = components;

@@ -61,7 +61,7 @@ export interface PersistentComponent<H, S> {
  */
 export type Component<H, S> = WholeComponent<H, S> | TableComponent<H, S> | PersistentComponent<H, S>;
 
-/** A property of one protocol step of one host, judged on a node at every step. */
+/** A property of one protocol step of one host. A node checks it whenever its judge replays a step. */
 export interface StepInvariant<S> {
   readonly name: string;
   readonly source: string;

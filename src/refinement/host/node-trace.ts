@@ -104,7 +104,7 @@ export interface Replayed {
   /** Steps that passed. */
   readonly passed: number;
   readonly steps: number;
-  /** The violation in the steps' events and actions; `undefined` if only the host's state was wrong. */
+  /** The first violation in the steps' events and actions, if any. A replay checks neither host state nor the spec. */
   readonly violation: Violation | undefined;
 }
 

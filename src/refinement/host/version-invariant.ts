@@ -3,7 +3,7 @@ import type { StepInvariant } from './host-refinement.js';
 
 const name = 'the active protocol version never decreases, and never exceeds the version of the build';
 
-/** Checked on every step of a system that declares a switchover. `current` is the version of this build. */
+/** The step invariant of every system that declares a switchover. `current` is the version of this build. */
 export const versionInvariant = <S>(active: (state: S) => number, current: number): StepInvariant<S> => ({
   name,
   source: 'docs/guides/evolve-a-system.md',

@@ -96,7 +96,7 @@ class ObjectMonitor<S, C, R> implements Monitor<S, C, R> {
     return { ...m, parts, ranges: isRange ? [...m.ranges, event] : m.ranges };
   }
 
-  /** A part that so far only calls on ranges have reached. */
+  /** The state of a part that only range calls have affected so far. */
   #firstUsed({ ranges }: MonitorState<S, C>, name: number | string): Part<S, C> {
     let part: Part<S, C> = { open: {}, possible: [{ state: this.#object.init, effects: {}, observed: {} }] };
     for (const event of ranges)

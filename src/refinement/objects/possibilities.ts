@@ -106,7 +106,8 @@ class Search<S, C, R> {
     );
     const open = without(part.open, key);
     if (isComplete) return { open, possible, ...(part.pruned && { pruned }) };
-    // An open call that has had no effect yet can still have it later, so these explain the most futures.
+    // An open call that has had no effect yet can still have it later, so keep the possibilities with the fewest
+    // effects.
     return { open, possible: possible.toSorted(byEffects).slice(0, width * keptShare), pruned };
   }
 

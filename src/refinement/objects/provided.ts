@@ -1,4 +1,4 @@
-/** Holds a cluster to the object that it provides: the monitor, as ghost history and one more invariant. */
+/** Checks a cluster against the object that it provides, by adding the monitor as ghost history and an invariant. */
 import type { CallMessage, ReturnMessage } from '../../network/codec/object-schema.js';
 import { violated } from '../../spec/check.js';
 import { outOfBudget } from '../check-kind.js';

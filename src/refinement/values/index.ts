@@ -1,7 +1,7 @@
 /**
  * Compares, prints and serializes protocol values: nested primitives, bytes, arrays, plain objects, and the maps of
- * src/protocol/maps. Anything else, such as a native Map or a class instance, throws `UnsupportedValue`, because the
- * checks could not see its content.
+ * src/protocol/maps. Comparing or serializing anything else, such as a native Map or a class instance, throws
+ * `UnsupportedValue`, because the checks could not see its content.
  */
 
 export { UnsupportedValue } from '../../protocol/values/kind.js';

@@ -14,7 +14,7 @@ const hasFields = (value: unknown): value is PlainObject =>
 /**
  * Makes each `BytesMap` and `SharedOrderedMap` in the fields of `ofHost` adopt the one at the same place in
  * `ofProtocol`. Skips the parts that the protocol has not changed since `before`. Returns `false` at the first pair
- * that differs, and leaves it apart.
+ * that differs, and leaves that pair unshared.
  */
 export const shareEqualMaps = (before: unknown, ofProtocol: unknown, ofHost: unknown): boolean => {
   if (before === ofProtocol) return true;

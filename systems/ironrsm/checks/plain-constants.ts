@@ -2,5 +2,5 @@
 import { servicePlain } from '../../../src/replication/checks/plain-constants.js';
 import { defaultParameters } from '../shared/configuration.js';
 
-/** For shrinking and for files. */
+/** Converts the constants for shrinking and for counterexample files. */
 export const plainIronrsm = servicePlain(defaultParameters);

@@ -83,7 +83,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     this.#scope = scope;
     this.timers = newTimers(cluster.parameters);
     this.firstQuorum = new FirstQuorum(cluster);
-    // Each role reads the roles created before it and changes only itself. The host propagates effects between them.
+    // Each role depends only on the roles created before it. The host propagates most effects between them.
     this.members = service.members;
     this.acceptor = new Acceptor(cluster, scope, this.members);
     this.learner = new Learner(cluster, scope, this.acceptor.votes);
@@ -331,7 +331,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     const request = this.#service.admit(source, message);
     if (request?.tag === 'upgrade' && (request.quotaBytes ?? request.command) !== undefined && !this.proposer.isMine())
       return;
-    // A follower holds no close: it must not suspect the leader over one, and the session expires once it is idle.
+    // A follower drops a `close`, because a pending close must not make it suspect the leader. If the close is lost,
+    // the idle session can be evicted later.
     if (request !== undefined && (request.tag !== 'close' || this.proposer.isMine())) this.#hold(request);
   }
 
@@ -396,7 +397,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
 
   #execute(): boolean {
     const before = this.members.current;
-    // If another replica voted for the batch, this one's proposal has left, so its own vote is on disk.
+    // With a quorum above one, a peer has received the proposal, so the proposer's own vote is already on disk.
     const isSettled = this.#cluster.quorum > 1;
     const requests = this.executor.execute(this.acceptor.lowestCheckpoint, isSettled);
     if (requests === undefined) return false;

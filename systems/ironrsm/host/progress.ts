@@ -76,7 +76,7 @@ export class ProgressCheck {
     return hasResent || hasRetried || fetchFrom !== null || askFrom !== null;
   }
 
-  // A batch was chosen that this replica never saw.
+  // The peer to ask for a chosen batch that this replica lacks, or null.
   #fetchFrom(): number | null {
     const { executor, learner } = this.#roles;
     if (executor.decided !== undefined) return null;

@@ -42,7 +42,7 @@ const requestOf = ({ session, seqno, floor, value }: Omit<ExecuteRequest, 'tag' 
   op: nameOf(value),
 });
 
-/** It stands for a batch's time stamp, and for every request that runs no operation of a client. */
+/** A placeholder for a batch's timestamp, and for every request that runs no client operation. */
 const internal: Item = { request: { session: 0, seq: 0, floor: 0, op: 'internal' }, executions: 1, result: '' };
 
 const batchExecutedIn = ({ step, before }: Step): Uint8Array | undefined =>

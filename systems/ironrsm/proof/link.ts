@@ -133,7 +133,7 @@ const linkExecution = (run: LinkedRun<RsmTypes>): ((transition: Step) => 'linked
 
 const claims = { invariant: 'Inv', safety: 'Safety', refines: 'Refinement' };
 
-/** Replicas agree on one log, and behave like one machine that executes a request at most once. Slots get decided. */
+/** The proved modules: replicas agree on one log, execute each request at most once, and eventually decide slots. */
 export const proofs = [
   provedModule<RsmTypes>(new URL('MultiPaxos.tla', import.meta.url), { ...claims, link: linkMultiPaxos }),
   provedModule<RsmTypes>(new URL('Configurations.tla', import.meta.url), { ...claims, link: linkConfigurations }),

@@ -61,7 +61,7 @@ export const estimated = ({ clock }: Acceptor, now: number): number => clockAt(c
 /** Whether the replica's proposals carry measurements. */
 export const measuresTime = (s: Replica): boolean => versionOf(membershipOf(s)) >= measuredVersion;
 
-/** `clock`, from which the replica measures the time since `batch`. */
+/** Returns the clock with `batch` as the start of the next time measurement. */
 export const withLastBatch = ({ stamp, atMs }: LogClock, batch: Uint8Array, now: number): LogClock => ({
   stamp,
   atMs,

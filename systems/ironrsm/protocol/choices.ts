@@ -19,7 +19,7 @@ const isSmall = ({ proposer, election, constants }: Replica, count: number): boo
 };
 
 /**
- * The request count for the next proposal. There is no choice if the pipeline is full, or if it is busy and the batch
+ * The request count for the next proposal. The list is empty if the pipeline is full, or if it is busy and the batch
  * would be small.
  */
 export const batchCounts = (s: Replica): readonly number[] => {
@@ -33,8 +33,8 @@ export const batchCounts = (s: Replica): readonly number[] => {
 };
 
 /**
- * Picks a different peer at each check, so that a slow or faulty peer cannot block the replica. Checks are
- * `retransmitMs` apart during a stall.
+ * Rotates through the peers by the clock, so that a slow or faulty peer cannot block the replica. During a stall,
+ * checks are `retransmitMs` apart, so they pick successive peers once the backoff has reached its limit.
  */
 const inTurn = (replicas: readonly number[], { timers }: Replica, nowMs: number): number | null =>
   replicas[Math.floor(nowMs / timers.retransmitMs) % replicas.length] ?? null;

@@ -57,7 +57,7 @@ const holding = (s: Replica, fresh: Election['fresh'], queue: Queue<Request>): R
     election: withHeld(s.election, fresh, s.election.waiting),
   });
 
-/** Holds a request until it is executed, and queues it if this replica leads. */
+/** Holds a request until it is executed, and queues it if this replica prepares or leads its view. */
 export const held = (s: Replica, r: Request): Effect => {
   const mine = isMine(s);
   const { view } = s.election;
@@ -71,7 +71,7 @@ export const held = (s: Replica, r: Request): Effect => {
   return { state: holding(s, s.election.fresh.set(key, r), mine ? appended(queue, r) : queue), sends };
 };
 
-/** A message that may become a request. Every replica holds it, so whichever one leads next proposes it. */
+/** Handles a message that may become a request. Followers hold most requests too, so the next leader proposes them. */
 export const processAdmitted = (s: Replica, source: EndPoint, m: AdmittedMessage): Effect => {
   const { answer, request } = admit(s, source, m);
   if (answer !== undefined) return { state: s, sends: [packetTo(s, source, answer)] };

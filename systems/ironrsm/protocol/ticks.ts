@@ -16,7 +16,7 @@ export const ticked = (s: Replica, opn: number): Effect | undefined => {
   return heldOrFull(s, key, r) || (isMine(s) && isQueueFull(s, r)) ? undefined : held(s, r);
 };
 
-/** When a replica without host code ticks. It has no timer for that, and goes by the age of the last batch. */
+/** The tick positions of a replica without host code. It has no tick timer, so it uses the last batch's age. */
 export const tickPositions = (s: Replica, _: unknown, nowMs: number): readonly number[] => {
   if (!awaitsTime(s)) return [];
   const { machine, opsComplete } = s.executor;

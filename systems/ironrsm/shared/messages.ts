@@ -53,7 +53,7 @@ export type RsmMessage = ServiceMessage | PaxosMessage;
 /** The message with tag `T`. */
 export type Message<T extends RsmMessage['tag']> = Extract<RsmMessage, { tag: T }>;
 
-/** A kind is encoded by its index, so none may move. */
+/** A message's tag is encoded as its index, so the order must not change. */
 const paxosMessages = <S>(S: IronSchemable<S>) => {
   const ballot = viewFields(S);
   const batch = S.bytes(wireMax.batchBytes);

@@ -219,7 +219,7 @@ export const measureJudge = (size: JudgeSize, steps: number = measuredSteps): Ju
   const judge: number[] = [];
   const host: number[] = [];
   for (let i = 0; i < steps; i++) {
-    // A stride, so that the keys are spread as requests are.
+    // A prime stride spreads the requests over the keys.
     node.ask(i * requestsPerStep, requestsPerStep, (j) => ((i * requestsPerStep + j) * 7919) % keys);
     node.report(size.logLength);
     node.step();

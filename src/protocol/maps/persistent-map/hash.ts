@@ -19,7 +19,7 @@ export const hashOf = (key: MapKey): number => {
 
 /** A 32-bit permutation: 10 bits of the hashed block number, 5 for the offset in the block, then the other 17. */
 const hashOfLow = (low: number): number => {
-  // 2^27 times the golden ratio, odd: multiplying by it permutes the 27 bits of the block's number.
+  // 2^27 divided by the golden ratio. It is odd, so multiplying by it permutes the 27-bit block numbers.
   const block = Math.imul(low >>> 5, 0x4f1bbcd);
   return ((block >>> 17) << 22) | ((low & 31) << 17) | (block & 0x1ffff);
 };

@@ -1,4 +1,7 @@
-/** What one replica has received and sent in its configuration. The decision rules count from this, not its state. */
+/**
+ * What one replica has received and sent in its configuration. The decision rules rely on this record instead of the
+ * replica's state.
+ */
 import type { Transition } from '../../../../src/refinement/host/transition.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Replica } from '../../protocol/state.js';
@@ -21,7 +24,7 @@ export const isMajority = (s: Replica, agrees: (address: EndPoint) => boolean): 
 export const isVoting = (s: Replica): boolean =>
   membershipIn(s).members.some(({ address, life }) => address === s.constants.me && life === s.life);
 
-/** The leader's `end` and `sentRound` when a read arrived. */
+/** The leader's `end` and `sentRound` at the moment when a read arrived. */
 export interface Arrival {
   readonly end: number;
   readonly sentRound: number;

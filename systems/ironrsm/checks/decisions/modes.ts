@@ -6,7 +6,7 @@ import { compare, isMajority, isVoting, membershipIn, type PaxosStep, sentOf } f
 
 const parametersOf = ({ after }: PaxosStep) => after.constants.configuration.parameters;
 
-/** A busy follower may defer its actions until its next heartbeat, so every period includes this one. */
+/** A busy follower may defer its actions until its next heartbeat, so every period adds a heartbeat period. */
 const heartbeatMs = (step: PaxosStep): number => parametersOf(step).heartbeatPeriodMs;
 
 const progressCheckMs = (step: PaxosStep): number =>

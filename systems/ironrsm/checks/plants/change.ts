@@ -162,5 +162,5 @@ const checkFaults: readonly Plant[] = [
   },
 ];
 
-/** Host bugs first, then the faults of checks that they show. */
+/** Host bugs, followed by the checker faults that those bugs reveal. */
 export const changePlants: readonly Plant[] = [...changes, ...checkFaults];

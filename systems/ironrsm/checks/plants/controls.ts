@@ -2,7 +2,7 @@
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { control, host, hostFile, library } from './places.js';
 
-/** Small, since each must stay green over all its runs. */
+/** Their hunts are short, because each control must pass all of its runs. */
 export const controlPlants: readonly Plant[] = [
   {
     id: 'C1',

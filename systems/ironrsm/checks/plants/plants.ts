@@ -1,7 +1,7 @@
 /**
  * Known consensus bugs, injected into IronRSM one at a time, plus harmless controls. RC, RED and SEC bugs typically
- * change only the host, so the judge must catch them. INV, REF, LIN and LIVE bugs change protocol and host alike, so
- * the host still refines the protocol.
+ * change only the host, so the judge must catch them. INV, REF, LIN and LIVE bugs usually change protocol and host
+ * alike, so the host still refines the protocol.
  */
 
 import type { ExplorationPlant, Plant } from '../../../../src/checks/plants/plant.js';

@@ -3,7 +3,7 @@ import { quick, type RsmHunt, type RsmPlant } from './places.js';
 
 const application = 'src/replication/shared/applications/kv.js';
 
-/** No counters. */
+/** Runs only the key-value application. */
 const keysAlone: RsmHunt = { ...quick, systemOptions: { app: 'kv' } };
 
 export const ttlPlants: readonly RsmPlant[] = [
