@@ -1,4 +1,4 @@
-/** `ironkeel/checks`: the simulator, the explorer, linearizability, audits, planted bugs. */
+/** `ironkeel/checks`: the simulator, the model checker, linearizability, audits, planted bugs. */
 
 export * from '../spec/index.js';
 export {

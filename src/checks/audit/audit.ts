@@ -55,7 +55,7 @@ export interface AuditReport {
   readonly specSteps: number;
   /** Requests of clients that the service answered. */
   readonly requests: number;
-  /** Checks of all hosts and the history from scratch. */
+  /** The number of full checks, which evaluate the invariants over all hosts and the history from scratch. */
   readonly fullChecks: number;
   /** Distinct packets. */
   readonly packets: number;

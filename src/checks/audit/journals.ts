@@ -1,4 +1,4 @@
-/** Finds the journals of a cluster among files and directories, before anything of them is judged. */
+/** Finds a cluster's journals among the given files and directories. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { commonDigest, type JournalHeader, journalFileName } from '../../host/journal/index.js';
@@ -20,7 +20,7 @@ export interface NodeJournal {
   readonly restarts?: readonly NodeJournal[];
 }
 
-/** The journals of one cluster, and the recorded histories of clients that lie beside them. */
+/** The journals of one cluster, and the paths of the client histories that were found with them. */
 export interface ClusterJournals {
   /** A header that lists every node named in any of the journals. */
   readonly cluster: JournalHeader;
@@ -53,7 +53,7 @@ const expanded = (path: string): readonly string[] => {
 const incarnationIn = (name: string, node: string): number =>
   name.startsWith(`${node}.`) ? Number(/^(\d+)\.\d+\.journal$/.exec(name.slice(node.length + 1))?.[1] ?? 0) : 0;
 
-/** Whether `path` is, by its name, a file of a node of which another file was found beside it. */
+/** Whether the name of `path` belongs to a node that has a readable journal file in the same directory. */
 const continues = (path: string, found: readonly FoundFile[]): boolean =>
   found.some(({ path: other, header: { node } }) => {
     return dirname(other) === dirname(path) && incarnationIn(basename(path), node) > 0;
@@ -135,9 +135,7 @@ const nodeJournal = (files: readonly FoundFile[]): E.Either<Unauditable, NodeJou
 export const headersOf = (nodes: readonly NodeJournal[]): readonly JournalHeader[] =>
   nodes.flatMap((journal) => [journal, ...(journal.restarts ?? [])]).map(({ header }) => header);
 
-/**
- * The next journal of the same node that lies beside `path`, a file of the journal with this header, if there is one.
- */
+/** Finds the journal of the node's next incarnation in the directory of `path`, if there is one. */
 export const journalAfter = ({ node, incarnation }: JournalHeader, path: string): NodeJournal | undefined => {
   const numbers = readdirSync(dirname(path)).map((name) => incarnationIn(name, node));
   for (const number of [...new Set(numbers)].filter((n) => n > incarnation).sort((a, b) => a - b)) {

@@ -7,10 +7,10 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E, O } from '../../spec/prelude.js';
 
-/** Characters of each packet or step that is shown. */
+/** The maximum number of characters shown for each packet or step. */
 const shownMax = 300;
 
-/** Packets and steps that are shown. */
+/** The maximum number of packets or steps shown. */
 const itemsMax = 20;
 
 const shown = (items: readonly unknown[]): readonly string[] => {

@@ -9,7 +9,7 @@ import { journalAfter, type NodeJournal } from './journals.js';
 import type { DigestedPackets, DigestPair } from './packet-digests.js';
 import { type Incarnation, type LaneEnd, mayHaveLostState, restartOf, type Start, tracksWal } from './restarts.js';
 
-/** A packet of a member that a step received, and the digest of its message. */
+/** A packet that a step received from a member, and the digest of its message. */
 export interface Need {
   readonly source: EndPoint;
   readonly bytes: Uint8Array;
@@ -23,7 +23,7 @@ export interface ReadStep<W> {
   readonly incarnation: Incarnation;
 }
 
-/** A step that may be the next of its node, and the packets of members that it waits for. */
+/** A node's next step, and the packets that members must have sent before it can be judged. */
 export interface Head<W> extends ReadStep<W> {
   readonly needs: readonly Need[];
   /** The number of leading `needs` that are known to have been sent. */
@@ -52,7 +52,7 @@ export interface NodeStepsParts<M extends Tagged> {
 export class NodeSteps<M extends Tagged, W> {
   readonly id: string;
   readonly me: EndPoint;
-  /** Those that were opened so far, in order. */
+  /** The incarnations whose journals have been opened, in order. */
   readonly incarnations: Incarnation[] = [];
   readonly #parts: NodeStepsParts<M>;
   /** Journals that were not opened yet. */
@@ -139,8 +139,8 @@ export class NodeSteps<M extends Tagged, W> {
   }
 
   /**
-   * No journal grows any more. If the lane is at its end, its last queued steps count as taken and their packets as
-   * lost, which is what happens if the node recovers them. Returns whether the lane was at its end.
+   * Called once the journals stop growing. Returns whether the lane is at its end. If so, and the journal tracks a WAL,
+   * the last queued steps count as taken and their packets as lost, as they would if the node recovered them.
    */
   finish(): boolean {
     if (!this.#dry || this.#fault !== undefined || this.#unjudged !== undefined) return false;
@@ -155,7 +155,7 @@ export class NodeSteps<M extends Tagged, W> {
     return this.#head;
   }
 
-  /** Whether the next step's packets were all sent. */
+  /** Whether there is a next step, and every packet that it receives from a member has been sent. */
   ready(): boolean {
     const head = this.head();
     if (head === undefined) return false;
@@ -166,7 +166,7 @@ export class NodeSteps<M extends Tagged, W> {
     return true;
   }
 
-  /** Takes the next step away. */
+  /** Removes the next step. */
   shift(): void {
     this.#head = undefined;
   }

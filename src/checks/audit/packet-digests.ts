@@ -99,9 +99,9 @@ export class DigestedPackets<M extends Tagged> extends SentPackets<M> {
   /** Each link's contribution to a packet's digest, by source and target. */
   readonly #links = new Map<EndPoint, Map<EndPoint, DigestPair>>();
   #linkCount = 0;
-  /** Digests of bytes of the step that is judged now, as far as they are known. */
+  /** The known digests of the current step's encoded messages. */
   readonly #ofBytes = new Map<Uint8Array, DigestPair>();
-  /** Digests of the messages of the step that is judged now. */
+  /** The digests of the current step's decoded messages. */
   readonly #ofMessages = new Map<M, DigestPair>();
   #high = 0;
   #low = 0;
@@ -150,7 +150,7 @@ export class DigestedPackets<M extends Tagged> extends SentPackets<M> {
     }
   }
 
-  /** As `has`, of a message whose bytes have this digest. */
+  /** Like `has`, but takes the digest of the encoded message. */
   hasDigest(source: EndPoint, target: EndPoint, digest: DigestPair): boolean {
     this.#link(source, target, digest);
     return this.#digests.has(this.#high, this.#low);
@@ -161,7 +161,7 @@ export class DigestedPackets<M extends Tagged> extends SentPackets<M> {
     return this.#ofBytes.get(bytes) ?? digestPair(bytes);
   }
 
-  /** Another step is judged from now on, of which these digests are known. */
+  /** Resets the per-step caches, and fills in the digests that are already known. */
   nextStep(known: readonly { readonly bytes: Uint8Array; readonly digest: DigestPair }[]): void {
     this.#ofMessages.clear();
     this.#ofBytes.clear();

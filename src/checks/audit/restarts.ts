@@ -52,7 +52,7 @@ export const tracksWal = ({ recovery }: JournalHeader): boolean => recovery !== 
 export const mayHaveLostState = (previous: JournalHeader, { life, recovery }: JournalHeader): boolean =>
   typeof recovery?.from !== 'object' || (previous.life !== undefined && previous.life !== life);
 
-/** The last step of this data directory of which a packet left the node. */
+/** The last incarnation that used this data directory and released a step. */
 const lastReleased = (earlier: readonly Incarnation[], life: number | undefined): Incarnation | undefined =>
   earlier.findLast(({ header, releasedStep }) => tracksWal(header) && header.life === life && releasedStep > 0);
 

@@ -7,7 +7,7 @@ import type { DigestPair } from './packet-digests.js';
 /** Smaller messages are faster to decode than to look up. */
 export const sharedBytesMin = 256;
 
-/** Bytes of the messages of one generation: those of the last two are kept. */
+/** The total size of the messages in one cache generation. The last two generations are kept. */
 const generationBytes = 8 * 1024 * 1024;
 
 interface Shared<M> {

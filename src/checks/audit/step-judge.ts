@@ -42,12 +42,12 @@ export interface StepJudgeParts<T extends SystemTypes> {
   readonly onStep?: ((step: AuditedStep) => void) | undefined;
 }
 
-/** Owns the protocol's states of all hosts. After a violation it must not be asked again. */
+/** Owns the protocol states of all hosts. It must not be used after a violation. */
 export class StepJudge<T extends SystemTypes> {
   readonly #parts: StepJudgeParts<T>;
   readonly #cluster: ClusterJudge<T>;
   readonly #states: Map<EndPoint, T['state']>;
-  /** As the system's; the digest of each message is noted, so that no message is encoded again. */
+  /** The system's refinement, with a codec that records each message's digest to avoid encoding it again. */
   readonly #refinement: HostRefinement<T>;
   readonly #onSame: OnSame<T['message']>;
   #stepsRefined = 0;
@@ -124,7 +124,7 @@ export class StepJudge<T extends SystemTypes> {
     if (isRestart && start.tag === 'returned') this.#cluster.returns(me, state);
   }
 
-  /** The next step of the behavior. */
+  /** Judges the next step of the merged behavior. */
   judge(me: EndPoint, head: Pick<Head<T['action']>, 'record' | 'needs'>): Violation | undefined {
     const taken: Transition<T>[] = [];
     const before = this.#cluster.spec;
@@ -170,14 +170,14 @@ export class StepJudge<T extends SystemTypes> {
     return verdict;
   }
 
-  /** Every invariant over hosts and history from scratch. */
+  /** Checks every invariant over the hosts and the history from scratch. */
   full(): Violation | undefined {
     this.#fullChecks++;
     const check = this.#cluster.invariantsFromScratch();
     return E.isLeft(check) ? check.left : undefined;
   }
 
-  /** Forgets what no later step can ask for, if the hosts in `ended` take none. */
+  /** Prunes the history that no later step can need, assuming that the hosts in `ended` take no more steps. */
   forget(ended: ReadonlySet<EndPoint>): void {
     const { system, sent } = this.#parts;
     const { forget } = system;

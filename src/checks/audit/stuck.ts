@@ -30,7 +30,7 @@ export interface StuckParts<M extends Tagged, W> {
   readonly nameOf: (host: EndPoint) => string;
   readonly sent: DigestedPackets<M>;
   readonly show: (bytes: Uint8Array) => string;
-  /** Judges a step by its own host's protocol alone; not asked again of a lane after a violation. */
+  /** Checks a step against its host's protocol only. It is not called again for a lane after a violation. */
   readonly refine: (lane: NodeSteps<M, W>, head: Head<W>) => Violation | undefined;
 }
 

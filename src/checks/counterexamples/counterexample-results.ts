@@ -76,7 +76,7 @@ export interface ShownExecution {
   readonly decode: (bytes: Uint8Array) => Tagged | undefined;
 }
 
-/** Whether a violation is that of the file. */
+/** Whether `found` matches the violation in the file. */
 export const isSame = (found: ReplayedCounterexample['found'], { violation }: Counterexample): boolean =>
   found !== undefined &&
   found.check === violation.check &&

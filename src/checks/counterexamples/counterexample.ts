@@ -1,6 +1,6 @@
 /**
- * The file of a counterexample: a cluster, a schedule, the violation that it leads to and the hash of everything that
- * happens on the way. docs/counterexamples.md describes it.
+ * The counterexample file format: a cluster, a schedule, the resulting violation and the hash of the trace
+ * (docs/counterexamples.md).
  */
 import { createHash } from 'node:crypto';
 import * as t from 'io-ts';
@@ -11,14 +11,14 @@ import { E } from '../../spec/prelude.js';
 import { triggeredFaults } from '../simulator/faults/triggers.js';
 
 export const counterexampleFormat = 'ironkeel-counterexample';
-/** Version 1 had no clients and no requests in its runs, and no steps of clients. */
+/** Version 1 lacked `run.clients`, `run.requests` and client steps. */
 export const counterexampleVersion = 2;
 /**
  * Adds `run.systemOptions`, `run.protocolVersion`, `run.strengths`, `run.triggers`, `run.mutations` and
- * `run.settledSends`. Only a run that needs one of them is written so: an older reader would ignore them.
+ * `run.settledSends`. Only a run that needs one of them uses this version, because an older reader would ignore them.
  */
 export const counterexampleVersionWithOptions = 3;
-/** Adds `run.tier`. Only light runs are written so: an older reader would replay the full run of the same seed. */
+/** Adds `run.tier`. Only light runs use it, because an older reader would replay the full run of the same seed. */
 export const counterexampleVersionWithTier = 4;
 
 const nullable = <A>(type: t.Type<A, unknown>) => t.union([type, t.null]);
@@ -119,7 +119,7 @@ export const writeCounterexample = (counterexample: Counterexample): string => {
   return `{\n${[...fields, ` "schedule": ${steps}`, ` "digest": "${digest}"`].join(',\n')}\n}\n`;
 };
 
-/** Independent of the order in which a file, or an object, has its fields. */
+/** Sorts the fields, so that the digest does not depend on their order. */
 const inOrder = (value: unknown): Counterexample => sorted(value) as Counterexample;
 
 const sorted = (value: unknown): unknown => {

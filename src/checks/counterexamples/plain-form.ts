@@ -1,4 +1,4 @@
-/** The parts of a counterexample as its file holds them, and back. */
+/** Converts the parts of a counterexample to and from their form in the file. */
 import type { Codec } from '../../network/codec/codec.js';
 import { type ClusterDescription, writtenNode } from '../../refinement/definition.js';
 import { fromPlain, toPlain } from '../../refinement/values/index.js';

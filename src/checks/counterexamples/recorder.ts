@@ -1,4 +1,4 @@
-/** Notes the schedule of a simulated run, by watching its hosts and clients. */
+/** Records the schedule of a simulated run by watching its hosts and clients. */
 import type { Codec } from '../../network/codec/codec.js';
 import type { HostOf, SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';

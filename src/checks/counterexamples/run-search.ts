@@ -70,7 +70,7 @@ class RunSearch {
     return true;
   }
 
-  /** The first few alone: leaving out an earlier one changes the steps to which the later ones refer. */
+  /** Tries only prefixes, because omitting an earlier mutation changes the steps to which the later ones refer. */
   async #fewerMutations(): Promise<void> {
     const { mutations = [] } = this.#best;
     for (const count of upTo(0, mutations.length))
@@ -113,8 +113,8 @@ const upTo = (least: number, most: number): readonly number[] =>
   Array.from({ length: Math.max(0, most - least) }, (_, i) => least + i);
 
 /**
- * Fewer steps before the heal, faults, hosts, clients and requests, as long as the same rule is broken and `more()`
- * says to go on.
+ * Reduces the mutations, steps before healing, faults, hosts, clients and requests, as long as the same rule is
+ * violated and `more()` returns true.
  */
 export const smallerRun = (
   find: FindIn,

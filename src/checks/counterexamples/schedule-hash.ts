@@ -3,7 +3,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { toPlain } from '../../refinement/values/index.js';
 import type { WatchedStep } from './watched-host.js';
 
-/** SHA-256 over steps, in order. It knows no simulated time, so that a run and its schedule have one hash. */
+/** SHA-256 over the steps, in order. It omits the simulator's time, so a run and its schedule have the same hash. */
 export class ScheduleHash {
   #hash: Hash = createHash('sha256');
 

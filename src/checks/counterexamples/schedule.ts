@@ -6,9 +6,7 @@
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 
-/**
- * The send of a packet: the step of the schedule that made it, and its place among that step's packets to one target.
- */
+/** Identifies a send by the ID of its step, and its index among that step's packets to the same target. */
 export interface Origin {
   readonly step: number;
   readonly index: number;
@@ -39,7 +37,7 @@ export interface ScheduledStep {
 /** Steps in the order in which they happen. */
 export type Schedule = readonly ScheduledStep[];
 
-/** Packets that a schedule's steps receive, all together. */
+/** The total number of packets that a schedule's steps receive. */
 export const receivesIn = (schedule: Schedule): number => schedule.reduce((sum, step) => sum + step.receives.length, 0);
 
 /** A key that identifies a packet by its source, target and bytes. */

@@ -94,12 +94,12 @@ export class ScheduledNode<T extends HostTypes> {
     return this.#loop.steps;
   }
 
-  /** Whose code of this node runs at the moment, if any does. */
+  /** Which part of this node is running, if any. */
   get busy(): 'host' | 'judge' | undefined {
     return this.#busy;
   }
 
-  /** HostInit. */
+  /** Checks the host's initial state against the protocol's (IronFleet's HostInit). */
   init(): Check {
     return this.#judge.compareAll(this.#host);
   }
@@ -109,7 +109,7 @@ export class ScheduledNode<T extends HostTypes> {
     const { me, definition } = this.#parts;
     this.#nowMs = Math.max(this.#nowMs, timeMs);
     for (const { source, bytes } of packets) {
-      // From a copy, as on a node: the judge reads `bytes`.
+      // Decode a copy, as a real node does, so that the host cannot change the bytes that the judge reads.
       const message = definition.refinement.codec.decode(new Uint8Array(bytes));
       if (E.isRight(message)) this.#inbox.push({ packet: { source, target: me, message: message.right }, bytes });
     }

@@ -65,7 +65,7 @@ export interface Execution {
   readonly happened: Schedule;
   /** For each executed step: whether the host changed and sent nothing, or the client ignored its packets. */
   readonly idle: readonly boolean[];
-  /** The hash of the whole, and up to and including each step. */
+  /** The hash of the whole trace. `hashes` has the running hash after each step. */
   readonly traceHash: string;
   readonly hashes: readonly string[];
 }
@@ -103,7 +103,7 @@ export type ScheduledSystem<T extends SystemTypes> = SimulatedSystem<T> & {
   readonly checksDecisions?: boolean;
 };
 
-/** Protocol steps between two judgements of everything from scratch; everything is judged once more at the end. */
+/** The number of protocol steps between full checks of the cluster. One more full check runs at the end. */
 const fullJudgementPeriod = 400;
 
 /** Runs `schedule` on a fresh cluster. Skips receives that match no sent packet, and steps of absent hosts. */
@@ -191,7 +191,7 @@ class Run<T extends SystemTypes> {
     this.#checkProvedModules();
     const found = this.#found;
     return {
-      // The step that was refused has returned, and was the last: nothing more of it can leave.
+      // The refused step was the last and has returned, so it cannot release any more packets.
       found: found && { ...found, stoppedBeforeRelease: stopsNode(found.check) ? this.#released === 0 : undefined },
       happened: this.#happened,
       idle: this.#idle,
@@ -222,7 +222,7 @@ class Run<T extends SystemTypes> {
     if (refusal !== undefined) this.#found = { ...reported(refusal.violation), ...refusal.place };
   }
 
-  /** The step that did not end is the last that happened. */
+  /** Reports a hung step, and records it as the last step of the execution. */
   #onEndless(): void {
     const node = this.#nodes.get(this.#step?.node as EndPoint);
     const busy =
@@ -284,7 +284,7 @@ class Run<T extends SystemTypes> {
     return node;
   }
 
-  /** A client's step: what hosts sent to it reaches it. */
+  /** Delivers packets from hosts to a client. */
   #clientReceives(step: ScheduledStep): void {
     if (this.#clients === undefined) return;
     const { codec } = this.#system.definition.refinement;

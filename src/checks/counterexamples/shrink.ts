@@ -1,7 +1,7 @@
 /**
- * Shrinking: a short schedule with the same violation. Delta debugging (Zeller and Hildebrandt, TSE 2002) over steps
- * and receives, after whole kinds of them were tried; then fewer steps by joining, fewer hosts and clients, simpler
- * requests, earlier clocks.
+ * Shrinks a schedule while preserving its violation. It first drops whole classes of steps and messages, then applies
+ * delta debugging (Zeller and Hildebrandt, TSE 2002) to steps and receives. It also merges steps, removes hosts and
+ * clients, simplifies requests and lowers clock readings.
  */
 
 import { packetKey, type Received, receivesIn, type Schedule, type ScheduledStep } from './schedule.js';
@@ -17,8 +17,8 @@ export interface Shrunk<K> extends Failing<K> {
 }
 
 /**
- * Shrinks a schedule that fails with `found`. Deterministic, unless the time ran out. Its attempts judge no more than
- * shows the violation, unless `everything` is asked for.
+ * Shrinks a schedule that fails with `found`. The result is deterministic unless time runs out. Attempts run only the
+ * checks that the violation needs, unless `everything` is set.
  */
 export const shrink = <K>(
   subject: Subject<K>,

@@ -6,9 +6,7 @@ import type { Search } from './search.js';
 /** Schedules above this length are too long for passes that look at every pair. */
 const joinedLengthMax = 400;
 
-/**
- * Two steps of one host become one macro step, where the later packets were there already or the earlier ones can wait.
- */
+/** Merges consecutive steps of a host into one macro step, at the position of either step. */
 export const joinSteps = <K>(search: Search<K>): void => {
   if (search.best.schedule.length > joinedLengthMax) return;
   for (let i = 0; i < search.best.schedule.length && !search.spent; i++) {
@@ -52,7 +50,7 @@ export const fewerIncarnations = <K>(search: Search<K>): void => {
   }
 };
 
-/** A smaller cluster. */
+/** Tries to remove each host from the cluster. */
 export const fewerHosts = <K>(search: Search<K>): void => {
   const { subject } = search;
   for (const host of [...subject.hostsOf(search.best.cluster)].reverse()) {
@@ -84,10 +82,10 @@ export const fewerClients = <K>(search: Search<K>): void => {
   }
 };
 
-/** Candidates of one message that are tried before it is left alone. */
+/** The maximum number of simpler candidates to try for one message. */
 const simplerMax = 12;
 
-/** Simpler messages from outside the cluster; what hosts send follows. */
+/** Simplifies the messages from outside the cluster. The hosts' messages change as a result. */
 export const simplerRequests = <K>(search: Search<K>): void => {
   const clients = new Set<EndPoint>(clientsIn(search));
   const done = new Set<string>();
@@ -114,7 +112,7 @@ const simplify = <K>(search: Search<K>, source: EndPoint, bytes: Uint8Array): vo
   }
 };
 
-/** Clocks that start at 0 and stand still where time does not matter. */
+/** Shortens the gaps between each host's clock readings, to zero where time does not matter. */
 export const earlierClocks = <K>(search: Search<K>): void => {
   for (const host of search.subject.hostsOf(search.best.cluster)) {
     for (let i = 0; i < search.best.schedule.length && !search.spent; i++) {

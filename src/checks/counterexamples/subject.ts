@@ -39,7 +39,7 @@ const withoutHost = <C>(
   return E.isLeft(restored) ? undefined : { constants: restored.right, hosts: hosts.filter((h) => h !== host) };
 };
 
-/** The generator's own idea of simpler (fast-check's shrinking), for a message that it may not have generated. */
+/** Applies fast-check's shrinking to a message, which the generator need not have produced. */
 function* simplerMessages<M>(messages: fc.Arbitrary<M>, codec: Codec<M>, bytes: Uint8Array): Iterable<Uint8Array> {
   const message = codec.decode(bytes);
   if (E.isLeft(message) || !messages.canShrinkWithoutContext(message.right)) return;

@@ -13,7 +13,7 @@ export interface WatchedStep<W> {
   readonly threw: boolean;
 }
 
-/** The step of a client to which packets come, as a watched one. */
+/** Represents a client's receives as a `WatchedStep`. */
 export const clientStep = (
   node: EndPoint,
   receives: readonly { readonly source: EndPoint; readonly bytes: Uint8Array }[],

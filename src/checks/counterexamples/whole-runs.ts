@@ -129,7 +129,7 @@ export class WholeRuns<T extends SystemTypes> {
       const execution = execute(this.#system, cluster, schedule, {
         ...how,
         clients: withClients,
-        // Hosts that wait repeat themselves, and the network loses little once it has healed.
+        // Waiting hosts retransmit, and a healed network loses little, so the last send is the likely origin.
         origin: 'last',
         sidesFrom: schedule.length - windowSteps,
         onStep: (step) => {
@@ -140,7 +140,7 @@ export class WholeRuns<T extends SystemTypes> {
       const expected = withClients ? recorder.traceHashWithClients : recorder.traceHash;
       return execution.traceHash === expected ? { window, last, execution } : undefined;
     };
-    // The run has just judged every step in full. Only the first way also shows the spec's states.
+    // The run has just judged every step in full. Only the first kind of replay yields the spec's states.
     const shown =
       replayed({ judged: 'changes' }) ?? replayed({ judged: 'changes of hosts', restarts: recorder.restarts });
     if (shown === undefined)

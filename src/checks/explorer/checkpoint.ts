@@ -36,7 +36,7 @@ export interface Checkpoint {
   readonly counts: Counts;
 }
 
-/** What cannot be counted again without taking every step. */
+/** The counts that a resumed search could recompute only by taking every step again. */
 export type Counts = Pick<Totals, 'generated' | 'actions'>;
 
 /** The JSON header of a checkpoint. */

@@ -52,7 +52,7 @@ interface Request<M> {
   readonly sentAs: { readonly asked: string; readonly seqno: number } | undefined;
 }
 
-/** What `message` holds in the place where `one` holds 1 and `two` holds 2. */
+/** Reads the sequence number of `message` from the field where `one` holds 1 and `two` holds 2. */
 const seqnoIn = (message: unknown, one: unknown, two: unknown): number | undefined => {
   if (one === 1 && two === 2) return typeof message === 'number' ? message : undefined;
   if (typeof one !== 'object' || one === null) return undefined;

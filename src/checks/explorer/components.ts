@@ -63,7 +63,7 @@ export const stronglyConnected = (
   }
 };
 
-/** As `stronglyConnected`, of the part of the graph that `nodes` are, in time that its size bounds. */
+/** Like `stronglyConnected`, for the subgraph induced by `nodes`. It visits only those nodes and their edges. */
 export const stronglyConnectedWithin = (
   { starts, targets }: Graph,
   nodes: readonly number[],

@@ -1,4 +1,4 @@
-/** From a table of explored states to an answer: traces, vacuity, leads-to, coverage. */
+/** Builds the result of a search from its state table: traces, vacuity, liveness and coverage. */
 
 import { outdatedCheckpoint } from './checkpoint.js';
 import { dumpGraph } from './dot.js';
@@ -44,14 +44,14 @@ export interface Explored<S, A extends ActionValue> {
   readonly depth: number;
   readonly seconds: () => number;
   readonly stopped: StopReason | undefined;
-  /** Why to stop now, if there is a reason: the limits hold for the second pass too. */
+  /** Returns the reason to stop, if any. The limits also apply to the liveness pass. */
   readonly stop: () => StopReason | undefined;
   readonly found: readonly FoundAt[];
   /** An error in the model itself, and the state in which it occurred. */
   readonly fault: { readonly error: ModelFault; readonly at: number } | undefined;
 }
 
-/** Characters of a state in a trace. */
+/** The maximum length of a printed state in a trace. */
 const stateMax = 2_000;
 
 class Conclusion<S, A extends ActionValue> {
@@ -59,7 +59,7 @@ class Conclusion<S, A extends ActionValue> {
   readonly open: OpenProperty<S, A>[] = [];
   readonly witnesses: Record<string, readonly ShownStep<S, A>[]> = {};
   readonly warnings: string[] = [];
-  /** Leads-to was not judged to its end. */
+  /** Why the work after the search, such as the liveness pass, ended early. */
   stopped: StopReason | undefined;
   fault: Exploration<S, A>['fault'];
   readonly #explored: Explored<S, A>;
@@ -120,7 +120,7 @@ class Conclusion<S, A extends ActionValue> {
     this.found.push({ ...violation, trace: this.#shown(path), loopFrom: undefined });
   }
 
-  /** The step that was found false. With symmetry the trace may lead to another state than the one it was found in. */
+  /** Finds the violating step again. With symmetry, the trace may end in a permutation of the original state. */
   #broken(id: number, state: S, name: string): TraceStep<S, A> {
     const judge = new Judge(this.#explored.model);
     return this.#retrace.first(state, (action, next) => {
@@ -242,7 +242,7 @@ class Conclusion<S, A extends ActionValue> {
   }
 }
 
-/** The answer. Explores all states again where a leads-to property asks for it. */
+/** Builds the result. Liveness properties and the DOT graph need further passes over all states. */
 export const conclude = async <S, A extends ActionValue>(explored: Explored<S, A>): Promise<Exploration<S, A>> => {
   const { model, totals, depth, exact, stopped, diskFailure } = explored;
   const conclusion = new Conclusion(explored);

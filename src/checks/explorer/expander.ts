@@ -11,11 +11,11 @@ import { full, known, noParent, type StateTable } from './state-table.js';
 import { initialStatesOf, stepsOf } from './steps.js';
 import type { ActionCount } from './totals.js';
 
-/** The first states are all explored twice, to see that steps are deterministic; later ones at this rate. */
+/** To detect nondeterminism, the first 64 expansions are repeated, and then one in 128. */
 const twiceFirst = 64;
 const twiceMask = 127;
 
-/** Characters of a state in the sentence about a fault. */
+/** The maximum length of a printed state in an error message. */
 const stateMax = 200;
 
 /** Calls `onNew` with every new state within the bounds. */
@@ -29,7 +29,7 @@ export class Expander<S, A extends ActionValue> {
   readonly #onNew: (id: number, state: S) => void;
   readonly #successors: (state: S, emit: (action: A, next: S) => void) => void;
   readonly #symmetry: boolean;
-  /** The counts of actions that are numbers or texts, so that each is named once. */
+  /** Caches the counters of number and string actions, so that each action's name is computed once. */
   readonly #counts = new Map<string | number, ActionCount>();
   // The state being expanded.
   #state: S | undefined;
@@ -146,7 +146,7 @@ export class Expander<S, A extends ActionValue> {
     return n < twiceFirst || (n & twiceMask) === 0;
   }
 
-  /** Whether the state is still what it was when it was found, and has the same successors twice. */
+  /** Throws `ModelFault` if two expansions of the state differ, or if the state has been mutated. */
   #expandTwice(id: number, state: S): void {
     const first: number[] = [];
     const { key } = this;

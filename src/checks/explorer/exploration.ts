@@ -16,11 +16,11 @@ export interface Progress {
 /** Search limits and reporting options. All fields are optional. */
 export interface ExploreOptions {
   /**
-   * Takes states that are equal up to the model's symmetry as one. Throws `ExploreRefusal` with leads-to, or without
-   * `canonical`.
+   * Merges states that are equal up to the model's symmetry. The search throws `ExploreRefusal` if the model has
+   * liveness properties or lacks `canonical`.
    */
   readonly symmetry?: boolean;
-  /** Stops when more different states than this were found. */
+  /** Stops the search once it has found more than this many distinct states. */
   readonly statesMax?: number;
   /** Goes on after a violation, until each property that does not hold has its shortest trace. */
   readonly all?: boolean;
@@ -77,7 +77,7 @@ export interface OpenProperty<S = unknown, A = unknown> {
 /** Why an exploration ended before all states were explored. */
 export type StopReason = 'states' | 'time' | 'memory' | 'interrupted' | 'violation' | 'fault';
 
-/** How often an action was taken, and to how many states it was the first to lead. */
+/** How often an action was taken, and how many states it was the first to reach. */
 export interface ActionCoverage {
   readonly action: string;
   readonly generated: number;
@@ -87,7 +87,7 @@ export interface ActionCoverage {
 /** The result of model checking. `S` and `A` are the model's state and action types. */
 export interface Exploration<S = unknown, A = unknown> extends SearchScope {
   readonly model: string;
-  /** Initial states and successors, known ones and those that change nothing included. */
+  /** The number of initial states and successors, including duplicates and stuttering steps. */
   readonly generated: number;
   /** Different states within the bounds. */
   readonly distinct: number;
@@ -111,7 +111,7 @@ export interface Exploration<S = unknown, A = unknown> extends SearchScope {
   readonly classes: Readonly<Record<string, number>>;
   /** States in which each `sometimes` property holds. */
   readonly reached: Readonly<Record<string, number>>;
-  /** For each of them that was reached, a shortest trace to such a state. */
+  /** A shortest trace for each `sometimes` property that was reached. */
   readonly witnesses: Readonly<Record<string, readonly ShownStep<S, A>[]>>;
   /** The properties that do not hold, as far as they were seen before the exploration stopped. */
   readonly found: readonly FoundViolation<S, A>[];

@@ -44,7 +44,7 @@ interface KnownEntry extends Words {
   readonly count: number;
 }
 
-/** A value of a kind begins with the kind's number, so that `1`, `'1'` and `[1]` differ. */
+/** Each value's hash starts with a tag for its type, so that `1`, `'1'` and `[1]` differ. */
 const kinds = {
   ...{ nothing: 1, no: 2, yes: 3, number: 4, text: 5, bigint: 6, bytes: 7, list: 8, map: 9, object: 10 },
   notANumber: 11,
@@ -57,10 +57,10 @@ const entryLo = 0x299f31d0;
 const float = new Float64Array(1);
 const floatWords = new Int32Array(float.buffer);
 
-/** Deeper values are not remembered: the parts that states share lie near the top. */
+/** Deeper values are not memoized, because the parts that states share are near the top. */
 const memoDepthMax = 3;
 
-/** Nor are values of fewer words: to look them up costs as much as to hash them. */
+/** Smaller values are not memoized, because a lookup costs as much as hashing them. */
 const memoWordsMin = 100;
 
 /** Beyond this many entries, the memo stays in use only if it averages more than one hit per entry. */
@@ -69,7 +69,7 @@ const memoTrial = 1_000;
 /** `nearTo` caches parts down to this depth. Deeper values are rehashed whole if they change. */
 const learnedDepthMax = 3;
 
-/** Names of fields and tags recur; texts up to this length are hashed once, up to this many. */
+/** Field names and tags recur, so the hashes of short strings are cached, within these limits. */
 const knownTextLength = 40;
 const knownTextsMax = 10_000;
 
@@ -82,7 +82,7 @@ export class Fingerprint {
   lo = 0;
   readonly #memo = new WeakMap<object, Words>();
   readonly #texts = new Map<string, Words>();
-  /** Values in the memo, and how often one was met again. */
+  /** The number of memoized values, and of memo hits. */
   #remembered = 0;
   #met = 0;
   #trusting = true;
@@ -195,7 +195,7 @@ export class Fingerprint {
     for (const b of bytes) this.#word(b);
   }
 
-  /** An object's words are computed by themselves and then mixed in, so that they can be remembered. */
+  /** Hashes an object separately and then mixes the result in, so that its hash can be memoized. */
   #shared(value: object, depth: number, near: Known | undefined): void {
     const { hi: outerHi, lo: outerLo } = this;
     if (near !== undefined && near.value === value) {
@@ -210,7 +210,7 @@ export class Fingerprint {
     this.#word(lo);
   }
 
-  /** The words of an object alone. */
+  /** Leaves the object's own hash in `hi` and `lo`. */
   #alone(value: object, depth: number, near: Known | undefined): void {
     const isWorthIt = this.#remembered < memoTrial || this.#met > this.#remembered;
     const mayRemember = isWorthIt && depth > 0 && depth <= memoDepthMax && this.#trusting;
@@ -335,7 +335,7 @@ export class Fingerprint {
 
 /**
  * The chance that two of `distinct` states share a fingerprint, so that one of them was missed: the birthday bound for
- * 64 bits that are taken as random. An upper bound of 1; 0 for exact keys.
+ * 64 bits that are taken as random. The result is capped at 1, and is 0 for exact keys.
  */
 export const collisionProbability = (distinct: number, exact: boolean): number =>
   exact ? 0 : Math.min(1, (distinct * (distinct - 1)) / 2 ** 65);

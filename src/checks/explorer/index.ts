@@ -1,6 +1,6 @@
 /**
- * The explorer: every reachable state of a model within its bounds, breadth first, so that a counterexample is a
- * shortest one (docs/exploration.md).
+ * The model checker. It visits every reachable state within a model's bounds breadth first, so a safety violation has a
+ * shortest trace (docs/exploration.md).
  */
 export {
   type ActionCoverage,

@@ -30,7 +30,7 @@ const pick = <S, A, K extends Property<S, A>['kind']>(
   kind: K,
 ): readonly Of<S, A, K>[] => properties.filter((p): p is Of<S, A, K> => p.kind === kind);
 
-/** Characters of a state in the sentence about a fault. */
+/** The maximum length of a printed state in an error message. */
 const stateMax = 200;
 
 const shownField = (name: string, value: unknown): unknown => {
@@ -38,7 +38,7 @@ const shownField = (name: string, value: unknown): unknown => {
   return typeof value === 'object' ? showValue(value) : value;
 };
 
-/** Evidence as texts and numbers: it is printed, and travels between threads. */
+/** Formats the objects in the evidence, so that it can be printed and sent between threads. */
 const shownEvidence = ({ evidence }: Violation): Violation['evidence'] =>
   Object.fromEntries(Object.entries(evidence).map(([name, value]) => [name, shownField(name, value)]));
 
@@ -70,7 +70,7 @@ export class Judge<S, A extends ActionValue> {
   readonly totals: Totals = emptyTotals();
   /** The first violation of each property. */
   readonly found: FoundAt[] = [];
-  /** Whether anything is stated of steps. */
+  /** Whether the model has step properties. */
   readonly looksAtSteps: boolean;
   readonly #model: StateModel<S, A>;
   readonly #always: readonly Called<Of<S, A, 'always'>>[];

@@ -1,4 +1,4 @@
-/** A counterexample of a model that is kept as a test: red while the model has the bug, and green from then on. */
+/** Turns a model's counterexample into a regression test, which fails as long as the model has the bug. */
 import { equalValues, fromPlain, toPlain } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';

@@ -1,14 +1,12 @@
-/**
- * The shape of a counterexample to leads-to: a path to a component of states that avoid the goal, and a way round it.
- */
+/** Builds leads-to counterexamples: a path to a component that avoids the goal, and a cycle within it. */
 import { enabledIn, type FairGraph, unfair } from './state-graph.js';
 import type { StateTable } from './state-table.js';
 
-/** A path to a component that avoids the goal, and a way round it. */
+/** A path to a component that avoids the goal, and a cycle within it. */
 export interface Starvation {
-  /** States from an initial one on, by number. */
+  /** State IDs, starting with an initial state. */
   readonly prefix: readonly number[];
-  /** What follows for ever; empty if nothing happens any more. */
+  /** The steps that repeat forever. Empty if the last state stutters. */
   readonly cycle: readonly LabelledStep[];
 }
 
@@ -59,7 +57,7 @@ export class Lasso {
     return ((this.#marks[node] as number) & 3) === 1;
   }
 
-  /** From every state with the premise and without the goal, nearest to an initial state first. */
+  /** Searches breadth first from every state that satisfies the premise but not the goal, shallowest first. */
   #spread(): void {
     const { starts, targets } = this.#graph;
     const layers: number[][] = [];
@@ -98,7 +96,7 @@ export class Lasso {
     return { prefix: this.#to(entry), cycle: this.#cycle(component, entry) };
   }
 
-  /** The nearest way through `component` that fairness takes beyond the bounds; there is one. */
+  /** A path to the nearest state of `component` with a fair step out of the bounds. Such a state must exist. */
   beyond(component: readonly number[]): Escape {
     const { starts, targets, labels } = this.#graph;
     const stepFrom = (node: number): LabelledStep | undefined => {
@@ -126,8 +124,8 @@ export class Lasso {
   }
 
   /**
-   * From `entry` back to it, so that every fair instance is taken on the way or disabled somewhere on it; one with
-   * strong fairness that is enabled in the component is taken.
+   * A fair cycle through `entry`. It takes every strongly fair instance that is enabled in the component. Every weakly
+   * fair instance is either taken or disabled somewhere on it.
    */
   #cycle(component: readonly number[], entry: number): readonly LabelledStep[] {
     const members = new Set(component);
@@ -139,7 +137,7 @@ export class Lasso {
       at = path.at(-1)?.id ?? at;
     };
     const strong = new Set(component.flatMap((node) => [...enabledIn(this.#graph, node)].filter(this.#isStrong)));
-    // On the way to serve one instance others are served too.
+    // The path to one instance may already have taken others.
     for (const label of strong) if (!cycle.some((step) => step.label === label)) serve((_, via) => via === label);
     for (const label of enabledIn(this.#graph, entry)) {
       if (this.#isOwed(cycle, entry, label))

@@ -29,7 +29,7 @@ export class Limits {
     return this.#earlierSeconds + (this.#nowMs() - this.#startMs) / 1_000;
   }
 
-  /** Why to stop now, if there is a reason. */
+  /** Returns the reason to stop, if any. */
   stop(distinct: number): StopReason | undefined {
     const { statesMax, timeLimitMs, signal } = this.#options;
     if (signal?.aborted === true) return 'interrupted';
@@ -54,6 +54,6 @@ export class Limits {
   }
 }
 
-/** Whether an exploration that stopped is worth a checkpoint: there is more to explore, and nothing was found. */
+/** Whether a stopped search can be resumed: a limit or an interrupt ended it, not a violation or a model error. */
 export const canGoOn = (stopped: StopReason | undefined): boolean =>
   stopped !== undefined && stopped !== 'violation' && stopped !== 'fault';

@@ -66,8 +66,8 @@ class Nearest {
   }
 
   /**
-   * The fair instances that an execution owes a step if it visits all of `nodes` for ever, and that no step within them
-   * takes: those enabled in all, and those with strong fairness that are enabled in any.
+   * The fair instances that a cycle through all of `nodes` must take, but that no step among them takes. `always` has
+   * those enabled in every node, and `strongly` has the strongly fair instances enabled in any.
    */
   #owedIn(nodes: readonly number[]): { readonly always: Set<number>; readonly strongly: Set<number> } {
     const { strong, starts, targets, labels } = this.#graph;

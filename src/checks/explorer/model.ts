@@ -12,7 +12,7 @@ export type ActionValue = string | number | { readonly tag: string };
 /** A predicate's result: `true` or `holds` on success. Return a failed `Check` to attach evidence. */
 export type Verdict = boolean | Check;
 
-/** A property of states. Symmetric in whatever `canonical` permutes. */
+/** A property of states. It must be invariant under the permutations that `canonical` applies. */
 export type StateProperty<S> =
   | { readonly kind: 'always'; readonly name: string; readonly holds: (state: S) => Verdict }
   | { readonly kind: 'sometimes'; readonly name: string; readonly holds: (state: S) => boolean }
@@ -49,7 +49,7 @@ export const alwaysStep = <S, A>(
   predicate: (before: S, action: A, after: S) => Verdict,
 ): StepProperty<S, A> => ({ kind: 'alwaysStep', name, holds: predicate });
 
-/** Holds in some reachable state: without it the exploration was vacuous. */
+/** Holds in some reachable state. Use it to detect a vacuous search. */
 export const sometimes = <S>(name: string, predicate: (state: S) => boolean): StateProperty<S> => ({
   kind: 'sometimes',
   name,
@@ -73,7 +73,7 @@ export const leadsTo = <S>(
   goal: (state: S) => boolean,
 ): StateProperty<S> => ({ kind: 'leadsTo', name, premise, goal, recurring: () => true });
 
-/** `[]<>P`: however long it runs, `predicate` holds again. */
+/** `[]<>P`: `predicate` holds infinitely often. */
 export const alwaysEventually = <S>(name: string, predicate: (state: S) => boolean): StateProperty<S> =>
   leadsTo(name, () => true, predicate);
 
@@ -92,7 +92,7 @@ export const eventuallyAlways = <S>(name: string, predicate: (state: S) => boole
  */
 export type Fairness = boolean | 'weak' | 'strong';
 
-/** Follows a search on one thread, or random walks. Several threads do not call it. */
+/** Observes a single-threaded search or random walks. A parallel search does not call it. */
 interface SearchMonitor<S> {
   /** The search or one walk starts. `counts` stays up to date. */
   start(counts: { readonly generated: number; readonly distinct: number }): void;
@@ -117,7 +117,10 @@ interface ModelParts<S, A> {
   readonly name: string;
   readonly init: () => Iterable<S>;
   readonly properties: readonly Property<S, A>[];
-  /** False for states beyond the bounds: they are counted as cut, and neither judged nor explored. */
+  /**
+   * False for states beyond the bounds. They count as cut, are not expanded, and are checked only with
+   * `checksBeyondBounds`.
+   */
   readonly within?: (state: S) => boolean;
   /** Checks `always` and `alwaysStep` properties also on the first states beyond the bounds, as TLC does. */
   readonly checksBeyondBounds?: boolean;
@@ -134,9 +137,9 @@ interface ModelParts<S, A> {
     readonly decode: (bytes: Uint8Array) => readonly S[];
   };
   /**
-   * Tells states apart. By default a state that is a natural number up to 2^53 - 1 is its own key, and any other state
-   * is known by 64 bits of a hash over its value (primitives, bytes, arrays, plain objects, `PersistentMap`). A key
-   * that is a natural number is exact; any other is hashed.
+   * Identifies a state. By default the key is the state itself (primitives, bytes, arrays, plain objects,
+   * `PersistentMap`). A key of type `number` is exact, and must be a natural number up to 2^53 - 1. Any other key is
+   * hashed to 64 bits. A model cannot mix the two kinds.
    */
   readonly key?: (state: S) => number | bigint | string | Uint8Array | Int32Array;
   /**
@@ -168,7 +171,8 @@ interface ModelParts<S, A> {
 }
 
 /**
- * A model by its actions: `actions` lists what might happen in a state, `next` says where it leads, if it can happen.
+ * A model defined by actions. `actions` lists the candidates in a state, and `next` returns the successor, or
+ * `undefined` if the action is disabled.
  */
 export interface ActionModel<S, A> extends ModelParts<S, A> {
   readonly actions: (state: S) => Iterable<A>;

@@ -22,11 +22,11 @@ import { addTotals, emptyTotals, type Totals } from './totals.js';
 import { type Watch, watchOver } from './watch.js';
 import { type Command, controlWords, loadModel, type ModelSource, type Rest, words } from './worker-protocol.js';
 
-/** States of the first table. */
+/** The initial capacity of the state table. */
 const capacityFirst = 2 ** 20;
 const pollMs = 50;
 
-/** States that move between threads at a time. They are all in the heap on their way. */
+/** The maximum number of states that one rebalancing moves. All of them are in the heap during the transfer. */
 const movedMax = 2_048;
 
 class ParallelSearch {
@@ -45,7 +45,7 @@ class ParallelSearch {
   /** The first error from starting a thread. */
   #failure: Error | undefined;
   readonly #resumed: Checkpoint | undefined;
-  /** Judges what a checkpoint holds, and has the counts of it. */
+  /** Rechecks the checkpoint's states, and holds their counts. */
   readonly #earlier: Judge<unknown, ActionValue>;
   readonly #key: StateKey<unknown, ActionValue>;
   #memory: TableMemory;

@@ -1,20 +1,17 @@
 /**
  * Parts that many states share, each kept once (hash consing, after Ershov, 1958): equal values become one object,
- * whose fingerprint is computed once. With it a model of hosts and packets costs per state what its few parts cost to
- * look up.
+ * whose fingerprint is computed once. Computing a state's key then takes only one lookup per part.
  */
 import { Fingerprint } from './fingerprint.js';
 
-/**
- * A value of a pool; equal values of one pool are one part. `hi` and `lo`: its fingerprint, the same in every thread.
- */
+/** An interned value. `hi` and `lo` are its fingerprint, which is the same in every thread. */
 export interface Part<T> {
   readonly value: T;
   readonly hi: number;
   readonly lo: number;
 }
 
-/** Parts by value. `T` is a value as states hold it (`Fingerprint`). */
+/** Interns values. `T` must be a type that can be fingerprinted, like a model's state. */
 export class PartPool<T extends object> {
   readonly #byIdentity = new Map<T, Part<T>>();
   readonly #byFingerprint = new Map<string, Part<T>>();
@@ -41,7 +38,7 @@ export class PartPool<T extends object> {
     return part;
   }
 
-  /** Whether the part is still what it was when it was entered: nothing changed it in place. */
+  /** Whether the part has not been mutated since it was interned. */
   isIntact({ value, hi, lo }: Part<T>): boolean {
     this.#fingerprint.fresh(value);
     return this.#fingerprint.hi === hi && this.#fingerprint.lo === lo;

@@ -64,7 +64,7 @@ export class Priorities<A extends ActionValue> {
     this.#hasPatientClients = this.#slowKind !== undefined || this.#random.chance(0.5);
   }
 
-  /** The actions from the highest priority down. Each that is yielded usually goes behind all untried ones. */
+  /** Yields the actions by descending priority. A yielded action is usually demoted below all untried actions. */
   *order(actions: Iterable<A>): Generator<A> {
     const random = this.#random;
     // The actions that could consume one packet are tried together, because most of them are disabled.

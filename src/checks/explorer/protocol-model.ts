@@ -1,7 +1,7 @@
 /**
- * Any protocol of `src/protocol` as a model: hosts that step on the set of all packets ever sent, which only grows, so
- * that every packet may be delivered never, once or often, in any order; or under another network that the model names.
- * Judged in every state and on every step: the cluster's invariants, and the refinement of its service.
+ * Converts a protocol to a model. By default the network is the growing set of all sent packets, so a packet may be
+ * delivered any number of times, in any order. A model may select another network. The cluster's invariants and its
+ * refinement of the service are checked in every state and on every step.
  */
 
 import { ignoring } from '../../protocol/actions.js';
@@ -48,7 +48,7 @@ export interface HostStep<Step> {
   readonly tag: string;
   readonly host: EndPoint;
   readonly step: Step;
-  /** Set if a fault causes it. `lose` and `crash` are no steps of the protocol. */
+  /** Set if a fault causes it. `lose` and `crash` are not protocol steps. */
   readonly fault?: 'lose' | 'crash' | 'reboot';
 }
 
@@ -69,7 +69,10 @@ export interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged,
    * for liveness. With one that drops, a packet that is sent again and again eventually arrives.
    */
   readonly network?: NetworkSemantics;
-  /** For a protocol with `onBoot`: reboots of all hosts together, if the network drops and duplicates. Default 1. */
+  /**
+   * For a protocol with `onBoot`: the total number of reboots. Default 1. It applies without a `network`, or with one
+   * that both drops and duplicates. Other networks have no reboots.
+   */
   readonly rebootsMax?: number;
   /** For a protocol with `onBoot`: the seeds that a boot may bring. Default `[0]`. */
   readonly bootSeeds?: readonly number[];
@@ -109,7 +112,7 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
   readonly #requests: ClientRequests<M> | undefined;
   /** The network, if states hold the packets in flight. */
   readonly #tracked: NetworkSemantics | undefined;
-  /** Views of the states looked at last: the one explored, and a successor. */
+  /** Caches each state's view for as long as the state is in memory. */
   readonly #views = new WeakMap<object, View<S, M, G, Spec>>();
 
   constructor(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) {
@@ -136,7 +139,7 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
       }),
       ...(within === undefined ? {} : { within }),
       ...(fair === undefined ? {} : { fair }),
-      // A symmetry of the system's own does not permute the fields of faults.
+      // The system's `canonical` does not permute `inFlight`, `crashed` or `boots`.
       ...(canonical === undefined || hasFaults
         ? {}
         : { canonical: (state) => ({ ...canonical(state), ...(state.requests && { requests: state.requests }) }) }),

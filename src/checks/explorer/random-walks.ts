@@ -44,13 +44,15 @@ export interface Walked<S = unknown, A = unknown> extends SearchScope {
   readonly steps: number;
   /** States in which each `sometimes` property held, counted each time. */
   readonly reached: Readonly<Record<string, number>>;
-  /** At most one, with a trace from which no single step can be left out. */
+  /**
+   * At most one violation. Its trace is shrunk by one pass that tries to remove each step, so it may not be minimal.
+   */
   readonly found: readonly FoundViolation<S, A>[];
   /** Present if the time limit ended the walks early. */
   readonly stopped?: 'time';
 }
 
-/** Characters of a state in a trace. */
+/** The maximum length of a printed state in a trace. */
 const stateMax = 2_000;
 
 /** A step, with the action and the action instance that it belongs to. */
@@ -202,7 +204,7 @@ class Walks<S, A extends ActionValue> {
     return steps.every(({ next }) => next === state || this.#key.isOne(state, next));
   }
 
-  /** The violation, without the steps that it does not need. */
+  /** Shrinks the violation's trace by trying to remove each step, from last to first. */
   *#shortest(taken: readonly A[]): Generator<void, FoundViolation<S, A>> {
     const [first] = this.#judge.found;
     let kept = taken;

@@ -17,7 +17,7 @@ import { StateTable, type TableMemory, tableMemory } from './state-table.js';
 import { addTotals, emptyTotals } from './totals.js';
 import { sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
 
-/** States of the first table. */
+/** The initial capacity of the state table. */
 const capacityFirst = 2 ** 16;
 
 class Search<S, A extends ActionValue> {
@@ -99,7 +99,7 @@ class Search<S, A extends ActionValue> {
     if (this.#options.all !== true && this.#expander.judge.found.length > 0) this.#stopped = 'violation';
   }
 
-  /** Explores for a while. */
+  /** Explores for one time slice. */
   #slice(): void {
     this.#stopped = this.#limits.stop(this.#expander.judge.totals.distinct);
     const until = performance.now() + sliceMs;

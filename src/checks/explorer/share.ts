@@ -39,7 +39,7 @@ export class Share {
   #at = 0;
   #end = 0;
   #levelEnd = 0;
-  /** The place from which to go on within the state at `#at`. */
+  /** The successor index at which to resume the current state after the table has grown. */
   #place = 0;
   #explored = 0;
 
@@ -92,7 +92,7 @@ export class Share {
     this.#next.close();
   }
 
-  /** Hands over states of this level, or reports why they cannot be read. */
+  /** Removes states of this level for another thread, or reports why they cannot be read. */
   #give(count: number): Reply {
     const states: WaitingState[] = [];
     try {

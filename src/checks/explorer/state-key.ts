@@ -51,7 +51,7 @@ export class StateKey<S, A extends ActionValue> {
     this.#of(this.#representative(state), true);
   }
 
-  /** The states whose keys are asked for next are successors of `state`: they share most of their parts with it. */
+  /** Caches the hashes of the parts of `state`, most of which its successors share. */
   nearTo(state: S): void {
     // A custom key or a canonical form is built per state, so there are no shared parts to reuse.
     if (this.#key === undefined && this.#canonical === undefined && typeof state !== 'number')

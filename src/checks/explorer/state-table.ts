@@ -57,7 +57,7 @@ export const tableMemory = (capacity: number, shared: boolean): TableMemory => {
 
 /** A rehashed copy of `memory` with twice the capacity. */
 export const grown = (memory: TableMemory, shared: boolean): TableMemory => {
-  // The system grants more memory than it has, and kills the process when the pages are used.
+  // The OS overcommits memory, so an allocation can succeed and the process be killed when it uses the pages.
   const bytesMax = 0.75 * Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
   if (3 * memory.capacity * bytesPerState > bytesMax || memory.capacity >= capacityMax)
     throw new RangeError('the allocation of a larger state table would exhaust the memory');

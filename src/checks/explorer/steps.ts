@@ -5,7 +5,7 @@ import type { ActionModel, ActionValue, StateModel, SuccessorModel } from './mod
 import { shownState } from './shown.js';
 import { running, runningStep } from './watch.js';
 
-/** Characters of a state in the sentence about a fault. */
+/** The maximum length of a printed state in an error message. */
 const stateMax = 200;
 
 /** A step from a state. */

@@ -6,7 +6,7 @@ import type { Share } from './share.js';
 import { rest } from './slices.js';
 import type { Asked, Command, Reply, Rest, ThreadData, WorkerMessage } from './worker-protocol.js';
 
-/** Time after which timers and messages have a turn on the coordinator's thread. */
+/** How long the coordinator's thread works before it yields to the event loop. */
 const sliceMs = 20;
 
 /** A thread that explores a share of each level. */

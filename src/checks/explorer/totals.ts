@@ -8,7 +8,7 @@ export interface ActionCount {
 
 /** Mutable counters of one thread, or the sum over all threads. */
 export interface Totals {
-  /** Initial states and successors, those that were known already and steps that change nothing included. */
+  /** The number of initial states and successors, including duplicates and stuttering steps. */
   generated: number;
   /** Different states within the bounds. */
   distinct: number;

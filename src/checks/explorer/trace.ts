@@ -63,8 +63,8 @@ export class Retrace<S, A extends ActionValue> {
         this.#isAt(id, next) && isMeant(action, from, next);
     const direct = this.#find(state, fits(state));
     if (direct !== undefined) return direct;
-    // A lasso can reach a key with other hidden parts than the search did, such as a counter that is now at its bound.
-    // The step then starts from the state that was explored.
+    // A lasso can reach a state that has an explored state's key but differs in fields that the key ignores, such as a
+    // counter that is now at its bound. The step then starts from the explored state.
     this.#key.freshOf(state);
     const source = this.#table.find(this.#key.hi, this.#key.lo);
     const explored = source < 0 || this.#model.key === undefined ? state : this.#rebuilder.stateOf(source);

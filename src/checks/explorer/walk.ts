@@ -9,7 +9,7 @@ import { StateKey } from './state-key.js';
 import { noParent, type StateTable } from './state-table.js';
 import { type Emission, initialStatesOf, listedStepsOf } from './steps.js';
 
-/** States that are found between two looks at the heap. */
+/** The number of regenerated states between checks of heap usage. */
 const heapLookPeriod = 256;
 
 /** The children of every state, in the order of their numbers. */

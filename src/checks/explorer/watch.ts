@@ -22,10 +22,10 @@ export const running: Running = { from: undefined, action: undefined, question: 
 /** States between two clock readings. Keep it small: these states share one step's time limit. */
 export const statesPerLook = 8;
 
-/** Time after which watched work returns, and others on its thread have a turn. */
+/** How long a slice of work runs before it yields to the event loop. */
 export const sliceMs = 40;
 
-/** Characters of a state in the sentence about a fault. */
+/** The maximum length of a printed state in an error message. */
 const stateMax = 200;
 
 /** The step that is being taken, in words. */
@@ -44,7 +44,7 @@ const placeIn = <S, A extends ActionValue>(model: StateModel<S, A>): string => {
   return from === undefined ? `the initial states of ${model.name}` : runningStep(model);
 };
 
-/** The watch over one exploration of `model`, on one thread. */
+/** Creates the watchdog for one search of `model` on one thread. */
 export const watchOver = <S, A extends ActionValue>(model: StateModel<S, A>, stepMsMax = stepMsMaxDefault): Watch => {
   const begunMs = performance.now();
   let fault: ModelFault | undefined;

@@ -29,7 +29,7 @@ export interface ShareData {
   readonly queuedInHeapMax?: number | undefined;
   readonly memory: TableMemory;
   readonly control: Int32Array;
-  /** `words.count` numbers a thread. */
+  /** `words.count` numbers per thread. */
   readonly progress: Float64Array;
   readonly index: number;
 }

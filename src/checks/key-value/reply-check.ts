@@ -7,7 +7,7 @@ import type { SimulatedCluster } from '../simulator/simulated-system.js';
 /** A check that sees more than the linearizability checker, which takes each key alone and has no clock. */
 export interface ReplyCheck<S = unknown, M = unknown> {
   handled?(change: Change<S, M>): void;
-  /** The first violation. It is called once, before the two methods below. */
+  /** Returns the first violation. It is skipped if the history itself is not linearizable. */
   judge(): Violation | undefined;
   counts(): Readonly<Record<string, number>>;
   /** The answered requests of clients that the history does not record. */

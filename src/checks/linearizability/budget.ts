@@ -1,8 +1,8 @@
 /** Resource limits of a linearizability check. A search that exceeds them answers `unknown`. */
 
-/** Limits of one check. The clock is handed in; without `time` nothing reads one. */
+/** The limits of one check. Without `time`, the check never reads a clock. */
 export interface CheckLimits {
-  /** Calls of the model's `step`, over all parts: a bound that gives the same answer on every machine. */
+  /** The maximum number of calls of the model's `step`, over all partitions. This limit is deterministic. */
   readonly stepsMax?: number;
   /** The approximate memory limit for searching one partition. */
   readonly memoryBytesMax?: number;
@@ -15,10 +15,10 @@ export type Limit = 'steps' | 'memory' | 'time';
 /** The default memory limit for searching one partition. */
 export const memoryBytesMaxDefault = 512 * 1024 * 1024;
 
-/** Steps between two looks at the clock. */
+/** The number of steps between clock readings. */
 const stepsPerLook = 512;
 
-/** Spends the limits of one check. */
+/** Tracks one check's usage against its limits. */
 export class Budget {
   readonly memoryBytesMax: number;
   readonly #stepsMax: number;
@@ -39,7 +39,7 @@ export class Budget {
     return this.#steps;
   }
 
-  /** The limit that is used up for good; memory is not, since each part has its own. */
+  /** The step or time limit, once it is reached. The memory limit applies to each partition separately. */
   get exceeded(): Limit | undefined {
     return this.#exceeded;
   }
@@ -51,7 +51,7 @@ export class Budget {
     if (this.#steps % stepsPerLook === 1) this.look();
   }
 
-  /** Looks at the clock. */
+  /** Checks the time limit. */
   look(): void {
     if (this.#time !== undefined && this.#time.nowMs() - this.#startMs >= this.#time.limitMs) this.#exceeded ??= 'time';
   }

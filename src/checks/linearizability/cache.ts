@@ -3,7 +3,7 @@
  * configuration subsumes an otherwise equal one that has consumed a superset of its pending operations.
  */
 
-/** Rows are found by `head`, which must be equal; `open` is a bit set of operations used up. */
+/** Rows are looked up by an exact match of `head`. `open` is a bit set of the pending operations that were placed. */
 export class ConfigurationCache {
   readonly #headWords: number;
   readonly #openWords: number;
@@ -43,7 +43,7 @@ export class ConfigurationCache {
     return this.#rows[row * this.#width + this.#width - 1] as number;
   }
 
-  /** Whether the configuration in `row` used up no open operation that is not in `open`. */
+  /** Whether the pending operations placed in `row` are a subset of `open`. */
   #usedNoMore(row: number, open: Int32Array): boolean {
     const at = row * this.#width + this.#headWords;
     for (let i = 0; i < this.#openWords; i++) {
@@ -87,7 +87,7 @@ export class ConfigurationCache {
 
   #rehash(): void {
     const larger = new Int32Array(this.#index.length * 2).fill(-1);
-    // Only the newest row of a head stands in the index; it leads to the others.
+    // The index holds only the newest row of each head, which links to the older rows.
     for (const row of this.#index) if (row >= 0) larger[this.#find(larger, this.#rows, row * this.#width)] = row;
     this.#index = larger;
   }

@@ -1,4 +1,4 @@
-/** The check of a history: its parts one by one, with a three-valued answer. */
+/** Checks a history one partition at a time. The verdict is `linearizable`, `not` or `unknown`. */
 import { Budget, type CheckLimits, type Limit } from './budget.js';
 import { type Explanation, explain } from './explain.js';
 import { hasGivenUp, withEither } from './given-up.js';
@@ -48,7 +48,7 @@ const partsOf = <S, Op, Out>(model: Model<S, Op, Out>, history: readonly Operati
   return [...parts].map(([name, indices]) => ({ name, indices })).sort((a, b) => a.indices.length - b.indices.length);
 };
 
-/** The parts that `witness` explains, each with its order, and those that it does not. */
+/** Splits the partitions into those that `witness` linearizes, with their orders, and those that need a search. */
 const explainedBy = <S, Op, Out>(
   model: Model<S, Op, Out>,
   history: readonly Operation<Op, Out>[],

@@ -12,7 +12,7 @@ interface Asked {
   until: number;
   /** When the client gave up. With `inTime`, it cannot take effect later. */
   gaveUp: number;
-  /** As text; `undefined` while there is none. */
+  /** The reply as JSON, or `undefined` before it arrives. */
   result: string | undefined;
 }
 
@@ -27,11 +27,11 @@ export interface ExecutedAt {
 }
 
 interface Executed {
-  /** From when on it could take effect. */
+  /** The earliest time at which it could have taken effect. */
   readonly since: number;
   readonly place: number;
   readonly idle: boolean;
-  /** As text; `undefined`: any may be. */
+  /** The result as JSON. `undefined` matches any reply. */
   readonly result: string | undefined;
 }
 
@@ -149,7 +149,7 @@ class Matching {
     return undefined;
   }
 
-  /** Whether there is a request for `execution`, where others that have one keep one. */
+  /** Tries to match `execution` to a request. Matched executions may be reassigned, but stay matched. */
   #findRequest(execution: Executed, seen: Set<Asked>): boolean {
     for (const one of this.#asked) {
       if (seen.has(one) || !fits(one, execution)) continue;
@@ -160,7 +160,7 @@ class Matching {
     return false;
   }
 
-  /** Whether there is an execution for `asked`; it may be taken from a request that was not answered. */
+  /** Tries to match `asked` to an execution, which may be taken from an unanswered request. */
   #findExecution(asked: Asked, seen: Set<Executed>): boolean {
     for (const execution of this.#executed) {
       if (seen.has(execution) || !fits(asked, execution)) continue;
@@ -180,7 +180,7 @@ class Matching {
   }
 }
 
-/** Any execution that gave the answer will do. */
+/** Matches each answered read to any execution that fits it. Several reads may share an execution. */
 function* looksOf({ asked, executed }: Alike): Generator<readonly [CallId, number], undefined> {
   for (const one of asked) {
     const execution = one.result === undefined ? undefined : executed.find((e) => fits(one, e));

@@ -26,7 +26,7 @@ interface KeyAndValue {
 
 type Pair = readonly [Edn, Edn];
 
-/** Jepsen writes the pair of an independent key and its value as any vector of two. */
+/** Jepsen writes an independent key and its value as an ordinary two-element vector. */
 const pairOf = (value: Edn): Pair | undefined =>
   value.tag === 'vector' && value.items.length === 2 ? (value.items as unknown as Pair) : undefined;
 
@@ -63,7 +63,7 @@ const callOf = (f: string, { key, value }: KeyAndValue): Call => {
   if (f === 'cas' && value.tag === 'vector') return { op: 'cas', ...named, args: value.items.map(plainOf) };
   // Jepsen gives the amount of an increment as the event's value.
   if (f === 'increment' && value.tag === 'number') return { op: 'add', ...named, args: [plainOf(value)] };
-  // In a history that Knossos completed the invocation has the answer too.
+  // Knossos copies a read's result into its invocation, so that value is not an argument.
   if (askingOps.has(f)) return { op: f, ...named, args: [] };
   const takesNil = f === 'write';
   return { op: f, ...named, args: value.tag === 'nil' && !takesNil ? [] : [plainOf(value)] };
@@ -75,7 +75,7 @@ interface OpenCall {
   readonly asked: KeyAndValue;
 }
 
-/** Puts events together to operations. */
+/** Pairs invocations with their completions. */
 class Assembly {
   readonly #keyed: boolean;
   readonly #operations: (RecordedOperation | undefined)[] = [];

@@ -25,9 +25,9 @@ export interface Explanation {
    * A prefix in time that is not linearizable: operations called up to `culprit`'s return, in the order of their calls.
    */
   readonly prefix: readonly number[];
-  /** Whether every shorter prefix is linearizable; else the limits were reached before that was known. */
+  /** Whether every shorter prefix is known to be linearizable. False if the search reached a limit first. */
   readonly smallest: boolean;
-  /** The operation whose answer ends the prefix. Those that are answered later are open in it. */
+  /** The operation whose reply ends the prefix. Operations that return later count as pending. */
   readonly culprit: number;
   /** The longest partial linearizations of the prefix. Empty if a limit was reached first. */
   readonly partials: readonly PartialLinearization[];
@@ -35,10 +35,7 @@ export interface Explanation {
   readonly unplaced: readonly number[];
 }
 
-/**
- * Explains why the operations at `indices`, one part of `history`, are not linearizable, as `failed` found on
- * `timeline`.
- */
+/** Explains why a partition of `history` is not linearizable. `failed` is the result of searching its `timeline`. */
 export const explain = <S, Op, Out>(
   model: Model<S, Op, Out>,
   history: readonly Operation<Op, Out>[],
@@ -108,8 +105,8 @@ class Prefixes<S, Op, Out> {
   }
 
   /**
-   * Prefixes of linearizable histories are linearizable, so the smallest can be found by halving. Those below `from`
-   * are known to be.
+   * Finds the smallest failing prefix by bisection, which works because linearizability is prefix-closed. The prefixes
+   * below `from` are known to be linearizable.
    */
   smallestFailing(from: number): { readonly length: number; readonly smallest: boolean } {
     let low = from;

@@ -5,21 +5,21 @@
 import { O } from '../../spec/prelude.js';
 import type { Model, Operation } from './model.js';
 
-/** In place of an answer. */
+/** The placeholder reply of an abandoned operation. */
 const either = Symbol('it took effect, or not');
 
 type PossibleReply<Out> = Out | typeof either;
 
-/** Each history with the model that judges it. */
+/** A history and the model that checks it. */
 export interface Judged<S, Op, Out> {
   readonly model: Model<S, Op, Out>;
   readonly history: readonly Operation<Op, Out>[];
 }
 
-/** A text for each key of a state: 1 and '1' are two. */
+/** A state's key as JSON, so that 1 and '1' stay distinct. */
 const textOf = <S, Op, Out>(model: Model<S, Op, Out>, state: S): string => JSON.stringify(model.stateKey(state));
 
-/** States without doubles, in the order of their keys, so that equal sets are equal lists. */
+/** Removes duplicate states and sorts the rest by key, so that equal sets are equal lists. */
 const setOf = <S, Op, Out>(model: Model<S, Op, Out>, states: readonly S[]): readonly S[] => {
   if (states.length < 2) return states;
   const byKey = new Map(states.map((state) => [textOf(model, state), state]));
@@ -57,7 +57,7 @@ const overSets = <S, Op, Out>(model: Model<S, Op, Out>): Model<readonly S[], Op,
 export const hasGivenUp = (history: readonly Operation<unknown, unknown>[]): boolean =>
   history.some(({ givenUp }) => givenUp !== undefined);
 
-/** The same question about a history without such operations. */
+/** Converts a model and its history to an equivalent pair without abandoned operations. */
 export const withEither = <S, Op, Out>({
   model,
   history,

@@ -3,7 +3,7 @@ import { setBit } from './bits.js';
 
 /** Equivalent operations are placed in call order, because other orders would reach no new states. */
 export class OpenOperations {
-  /** The placed ones, a bit each; what configurations are compared by. */
+  /** A bit set of the placed operations, which is part of each memoized configuration. */
   readonly bits: Int32Array;
   /** How many of each list in `alike` are placed. */
   readonly #used: Int32Array;

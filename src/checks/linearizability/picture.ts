@@ -105,7 +105,7 @@ const partialWords = (operations: readonly ShownOperation[], p: PartialLineariza
   return `${count} ${count === 1 ? 'operation' : 'operations'} can be linearized; the state is then ${short(p.state)}, which does not allow ${missing.join(', ')}${more}`;
 };
 
-/** Sentences and a picture, line by line. */
+/** Formats an explanation and its timeline as lines of text. */
 export const explanationLines = (operations: readonly ShownOperation[], e: Explanation): readonly string[] => {
   const culprit = operations[e.culprit] as ShownOperation;
   const part = e.part === undefined ? '' : `, of "${short(e.part)}",`;

@@ -68,7 +68,7 @@ export const judgeRecordedBy = <S, Op extends Call, Out extends Result>(
 const completedIn = ({ operations }: RecordedHistory): Record<string, number> => {
   const counts = new Map<string, number>();
   for (const { call, answer } of operations) counts.set(call.op, (counts.get(call.op) ?? 0) + (answer ? 1 : 0));
-  // An invalid request has no name. Only intruders send one, and they wait for no reply.
+  // An invalid request has no name. Only unauthorized senders send one, and they wait for no reply.
   counts.delete('');
   return Object.fromEntries(counts);
 };

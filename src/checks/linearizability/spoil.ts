@@ -10,7 +10,7 @@ const write = (op: string, read: string): AnsweredCalls => [
   [{ op: read, args: [] }, null],
 ];
 
-/** Answers, one after the other, that an object of the model cannot give. */
+/** For each model, a sequence of calls and replies that it does not allow. */
 const impossible: Readonly<Record<ModelName, AnsweredCalls>> = {
   register: write('write', 'read'),
   'cas-register': write('write', 'read'),

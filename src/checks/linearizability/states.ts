@@ -1,4 +1,4 @@
-/** The states that a search comes across, by number, so that its configurations are integers. */
+/** Numbers the states that a search reaches, so that configurations can be stored as integers. */
 import { O } from '../../spec/prelude.js';
 import type { Budget } from './budget.js';
 import type { Model } from './model.js';
@@ -7,7 +7,7 @@ import type { Timeline } from './timeline.js';
 /** In place of a state's number where the model refuses an operation. */
 export const refused = -1;
 
-/** What any state takes, roughly: the object, and its entry in the map of states. */
+/** The approximate fixed cost of a state: the object and its map entry. */
 const stateBytesMin = 100;
 
 export class States<S, Op, Out> {
@@ -24,7 +24,7 @@ export class States<S, Op, Out> {
     this.#budget = budget;
   }
 
-  /** The number of the state that everything begins in. */
+  /** The number of the initial state. */
   get initial(): number {
     return this.#numberOf(this.#model.init);
   }

@@ -1,9 +1,7 @@
 /** The operations of one part of a history in the form that the search walks over: integers in the order of time. */
 import type { Model, Operation } from './model.js';
 
-/**
- * Operations with an answer are numbered from 0 in the order of their calls; those without come after them, likewise.
- */
+/** Answered operations are numbered from 0 in call order. Pending operations follow them, also in call order. */
 export interface Timeline<Op, Out> {
   readonly answered: number;
   readonly total: number;
@@ -20,10 +18,10 @@ export interface Timeline<Op, Out> {
   readonly byReturn: Int32Array;
   /** By number, answered ones only: the index in `byReturn`. */
   readonly rank: Int32Array;
-  /** By number, answered ones only: a place that no other operation holds between its call and its return. */
+  /** For each answered operation: a bit index that no concurrent operation uses. */
   readonly slot: Int32Array;
   readonly slots: number;
-  /** Operations without an answer that do the same, each list in the order of its calls. */
+  /** Groups of equivalent pending operations, each in call order. */
   readonly alike: readonly (readonly number[])[];
 }
 
@@ -37,7 +35,7 @@ interface Event {
 const eventOrder = (a: Event, b: Event): number =>
   a.time - b.time || Number(a.isReturn) - Number(b.isReturn) || a.index - b.index;
 
-/** The operations at `indices` of `history`. `answeredUntil` leaves open what returned after that time. */
+/** The timeline of the operations at `indices`. Those that return after `answeredUntil` count as pending. */
 export const timelineOf = <S, Op, Out>(
   model: Model<S, Op, Out>,
   history: readonly Operation<Op, Out>[],

@@ -26,7 +26,7 @@ export const valueText = (value: Value): string => {
   return typeof value === 'string' ? JSON.stringify(value) : String(value);
 };
 
-/** Operations whose null reply is a value. For all others, null is an acknowledgment. */
+/** Reads whose null reply is shown as `nil`. Any other operation's null reply is shown as `ok`. */
 export const askingOps: ReadonlySet<string> = new Set(['read', 'get', 'length', 'dequeue']);
 
 /** Formats a call and its result for display; `undefined` means that the result is unknown. */

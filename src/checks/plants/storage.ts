@@ -4,7 +4,7 @@ import type { ExplorationPlant, Hunt, Patch } from './plant.js';
 /** Only restarts, power failures and disk faults, so that the nodes stay busy. */
 export const crashes: Hunt = { runs: 200, steps: 1000, faults: ['restart', 'power', 'disk'] };
 
-/** Messages of one kind do not wait for the disk. `kind`: its number among the system's messages, from 0. */
+/** Lets one kind of message leave before its step is durable. `kind` is its zero-based index in the schema. */
 export const leavesEarly = (kind: number): Patch => ({
   file: 'src/host/main-loop.js',
   find: 'const waiting = sends.filter(({ settled }) => settled !== true);',

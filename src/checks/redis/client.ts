@@ -25,7 +25,7 @@ const malformed = ['*a\r\n', '*99999999\r\n', '*1\r\n+a\r\n', '*1\r\n$-1\r\n', '
 /** Pauses end at multiples of this, so that connections often send in the same turn and share requests. */
 const pauseUnitMs = 4;
 
-/** Records its commands for the search. */
+/** A client that records its commands and their replies for the search. */
 export class RedisClient implements Peer {
   readonly operations: Operation[] = [];
   readonly socket: MemorySocket;

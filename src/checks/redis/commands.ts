@@ -23,7 +23,7 @@ const greetings = [
 ];
 const logins = ['auth open', 'auth wrong', 'auth admin open', 'auth admin sesame', 'auth a b c'].map(line);
 
-/** Draws for one connection. */
+/** Generates the commands of one connection. */
 export class RedisCommands {
   readonly #random: Random;
   readonly #scope: Scope;
@@ -130,7 +130,7 @@ export class RedisCommands {
     ];
   }
 
-  /** A scan of several pages or hosts is not atomic, so only a connection without rivals makes one. */
+  /** A scan of several pages or hosts is not atomic, so SCAN is used only on uncontended keys. */
   #onKeySpace(): Words {
     const [random, { prefix, isAlone, isContended, isSharded }] = [this.#random, this.#scope];
     if (isAlone && random.chance(0.6)) {

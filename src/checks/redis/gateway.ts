@@ -29,7 +29,7 @@ const runnerOn = (loop: EventLoop): ScriptRunner => ({
 
 const users = new Map(Object.entries(passwords).map(([name, password]) => [name, passwordHash(Buffer.from(password))]));
 
-/** Its limits are often small, so that short pipelines wait for room. */
+/** A gateway whose limits are often small, so that even short pipelines meet backpressure. */
 export class SimulatedGateway {
   /** It never listens. */
   readonly #server = new Server();

@@ -11,10 +11,10 @@ export interface GroupParts extends Pick<ClientParts, 'scope' | 'random' | 'loop
   readonly onEnd: () => void;
 }
 
-/** Sends and replies. A short history keeps the search cheap. */
+/** A group starts to wind down after this many sends and replies. A short history keeps the search cheap. */
 const eventsMax = 300;
 
-/** It ends early after an unknown outcome, because the model may then have lost track of its keys. */
+/** A group ends early after an unknown outcome, because the model may then have lost track of its keys. */
 export class Group {
   readonly clients: RedisClient[] = [];
   readonly #parts: GroupParts;

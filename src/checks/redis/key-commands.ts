@@ -19,7 +19,7 @@ const oddIntegers = [int64Max, int64Min, '9223372036854775808', '900719925474099
 const oddValues = [...oddIntegers, '', "it's", 'a\r\n\0\xff', 'abcd'];
 const floats = ['0.1', '-0.5', '3', '-3', '1e2', '5e-20', '.25', '0x10', 'inf', 'nan', '1 '];
 
-/** Draws for one connection. */
+/** Generates the key commands of one connection. */
 export class KeyCommands {
   readonly #random: Random;
   readonly #scope: Scope;
@@ -59,7 +59,7 @@ export class KeyCommands {
     return this.#random.pick(this.#scope.keys);
   }
 
-  /** A sharded store executes MGET and its like key by key, so a write or an expiry could come between two keys. */
+  /** A sharded store executes commands such as MGET key by key, so a write or an expiry could come between two keys. */
   someKeys(): Words {
     const { isSharded, isContended } = this.#scope;
     const keys = Array.from({ length: isSharded && isContended ? 1 : this.#random.int(1, 3) }, () => this.key());

@@ -14,7 +14,7 @@ const promisesSettled = (): Promise<void> => new Promise((resolve) => process.ne
 
 /** Each turn suspends the simulator, and replaces Node's event loop for the gateway's code. */
 export class SimulatedLoop implements EventLoop {
-  /** It stands still unless the workload advances it, so that dates convert to TTLs exactly. */
+  /** The date stands still unless the workload advances it, so that dates convert to TTLs exactly. */
   date = Date.UTC(2030, 0, 1);
   /** What a callback has thrown. */
   error: Error | undefined;

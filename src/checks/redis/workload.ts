@@ -86,7 +86,7 @@ export class RedisWorkload {
       ...{ keyBytesMax, valueBytesMax, hasUsers: this.#hasUsers, slackMs: hasExactClock ? 0 : runMsMax },
       dateMs: () => loop.date,
     };
-    // Without key versions, a rival's change to a TTL can go unnoticed.
+    // Without key versions, another connection's change to a TTL can go unnoticed.
     if (isContended && !hasVersions() && !isResting()) {
       loop.setTimeout(() => this.#start(letter, false), 20);
       return;

@@ -3,7 +3,7 @@
 import { kindIfAny } from '../../protocol/values/kind.js';
 import { equalValues, showValue } from '../../refinement/values/index.js';
 
-/** Characters of a value in a line. */
+/** The maximum length of a printed value. */
 const valueMax = 160;
 
 /** Deeper values are shown as a whole. */

@@ -43,7 +43,7 @@ export interface ScenarioSystem<T extends SystemTypes> {
   readonly said?: (constants: T['constants'], words: string, seqno: number) => T['message'] | undefined;
 }
 
-/** A packet on its way, or delivered. */
+/** A packet that is in flight or was delivered. */
 interface Sent {
   readonly source: EndPoint;
   readonly target: EndPoint;
@@ -54,7 +54,7 @@ interface Sent {
 /** The maximum number of deliveries when draining the network. */
 const stepsMax = 200;
 
-/** Characters of a message. */
+/** The maximum length of a printed message. */
 const messageMax = 160;
 
 /** Prints a byte string as text if it is text, and by its length if it is long. `abbreviates` cuts the others. */
@@ -357,7 +357,7 @@ class ScenarioRunner<T extends SystemTypes> {
     return changesBetween(before, after, (path) => filter.looksInside(path)).filter((line) => filter.showsField(line));
   }
 
-  /** A node's state without what never changes. */
+  /** A node's state without its constants. */
   #own(state: T['state'] | undefined): unknown {
     return state === undefined ? undefined : this.#told.system.definition.refinement.trace.strip(state);
   }

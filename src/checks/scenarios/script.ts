@@ -113,10 +113,10 @@ const checkLimits = (order: Order, line: number): void => {
   if (order.do === 'tick' || order.do === 'wait') check(order.ms, tickMsMax, 'milliseconds');
 };
 
-/** The characters of a command, without the message of `send`. Each of its words becomes a string. */
+/** The maximum length of a command, excluding the message of `send`. Each word is allocated as a string. */
 const commandLengthMax = 65_536;
 
-/** Single blanks between the words; `undefined` if they are too long. The message of `send` stays as typed. */
+/** Normalizes the spaces between words, except in the message of `send`. Returns `undefined` if it is too long. */
 const spaced = (command: string): string | undefined => {
   const [, words = command, message = ''] = /^(send\s+\w+\s*->\s*\w+\s+)(.*)$/s.exec(command) ?? [];
   if (words.length > commandLengthMax) return undefined;

@@ -92,6 +92,6 @@ export const viewableOf = (execution: ShownExecution, facts: PageFacts): Viewabl
   });
 };
 
-/** The viewer with this execution, as one page that needs nothing else. */
+/** Renders the execution as a self-contained viewer page. */
 export const htmlOf = (execution: ShownExecution, facts: PageFacts): string =>
   exportedViewer(viewableOf(execution, facts));

@@ -61,7 +61,7 @@ export const itfOf = (execution: ShownExecution, source: string): string => {
   return `{\n "#meta": ${JSON.stringify(meta)},\n "vars": ${JSON.stringify(vars.filter(isKnown))},\n "states": [\n${known.map((s) => `  ${JSON.stringify(s)}`).join(',\n')}\n ]\n}\n`;
 };
 
-/** Which steps of a run are shown, where not all are. */
+/** A clause that says which steps of a whole run are shown, and when the faults healed. Empty for a schedule. */
 export const windowWords = (window: ShownExecution['window'], shown: number): string => {
   if (window === undefined) return '';
   const { leftOut, healedAfter } = window;

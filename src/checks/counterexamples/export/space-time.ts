@@ -9,7 +9,7 @@ import { stranger } from '../../simulator/users/environment.js';
 import type { ShownExecutedStep, ShownExecution } from '../counterexamples.js';
 import { packetKey, type Received } from '../schedule.js';
 
-/** One process: a host of the cluster, or someone outside. */
+/** The timeline of one process: a host, a client or an unauthorized sender. */
 export interface Line {
   readonly endPoint: EndPoint;
   readonly kind: 'host' | 'client' | 'stranger';
@@ -17,7 +17,7 @@ export interface Line {
 
 /** A packet that a step received. */
 export interface Arrow {
-  /** Places of the events that sent and received it, from 0. */
+  /** The zero-based indices of the send and receive events. */
   readonly from: number;
   readonly to: number;
   readonly source: EndPoint;
@@ -36,7 +36,7 @@ export type SpaceTimeEvent =
       readonly message: Tagged | undefined;
     };
 
-/** The diagram. Events stand in an order that keeps every packet's send before its receive. */
+/** The diagram. In `events`, every packet's send precedes its receive. */
 export interface SpaceTime {
   readonly lines: readonly Line[];
   readonly events: readonly SpaceTimeEvent[];

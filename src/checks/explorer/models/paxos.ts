@@ -91,7 +91,7 @@ const next = (s: PaxosState, action: PaxosAction): PaxosState | undefined => {
   if (action.tag === 'propose') return { ...s, proposed: replaced(s.proposed, ballot, action.value) };
   const acceptor = s.acceptors[action.acceptor] as PaxosAcceptor;
   if (action.tag === 'promise') {
-    // A second promise in a ballot, after a vote, would hide that vote.
+    // An acceptor promises only a strictly higher ballot, so it never overwrites an entry of `promised`.
     if (s.started[ballot] !== true || ballot <= acceptor.ballot) return undefined;
     const promised = replaced(acceptor.promised, ballot, acceptor.vote);
     return { ...s, acceptors: replaced(s.acceptors, action.acceptor, { ...acceptor, ballot, promised }) };
@@ -138,7 +138,7 @@ export const paxos = (size: number, ballots = 2): ActionModel<PaxosState, PaxosA
     next,
     properties: [
       agreement,
-      // Ballots run out by design: where one value is chosen or no ballot is left, nothing more need happen.
+      // Ballots are bounded, so a final state is not a deadlock once every ballot has been started.
       noDeadlock((s) => s.started.every(Boolean)),
       sometimes('a value is chosen', (s) => chosenIn(s).length === 1),
       sometimes('a promise holds a vote', isHeld),

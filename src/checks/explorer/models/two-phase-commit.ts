@@ -23,12 +23,12 @@ const receivedBit = 8;
 /** What fits in a natural number below 2^53: thirteen digits. */
 export const resourceManagersMax = 12;
 
-/** Six managers and the lowest digit are the lower part; like the higher one it is a small integer. */
+/** The low part holds the lowest digit and six resource managers. Each part fits in a 32-bit integer. */
 const lowManagers = 6;
 const lowSize = 16 ** (lowManagers + 1);
 const weights = Array.from({ length: resourceManagersMax }, (_, i) => 16 ** (i + 1));
 
-/** Actions of a resource manager by number: its own number is added to these. */
+/** An action is encoded as one of these offsets plus the resource manager's index. */
 const managerActions = ['prepare', 'chooseToAbort', 'receiveCommit', 'receiveAbort', 'receivePrepared'] as const;
 const [prepare, chooseToAbort, receiveCommit, receiveAbort, receivePrepared] = [0, 16, 32, 48, 64] as const;
 const decideCommit = 80;

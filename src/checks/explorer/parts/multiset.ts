@@ -1,7 +1,7 @@
-/** Multisets as values of a model, and the network that is one: after the Bags of TLA+ and Stateright's networks. */
+/** Multisets for models, and an unordered network built on them. After TLA+'s Bags and Stateright's networks. */
 import { valueOrder } from './order.js';
 
-/** Items without an order, each any number of times. Equal multisets are equal values, however they came to be. */
+/** An unordered collection with duplicates. Equal multisets are equal values, whatever the insertion order. */
 export interface Multiset<T> {
   readonly multiset: readonly T[];
 }

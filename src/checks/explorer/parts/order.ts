@@ -1,4 +1,4 @@
-/** One total order of all values, so that what has no order of its own can be kept in one form. */
+/** A total order on all values, which gives unordered collections a canonical form. */
 import { type Kinded, kindOf } from '../../../protocol/values/kind.js';
 
 const sign = <T>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0);

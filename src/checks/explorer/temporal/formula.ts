@@ -5,7 +5,7 @@ export interface StateAtom<S> {
   readonly holds: (state: S) => boolean;
 }
 
-/** It is also asked about the stuttering step from a state to itself. */
+/** A predicate on steps. It is also evaluated on the stuttering step from a state to itself. */
 export interface StepAtom<S> {
   readonly kind: 'step';
   readonly holds: (before: S, after: S) => boolean;
@@ -15,7 +15,7 @@ export interface StepAtom<S> {
 
 export type Atom<S> = StateAtom<S> | StepAtom<S>;
 
-/** It must not be able to tell a behavior from one with more or fewer stuttering steps. */
+/** A temporal formula. It must be invariant under stuttering. */
 export type Formula<S> =
   | Atom<S>
   | { readonly kind: 'not' | 'always' | 'eventually'; readonly operand: Formula<S> }

@@ -65,7 +65,7 @@ const readResult = (op: string, result: Result, shape: CallShape): E.Either<stri
   }
 };
 
-/** Reads the calls that `shapes` lists; their forms are then those of `Op` and `Out`. */
+/** Builds a model's `read`, which validates calls and results against `shapes` and casts them to `Op` and `Out`. */
 export const readerOf =
   <Op extends Call, Out extends Result>(model: string, shapes: Readonly<Record<Op['op'], CallShape>>) =>
   (call: Call, result: Result | undefined): E.Either<string, ReadCall<Op, Out>> => {

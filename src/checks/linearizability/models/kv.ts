@@ -99,7 +99,7 @@ const leadsTo = (state: KvValue, needed: KvValue, call: KvCall): boolean => {
   }
 };
 
-/** A get and a successful cas need their value to be there, or to come about. */
+/** A get and a successful cas need the key to hold their value, now or after other calls. */
 const stillPossible = (state: KvValue, call: KvCall, output: Result, others: () => Iterable<KvCall>): boolean => {
   let needed: Result;
   if (call.op === 'get') needed = output;
@@ -121,7 +121,7 @@ export const kvModelOf = (absent: KvValue): CallModel<KvValue, KvCall, Result> =
     name: 'kv',
     init: absent,
     step: stepOf(absent),
-    // States are long where much was appended: a text is its own key.
+    // Appends can make values long, so the string serves as its own key without being copied.
     stateKey: (state) => state ?? 0,
     partition: keyOf,
     operationKey: callKey,

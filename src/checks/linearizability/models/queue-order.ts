@@ -111,7 +111,7 @@ const passageOf = (operations: readonly QueueOperation[], enqueue: number, deque
   return { enqueue, dequeue, inFrom: put.call, inBy: Math.min(endOf(put), outBy), outFrom, outBy };
 };
 
-/** Lets dequeues without an answer take the values that stand before others which were taken, the most urgent first. */
+/** Assigns pending dequeues to the values that block later, dequeued values, earliest deadline first. */
 const withTakers = (
   operations: readonly QueueOperation[],
   passages: readonly Passage[],
@@ -155,7 +155,7 @@ const inOrder = (
   return { passages: ordered };
 };
 
-/** Goes through the times of a history, and lets each operation take effect as late as may be. */
+/** Sweeps through the history, and places each enqueue and dequeue only when it is needed. */
 class Replay {
   readonly #operations: readonly QueueOperation[];
   readonly #passages: readonly Passage[];

@@ -10,7 +10,7 @@ export type RegisterCall =
   | { readonly op: 'read'; readonly args: readonly [] }
   | { readonly op: 'write'; readonly args: readonly [Value] };
 
-/** Also `cas`: old and new value; answered with whether the old one was there. */
+/** Adds `cas`, which takes the old and the new value, and returns whether the old value matched. */
 export type CasRegisterCall = RegisterCall | { readonly op: 'cas'; readonly args: readonly [Value, Value] };
 
 const shapes = {
@@ -34,7 +34,7 @@ const step = (state: Value, call: CasRegisterCall, output: Value | undefined): O
   }
 };
 
-/** A read and a successful cas need their value to be there, or to be written. */
+/** A read and a successful cas need the register to hold their value, now or after another call. */
 const stillPossible = (
   state: Value,
   call: CasRegisterCall,
