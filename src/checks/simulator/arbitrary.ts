@@ -28,8 +28,8 @@ const endPoints: fc.Arbitrary<EndPoint> = fc
 const surrogates = { first: 0xd800, count: 0x800 };
 
 /**
- * Any code point but a surrogate. fast-check's own unit 'binary' draws the same, after it has spent seconds of each
- * process on a table of them all.
+ * Any code point except a surrogate. fast-check's 'binary' unit generates the same values, but spends seconds per
+ * process building a table of them.
  */
 export const codePoints: fc.Arbitrary<string> = fc.nat({ max: 0x10_ffff - surrogates.count }).map(
   (index) => String.fromCodePoint(index < surrogates.first ? index : index + surrogates.count),

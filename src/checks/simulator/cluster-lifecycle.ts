@@ -38,7 +38,7 @@ export class ClusterLifecycle<T extends SystemTypes> {
   readonly #upgrades: Upgrades | undefined;
   readonly #stateOf: (host: EndPoint) => T['state'];
   readonly #roles: RoleBudget;
-  /** Absent for a run that an earlier release saved. */
+  /** Absent if the `disk` fault is off, or if an earlier release saved the run. */
   readonly #ofDisks: Random | undefined;
   /** Steps that passed the judges of processes that have ended. */
   #endedSteps = 0;
@@ -201,7 +201,7 @@ export class ClusterLifecycle<T extends SystemTypes> {
     return isOver || hasClients ? undefined : node;
   }
 
-  /** Puts `next` in the place of `node`, which has ended; the result starts it, unless another fault ended it too. */
+  /** Replaces the stopped `node` with `next`. Returns a function that starts `next`, unless a fault has killed it. */
   #replaced(node: SimulatedNode<T>, next: SimulatedNode<T>): () => void {
     this.#endedSteps += node.stepsChecked;
     this.#nodes.set(node.me, next);

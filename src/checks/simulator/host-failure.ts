@@ -9,7 +9,7 @@ const message = 'the simulator injected this exception';
 export const isInjected = ({ code, evidence }: Violation): boolean =>
   code === 'HOST_THREW' && evidence.message === message;
 
-/** The loop with a host that throws in its step number `step`, if `mayFail` then. Any real bug still stops the node. */
+/** Makes the host throw in step number `step`, if `mayFail()` is true then. A real bug still stops the node. */
 export const failingAt = <M, W>(loop: LoopParts<M, W>, step: number, mayFail: () => boolean): LoopParts<M, W> => {
   let steps = 0;
   return {

@@ -134,7 +134,7 @@ export class RunChecks<T extends SystemTypes> {
   }
 
   conductOf(me: EndPoint, host: HostOf<T>): ObligationChecker<T> | undefined {
-    // Such a run shows how real nodes handle a faulty host, and real nodes do not check obligations.
+    // A run with understudies shows how real nodes handle a faulty host, and real nodes do not check obligations.
     if (this.#setup.options.understudies === true) return undefined;
     const { definition, conduct, exceptions, steering } = this.#setup.system;
     const defaults = steering?.withoutChecks?.includes('conduct')

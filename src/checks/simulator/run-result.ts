@@ -38,7 +38,7 @@ export interface RunOptions extends FaultSelection, Patience, WithSystemOptions 
   readonly drawChecks?: boolean | undefined;
   /** The points at which the run diverges from its seed, in step order. A guided campaign chooses them. */
   readonly mutations?: readonly Mutation[] | undefined;
-  /** Whether the result has `coverage`. That does not change the run. */
+  /** Whether a full run's result has `coverage`. Recording it does not change the run. Light runs ignore this. */
   readonly recordCoverage?: boolean | undefined;
   /** The highest protocol version that the cluster may switch to. By default, the system's current version. */
   readonly holdVersion?: number | undefined;
@@ -103,7 +103,7 @@ export interface RunResult {
   /** How often each action of the protocol was taken. */
   readonly actions?: Readonly<Record<string, number>>;
   readonly coverage?: Coverage | undefined;
-  /** SHA-256 over every step of every node, in order: equal for equal runs. */
+  /** A SHA-256 hash of every step, in order. A light run hashes only a 32-bit checksum of its steps. */
   readonly traceHash: string;
   readonly found: Found | undefined;
   /** The number of nodes on which the protocol had taken over from the host at the end. */

@@ -134,7 +134,7 @@ export interface SimulatedCluster<T extends HostTypes> {
   onProcess?(process: SimulatedProcess<T['state']>): void;
   /**
    * Judges what clients observed against simulated time, once, at the end of a run of `runMs`. `clockGainMs` bounds the
-   * time that the hosts' clocks gained through `skew` and `jump`. It is `Infinity` in a light run.
+   * time that the hosts' clocks gained through `skew`, `jump` and declared drift. It is `Infinity` in a light run.
    */
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
   /** Present if the run checks a key-value store's TTLs against real time, and restores it. */
@@ -166,7 +166,7 @@ export interface DrawOptions extends WithSystemOptions {
   readonly simulatorVersion?: number | undefined;
   /** By default `full`. A light run has few steps, so a small workload suits it. */
   readonly tier?: 'light' | 'full' | undefined;
-  /** The seed of a light run. */
+  /** The run's seed, in either tier. */
   readonly seed?: number | undefined;
   /** Whether nodes lose their memory in this run. */
   readonly forgets?: boolean | undefined;
@@ -203,11 +203,11 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly declaredParameters?:
     | { readonly table: ParameterTable; mistakesIn(constants: T['constants']): readonly string[] }
     | undefined;
-  /** The system's own, for runs that have a `store`. */
+  /** The system's snapshot functions, for runs that have a `store`. */
   readonly snapshots?: SnapshotParts<T['state']> | undefined;
   /** Whether the packet is from someone without the right to send it, so that it must change nothing. */
   readonly withoutRight?: (packet: Packet<T['message']>, constants: T['constants']) => boolean;
-  /** Clients of schedules; without them a history that is not linearizable is kept as a whole run. */
+  /** Models the clients of a schedule. Without it, a linearizability violation is saved as a whole run. */
   readonly scheduledClients?: (constants: T['constants']) => ScheduledClients<T['message']>;
   readonly model: (constants: T['constants']) => ModelOf<T>;
   /** Loads the proved modules against which runs are checked. */
@@ -232,7 +232,7 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly goals: readonly string[];
   /** Maps a goal to the fault that it needs. A campaign without that fault need not reach the goal. */
   readonly goalsOfFaults?: Readonly<Record<string, FaultName>>;
-  /** Faults that follow events. A run uses those whose kind of fault it allows. */
+  /** Faults that follow events. A full run uses those whose fault it allows. Light runs use none of them. */
   readonly triggers?: readonly Trigger[] | undefined;
   /** The goal or the goals that a protocol step reaches, if any. */
   readonly reached: (transition: Transition<T>) => string | readonly string[] | undefined;

@@ -1,6 +1,6 @@
 /**
- * The simulator: a cluster of real host code in one process, deterministic from its seed, with every check on every
- * step. After FoundationDB's simulation and TigerBeetle's; the checks are IronFleet's (SOSP 2015, section 3).
+ * The simulator: a cluster of real host code in one process, deterministic from its seed, with every step judged. After
+ * FoundationDB's simulation and TigerBeetle's; the checks are IronFleet's (SOSP 2015, section 3).
  */
 
 import type { StepRecord } from '../../host/step/step-io.js';
@@ -317,7 +317,7 @@ class Run<T extends SystemTypes> {
       });
   }
 
-  /** Does the run, up to a violation or a step that does not end. */
+  /** Executes the run, and stops early at a violation or a hung step. */
   async go(): Promise<void> {
     const [phases, { suspended }] = [this.#phases(), this.#environment];
     let interruption = this.#watchdog.watch(phases);
@@ -373,7 +373,7 @@ class Run<T extends SystemTypes> {
     };
   }
 
-  /** Whether no host has had anything to do for long. */
+  /** Whether the next event is more than `idleMsMax` after the last host step. */
   get #idle(): boolean {
     return this.#time.nextMs - this.#lastStepMs > idleMsMax;
   }
@@ -390,7 +390,7 @@ class Run<T extends SystemTypes> {
     if (this.#lifecycle.storageLosses !== undefined && this.#setup.start !== 'full')
       yield* this.#awaitProgress(this.#lifecycle.storageLosses.checked());
     const fired = allFaultNames.filter((name) => this.#faults.fired[name] > 0);
-    // A switchover drops packets even if no machine has rebooted.
+    // A full start counts as a reboot, because its protocol version switchover also drops packets.
     if (this.#setup.start === 'full') fired.push('reboot');
     if (this.#setup.hasKeys) fired.push('loss');
     // A node with a damaged disk may stay down permanently.

@@ -32,7 +32,10 @@ const withTriggers = <T extends SystemTypes>(
   return [...added, ...(system.triggers ?? [])];
 };
 
-/** The system with the steering applied to all of its runs. Options given for a run take precedence. */
+/**
+ * The system with the steering applied to all of its runs. A run's own `clients` and system options override the
+ * steering's, but the steering's `parameters` override the run's.
+ */
 export const steered = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   steering: Steering | undefined,

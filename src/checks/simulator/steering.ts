@@ -26,7 +26,7 @@ export interface Steering<P = Record<string, number>, O = SystemOptions> extends
   readonly application?: string;
   /** The number of clients, for a system that reads `DrawOptions.clients`. */
   readonly clients?: number;
-  /** Triggers in addition to the system's own. A trigger whose fault the run does not allow stays off. */
+  /** Further triggers for full runs. A trigger whose fault the run does not allow stays off. */
   readonly triggers?: readonly Trigger[];
   /** The size of a simulated datagram; 1400 by default. */
   readonly datagramBytesMax?: number;

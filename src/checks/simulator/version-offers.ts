@@ -1,6 +1,6 @@
 /**
- * The switchover in a simulation. All simulated nodes run the same build, so the run starts under version 1 and the
- * nodes are offered each later version from a seeded moment on, each node at its own times.
+ * Simulates protocol version switchovers. All nodes run the same build, and start under version 1. At seeded moments,
+ * the simulator picks a higher version, which may skip some, and offers it to each node separately.
  */
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
@@ -13,7 +13,7 @@ import { versionSource } from '../../spec/version-source.js';
 import type { Random } from './random.js';
 import type { RunOptions } from './run-result.js';
 
-/** Protocol steps of the cluster between two agreements, at most. Steps, since systems differ widely in their pace. */
+/** The maximum number of protocol steps between agreements. Time would not do, as systems differ widely in speed. */
 const agreementStepsMax = 400;
 
 /** The chance, at each protocol step, that a node below the agreed version is offered it. */

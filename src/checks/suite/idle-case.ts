@@ -18,7 +18,7 @@ const period = 4;
 
 type Table<T extends SystemTypes> = ActionProtocol<T['constants'], T['state'], T['message'], T['step']>;
 
-/** Looks at the packets of runs, one run after the other. */
+/** Samples the consumed packets of consecutive runs. */
 export class IdleActions<T extends SystemTypes> {
   /** The instrumented system. Its runs are the same as the original's. */
   readonly watched: SimulatedSystem<T>;

@@ -63,10 +63,7 @@ const readFile = (path: string): File => {
   throw new Error(`${path} is not a version 1 to 4 regressions file: each run needs seed, steps, faults and nodes`);
 };
 
-/**
- * The runs of `system` in the file at `path`; a file that does not exist has none. Throws on a file that is something
- * else.
- */
+/** Reads the saved runs of `system`. A missing file has none. Throws if the file is not a valid regressions file. */
 export const readRegressions = (path: string, system: string): Regressions => {
   const runs = readFile(path).runs.filter((run) => run.system === system);
   return {

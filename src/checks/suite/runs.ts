@@ -1,4 +1,4 @@
-/** The simulated runs of a suite, made once and looked at by several cases, one for each check. */
+/** A suite's simulated runs. They are executed once, and shared by the cases of all checks. */
 
 import { checkName } from '../../refinement/check-kind.js';
 import { showValue } from '../../refinement/values/index.js';
@@ -173,7 +173,7 @@ export class Runs {
         showValue(found.evidence, evidenceBudget),
         ...(found.trace.at(-1)?.events ?? []).map((event) => `  ${event}`),
         `again: IRONKEEL_SEED=${seed} npx vitest run -t "${this.#system} refines"`,
-        // The command would make another run from a seed that an earlier release saved.
+        // For a seed that an earlier release saved, the command would produce a different run.
         ...(simulatorVersionOf(options) === currentSimulatorVersion ? [`or: ${command}`] : []),
       ].join('\n'),
     );

@@ -15,7 +15,7 @@ import { type SuiteCase, SuiteFailure } from './suite-case.js';
 /** Sampling period in protocol steps. The cost of a sample grows with the state's size. */
 const period = 4;
 
-/** Looks at the states of runs, one run after the other. */
+/** Samples the states of consecutive runs. */
 export class SeenParts<T extends SystemTypes> {
   /** The instrumented system. Its runs are the same as the original's. */
   readonly watched: SimulatedSystem<T>;

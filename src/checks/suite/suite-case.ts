@@ -6,7 +6,7 @@ export interface SuiteBudget {
   readonly seed: number;
   /** Full simulated runs. */
   readonly runs: number;
-  /** Host steps of each run before its faults heal. */
+  /** The host steps of a full run before its faults heal. Light runs take at most this many. */
   readonly steps: number;
   /** Messages that fast-check draws for each property of the codec. */
   readonly codecRuns: number;

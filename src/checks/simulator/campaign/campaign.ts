@@ -21,8 +21,8 @@ export interface CampaignOptions extends RunOptions, Seeds, Mix {
   /** Runs every seed twice, and compares the traces. */
   readonly twice?: boolean | undefined;
   /**
-   * Replaces most seeds by mutations of the runs that reached something rare. By default every run is a plain seed,
-   * whose result depends on no other.
+   * After the first 16 full runs, replaces most full runs by mutations of runs that reached rare coverage. Light runs
+   * are never mutated. By default, every run is an independent, plain seed.
    */
   readonly guided?: boolean | undefined;
   /** Skips the self-tests if this build has passed them. Without it, they always run. */

@@ -12,7 +12,7 @@ export interface Mix {
   readonly spareRuns?: number | undefined;
 }
 
-/** Only full runs reach the goals of storage and transport, so a campaign of up to this many runs has no others. */
+/** Only full runs reach the goals of storage and transport, so a campaign of up to this many runs has no light runs. */
 export const fullRunsMin = 30;
 
 /** At this ratio, the two tiers take similar CPU time. */

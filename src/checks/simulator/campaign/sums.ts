@@ -25,7 +25,7 @@ export interface CampaignResult {
   /** Whether the self-tests were skipped, because this build had passed them. */
   readonly selfTestsCached?: boolean;
   readonly reached: Readonly<Record<string, number>>;
-  /** Violations, at most one a run; a campaign ends with its first, that of the lowest seed. */
+  /** At most one violation, because a campaign stops at the first in seed order. */
   readonly found: readonly Found[];
   /** The run that ended the campaign early: one of its seeds, or a run of the self-tests. */
   readonly foundIn: RunOptions | undefined;
@@ -43,7 +43,7 @@ export interface CampaignResult {
   readonly guidance?: GuidanceResult;
   /** Set only if the campaign made exactly one run. */
   readonly traceHash: string | undefined;
-  /** Whether every run that was asked for ended, or those up to a violation did. */
+  /** Whether all requested runs finished, or all runs up to a violation. */
   readonly complete: boolean;
   /** Seeds whose second run took other steps than the first. */
   readonly differing: readonly number[];

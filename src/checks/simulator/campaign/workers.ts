@@ -53,7 +53,7 @@ class Crew {
   readonly #coveragePorts: MessagePort[] | undefined;
   #sums: CampaignSums;
   #nextPlace = 0;
-  /** The lowest place that violated: later ones need not run. */
+  /** The index of the earliest run with a violation. Later runs are not needed. */
   #violatedPlace = Infinity;
   /** Seeds that are being run again in this thread. */
   #again = 0;
@@ -191,7 +191,7 @@ class Crew {
       this.#again++;
       whole = await runConfirmed(this.#simulation, { ...options, stepMsMax: this.#patience.stepMsMax });
       this.#again--;
-      // This thread finds nothing: the run is not deterministic, and the campaign goes on.
+      // The violation did not recur in this thread, so the run is nondeterministic. The campaign continues.
       if (whole.found === undefined) this.#violatedPlace = Infinity;
     }
     this.#sums.add(place, { options, result: whole, same: whole.traceHash === result.traceHash ? same : false });

@@ -20,7 +20,7 @@ interface Shortfall {
   readonly earlyMs: number;
 }
 
-/** Each reply promises an earliest expiry time, and every later reply is compared with the best of these promises. */
+/** Each reply implies an earliest expiry time. Later replies are checked against the latest such time. */
 export class AcknowledgedKeys {
   readonly #untilMs = new Map<string, number>();
   /** Since when all members count only measured time. Before protocol version 3, a failover can shorten TTLs. */
@@ -29,7 +29,7 @@ export class AcknowledgedKeys {
   /** How many replies were compared with an earlier one. */
   comparisons = 0;
 
-  /** Says whether the promise holds from now on. */
+  /** Sets whether TTLs are guaranteed not to end early from now on. */
   setExact(isExact: boolean, nowMs: number): void {
     if (!isExact) this.#untilMs.clear();
     this.#exactSinceMs = isExact ? Math.min(this.#exactSinceMs, nowMs) : Infinity;

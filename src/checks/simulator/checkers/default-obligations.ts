@@ -11,7 +11,7 @@ import type { PassedStep } from './conduct.js';
 /** A host may run a timer late, to batch work or to back off. Beyond this it counts as not waking at all. */
 const latenessMsMax = 60_000;
 
-/** Steps between two checks of the reports, which may cost as much as the state is large. */
+/** The number of steps between checks of the reports, whose cost may grow with the size of the state. */
 const reportPeriod = 16;
 
 /** Tools act on these fields. The others may include what only the host knows. */

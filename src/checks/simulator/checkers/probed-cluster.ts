@@ -23,7 +23,10 @@ export interface ProbedStore<T extends HostTypes, A, O, C extends UsedClient<T['
 
 const reachesExactTtls = ({ holdVersion = Infinity }: DrawOptions): boolean => holdVersion >= exactTtlVersion;
 
-/** The share of the runs without wrong dates that have the probe. It makes a run about a simulated second longer. */
+/**
+ * The share of full runs that have the probe, among those with correct dates that can reach `exactTtlVersion`. The
+ * probe adds about one simulated second to a run.
+ */
 const probedShare = 0.25;
 
 /** Whether a run has the probe. Call it after the cluster's other draws. */

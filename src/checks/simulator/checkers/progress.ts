@@ -7,7 +7,7 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 
 /** The cluster at the moment of the heal, and from then on. */
 export interface Healed<S> {
-  /** Hosts that did not crash. */
+  /** The hosts and libraries that have started serving and have not crashed. */
   readonly running: readonly EndPoint[];
   /** Returns a host's current protocol state. */
   readonly stateOf: (host: EndPoint) => S;
@@ -69,7 +69,7 @@ export const noProgress = (
   },
 });
 
-/** Demands `first` with all that follows it, and then `last`. */
+/** Appends the goal `last` to the chain of goals that starts with `first`. */
 export const followedBy = (first: Progress, last: () => Progress): Progress => {
   const { afterwards } = first;
   return { ...first, afterwards: afterwards === undefined ? last : () => followedBy(afterwards(), last) };

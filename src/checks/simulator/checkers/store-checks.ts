@@ -40,7 +40,7 @@ export interface StoreRun<T extends HostTypes> {
   readonly stateOf: (host: EndPoint) => T['state'];
   readonly isGone: (host: EndPoint) => boolean;
   readonly nowMs: () => number;
-  /** An upper bound of the time that clocks have gained so far through `skew` and `jump`. */
+  /** An upper bound of the time that clocks have gained so far through `skew`, `jump` and declared drift. */
   readonly clockGainMs: () => number;
 }
 

@@ -75,7 +75,7 @@ export class TtlProbe {
     return isSet ? { key } : { key, ttlMs };
   }
 
-  /** Records the reply to a request. The user asks on until the result is `answered`. */
+  /** Records the reply to a request. The user keeps sending requests until the result is `answered`. */
   settled({ key }: ProbeRequest, reply: ProbeReply, askedMs: number, nowMs: number): Ending {
     if (reply === undefined) return 'not executed';
     if (markers.includes(key)) {
@@ -113,7 +113,7 @@ export class TtlProbe {
     return this.#phase === 'awaiting expiry' ? `a TTL of ${this.#short.ttlMs} ms to end` : 'a reply to the TTL probe';
   }
 
-  /** Whether no TTL grew, and none ran more than `toleranceMs` ahead of simulated time. */
+  /** Checks that no TTL exceeded its initial value, or ran more than `toleranceMs` ahead of simulated time. */
   judge(toleranceMs: number): Check {
     const wrong = this.#readings.find(
       ({ ttlMs, leftMs, elapsedMs }) => leftMs > ttlMs || leftMs < ttlMs - elapsedMs - toleranceMs,

@@ -73,7 +73,10 @@ export class Upgrades {
     return active <= agreed ? holds : violated('INVARIANT', rule, { host, active, agreed });
   }
 
-  /** Every node has agreed whose members all run, propose the version and have the same member list. */
+  /**
+   * The liveness goal that each node agrees on the target version, provided that all of its members are running,
+   * propose that version and have the same member list.
+   */
   settled(): Progress {
     const listOf = (host: EndPoint): string | undefined => {
       const node = this.#nodes.get(host);

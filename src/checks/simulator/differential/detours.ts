@@ -50,7 +50,7 @@ export interface Detours<T extends HostTypes> {
 /** A seed offset. The tests have their own random stream, so they do not change the run. */
 const apart = 2 ** 51;
 
-/** Protocol steps that are kept of each kind. */
+/** The maximum number of sampled protocol steps per kind. */
 const keptMax = 8;
 
 /** A run gets one test per `stepsPerTest` host steps, up to `testsMax`. */

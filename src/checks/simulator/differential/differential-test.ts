@@ -76,7 +76,7 @@ export class DifferentialTest<T extends HostTypes> {
     }
   }
 
-  /** Whether the protocol, run alone, throws on the input. It then does not say what a host must do. */
+  /** Whether the protocol, run alone, throws on the input. If so, the host's behavior is unspecified. */
   protocolThrows(): boolean {
     const { understudy, refinement } = this.#definition;
     const { me, state = refinement.protocol.init(this.#constants, me) } = this.#start;

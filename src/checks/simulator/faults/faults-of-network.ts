@@ -6,7 +6,7 @@ import type { AnyFaultName, FaultName } from './faults.js';
 /** No network model restricts host speed, clock speed or unauthorized packets. A clogged link preserves order. */
 const always: readonly FaultName[] = ['clog', 'pause', 'skew', 'jump', 'stranger'];
 
-/** The faults that may happen in a network. What fails its checksum is lost, so corruption comes with drops. */
+/** The faults that a network allows. A packet with a bad checksum is dropped, so corruption counts as loss. */
 export const faultsOf = (network: NetworkSemantics): readonly FaultName[] => [
   ...always,
   ...(network.reorders ? (['delay', 'reorder'] as const) : []),

@@ -56,7 +56,7 @@ export const forget: Fault = {
   }),
 };
 
-/** Ends durable hosts, and starts them again one after the other. */
+/** Kills durable hosts. Returns a function that restarts them. */
 const startedAgain = (world: FaultWorld, hosts: readonly EndPoint[], losesPower: boolean): (() => void) => {
   const starts = hosts.flatMap((host) => world.control.restart(host, losesPower) ?? []);
   if (starts.length > 0) world.fired();
@@ -65,7 +65,7 @@ const startedAgain = (world: FaultWorld, hosts: readonly EndPoint[], losesPower:
   };
 };
 
-/** A durable host's process ends, and is started again: it goes on from its disk, without the packets that waited. */
+/** A durable host is killed and recovers from its disk. The packets in its inbox are lost. */
 export const restart: Fault = {
   share: 1 / 3,
   begin: (world) => ({
@@ -75,7 +75,7 @@ export const restart: Fault = {
   }),
 };
 
-/** The power of some durable hosts fails at once, or that of all: their disks lose what was not synced. */
+/** Some or all durable hosts lose power at once. Their disks may lose unsynced data. */
 export const power: Fault = {
   share: 1 / 4,
   begin: (world) => ({
@@ -114,7 +114,7 @@ const startedDamaged = ({ control, fired }: FaultWorld, host: EndPoint): (() => 
   return control.restart(host, true) ?? (() => undefined);
 };
 
-/** A host's clock runs at another rate for a while, up to twice too fast or too slow. */
+/** A host's clock drifts for a while. At full strength, its rate is between half and twice the true rate. */
 export const skew: Fault = {
   share: 1 / 2,
   begin: (world) => ({
@@ -131,7 +131,7 @@ export const skew: Fault = {
 /** The longest jump of a clock, for a fault at full strength. */
 export const jumpMsMax = 3_000;
 
-/** A host's clock moves forward at once, so that all of its timers are due. */
+/** A host's clock jumps forward, so the timers within the skipped interval fire at once. */
 export const jump: Fault = {
   share: 1 / 2,
   begin: (world) => ({

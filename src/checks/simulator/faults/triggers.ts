@@ -94,7 +94,7 @@ export class Triggers {
     if (trigger === undefined) return;
     this.#victims.set(host, () => undefined);
     const delayMs = random.chance(0.5) ? 0 : random.between(0, delayMsMax);
-    // A process cannot end in the middle of its own step, but a link can.
+    // A link can fail in the middle of a step, but a process can be killed only after it.
     if (delayMs === 0 && trigger.fault === 'isolate') this.#strike(host, trigger);
     else this.#parts.time.after(delayMs, () => this.#strike(host, trigger));
   }
@@ -123,7 +123,7 @@ export class Triggers {
     if (trigger.fault !== 'crash') this.#parts.time.after(this.#random.between(min, max), () => this.#release(host));
   }
 
-  /** Returns what ends the fault; `undefined` if the cluster cannot take it now. */
+  /** Injects the fault, and returns a function that ends it. Returns `undefined` if it cannot be injected now. */
   #begin(host: EndPoint, fault: Trigger['fault']): (() => void) | undefined {
     const { control, hosts } = this.#parts;
     if (fault === 'isolate') {

@@ -79,7 +79,7 @@ export class Adversary {
   /** Strikes `host`, which is in the middle of a step. */
   strike(host: EndPoint): void {
     const weapon = this.#weapon;
-    // A process cannot end in the middle of its own step, but a link can.
+    // A link can fail in the middle of a step, but a process can be killed or paused only after it.
     if (weapon === 'partition') this.#begin(host, weapon);
     else if (weapon !== undefined) this.#parts.time.after(0, () => this.#begin(host, weapon));
   }
@@ -113,7 +113,7 @@ export class Adversary {
     });
   }
 
-  /** Returns what ends the fault; `undefined` if the node cannot take it now. */
+  /** Injects the fault, and returns a function that ends it. Returns `undefined` if it cannot be injected now. */
   #inject(host: EndPoint, weapon: Weapon): (() => void) | undefined {
     const { control } = this.#parts;
     if (weapon === 'partition') return () => undefined;

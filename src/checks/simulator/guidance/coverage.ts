@@ -15,7 +15,7 @@ export interface Coverage {
   readonly faultySteps: number;
 }
 
-/** Bounds the memory of a run whose state has fields or words without end. */
+/** Bounds the memory of a run whose states keep producing new field names or strings. */
 const featuresMax = 20_000;
 
 const note = (features: Map<number, number>, hash: number, at: number): void => {

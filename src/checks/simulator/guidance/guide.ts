@@ -17,7 +17,7 @@ export interface GuidanceResult {
   readonly mutatedRuns: number;
 }
 
-/** A campaign begins with this many plain seeds, and after them every `plainPeriod`-th run is a plain seed. */
+/** The first `plainRunsFirst` full runs are plain seeds, and so is every `plainPeriod`-th full run after them. */
 const plainRunsFirst = 16;
 const plainPeriod = 3;
 

@@ -1,4 +1,4 @@
-/** A mutation makes a run leave the run of its seed at a chosen protocol step. */
+/** A mutation makes a run diverge from its seed's run at a chosen protocol step. */
 
 /** The run is unchanged before the protocol step `at`, counted from 0. After it, `seed` affects its choices. */
 export interface Mutation {

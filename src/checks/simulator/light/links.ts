@@ -1,4 +1,4 @@
-/** Decides what happens to each packet of a light run, and keeps old packets for a bad moment. */
+/** Decides what happens to each packet of a light run, and keeps old packets to redeliver later. */
 import { listed } from '../../../protocol/sent-packets.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { FaultParts, PerFault } from '../faults/faults.js';

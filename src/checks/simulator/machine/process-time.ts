@@ -11,7 +11,7 @@ const schedulingMsMax = 3;
 
 /** The time of one process. */
 export class ProcessTime {
-  /** Whose code runs at the moment. The watchdog blames it for a step that does not end. */
+  /** Which part of the node is running. The watchdog blames it if a step hangs. */
   busy: 'host' | 'judge' | undefined;
   readonly #time: VirtualTime;
   readonly #clock: SimulatedClock;

@@ -161,7 +161,10 @@ export class SimulatedNode<T extends HostTypes> {
     return this.#successor();
   }
 
-  /** Kills the process. The result will continue from its disk. `undefined`, and nothing happens, if it has no disk. */
+  /**
+   * Kills the process, and returns a successor that recovers from its disk, or with `keepsState` from its last state.
+   * If the node has neither, does nothing and returns `undefined`.
+   */
   restarted(losesPower: boolean): SimulatedNode<T> | undefined {
     if (this.#parts.keepsState === true)
       return this.#successor({ ...this.#past, state: this.state ?? this.#past.state });
@@ -202,7 +205,7 @@ export class SimulatedNode<T extends HostTypes> {
     return this.#isRunning || (this.#parts.start === 'at once' && this.store?.defense === undefined);
   }
 
-  /** Whose code of this node runs at the moment, if any does. */
+  /** Which part of this node is running, if any. */
   get busy(): 'host' | 'judge' | undefined {
     return this.#time.busy;
   }

@@ -49,7 +49,7 @@ const withUndeclaredChange = <T extends SystemTypes>(system: SimulatedSystem<T>)
   };
 };
 
-/** Each action is understood once, by the judge, and not again in a WAL replay. */
+/** Makes `witness` accept each action only once, for the judge, so that a WAL replay fails. */
 const withUnreadableWal = <T extends SystemTypes>(system: SimulatedSystem<T>): typeof system => {
   const { createHost, refinement } = system.definition;
   let unjudged = 0;

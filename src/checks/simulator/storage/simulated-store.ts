@@ -218,7 +218,7 @@ export class SimulatedStore<T extends HostTypes> {
     this.defense?.overhear(bytes, isFromWitness, this.#kept !== undefined && this.fault === undefined && this.isIntact);
   }
 
-  /** Compares what recovery found with the faults that were injected, and says what the process is to do. */
+  /** Compares what recovery found with the faults that were injected, and returns what the process does next. */
   recovers({ kept, state, problem }: Recovered<T>): 'go on' | 'stay down' | 'start again' {
     const loss = this.#loss;
     const isKnown = E.isRight(kept) && this.#lives.has(kept.right.store.life);
@@ -275,7 +275,7 @@ export class SimulatedStore<T extends HostTypes> {
     this.#resumed = state;
   }
 
-  /** The process has begun its WAL. `Left`: it continues from a state in which the node may not come back. */
+  /** Called once the process has opened its WAL. Fails if the node recovered a state that is not allowed. */
   begins(kept: DurableNode<T>): Check {
     const { me, hosts, start, guarded } = this.#parts;
     const { life, birth } = kept.store;

@@ -12,7 +12,10 @@ import type { SimulatedNode } from '../machine/simulated-node.js';
 import type { Random } from '../random.js';
 import type { SimulatedStore } from './simulated-store.js';
 
-/** A node that stays down ends the liveness checks of its run, so most runs are spared. */
+/**
+ * The chance that a strike goes ahead if its victim cannot rejoin. The loss counts as a crash, which disables the
+ * liveness checks unless the system claims to be live despite crashes.
+ */
 const permanentLossShare = 0.2;
 
 /** A node's check of its storage ends within this simulated time. */
@@ -25,7 +28,7 @@ const checkMsMax = 2_000;
 export const withoutCompetingLosses = (strengths: PerFault, hasMembershipChanges: boolean): PerFault =>
   strengths.forget > 0 || hasMembershipChanges ? { ...strengths, rollback: 0, truncate: 0 } : strengths;
 
-/** The selected faults that a run can inject, given whether its members change. It owes only their goals. */
+/** The selected faults that a run can inject, given whether its members change. Only their goals are required. */
 export const faultsBeside = (faults: readonly FaultName[], hasMembershipChanges: boolean): readonly FaultName[] =>
   hasMembershipChanges ? faults.filter((fault) => fault !== 'rollback' && fault !== 'truncate') : faults;
 
@@ -76,7 +79,7 @@ export class StorageLosses<T extends HostTypes> implements Pick<HostControl, 'co
     const { definition, nodes, groups, stateOf } = this.#parts;
     if (!letsForgottenIn(definition)) return true;
     const group = groups?.find((hosts) => hosts.includes(host));
-    // Libraries have no store, and are no members.
+    // Libraries have no store, and are not members.
     const members = [...nodes].filter(([other, { store }]) => store !== undefined && group?.includes(other) !== false);
     const intact = members.filter(
       ([other, { isGone, store }]) =>

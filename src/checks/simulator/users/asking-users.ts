@@ -109,7 +109,7 @@ export class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
       spoil(this.#recorder, model);
       return;
     }
-    // Nothing is known of such a model, except that it has no reason to expect this error.
+    // Nothing is known about a custom model, but it should reject this error as a reply.
     const [target] = words.targets as readonly [EndPoint];
     const asked = call({ source: target, target, message: words.request(asks[0] as Asked, 0) }) as Call;
     this.#recorder.returned(this.#recorder.call('canary', asked), selfTestError);

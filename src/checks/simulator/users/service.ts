@@ -12,7 +12,10 @@ export interface ClientParts<M>
     Pick<AskingWords<M, string, Result>, 'model' | 'ownModel' | 'call'> {
   /** Extracts what the checkers record of a reply for the linearizability check. By default, its `answer`. */
   readonly recorded?: ClientWords<M, string, Result>['answer'];
-  /** Generates the requests of one simulated run, in the place of `asks`. With `hasRoles`, some clients only read. */
+  /**
+   * Generates the requests of one simulated run, in the place of `asks`. With `hasRoles`, some runs have clients that
+   * only read.
+   */
   readonly workload?: (
     random: Random,
     hasUniqueValues: boolean,
