@@ -25,7 +25,7 @@ export interface Hunt<P = Record<string, number>, O = SystemOptions> extends Ste
   /** Mixes light and full runs, as `ironkeel simulate` does. `steps` then applies only to the full runs. */
   readonly mixed?: boolean;
   readonly nodes?: number;
-  /** The names of the faults to inject; all by default. */
+  /** The names of the faults to inject. By default, all those under which the system claims to be safe. */
   readonly faults?: readonly string[];
   /** Whether the cluster's members change throughout. */
   readonly changes?: boolean;
