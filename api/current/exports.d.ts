@@ -185,6 +185,7 @@ interface AnyApplication extends Application<unknown> {
   upgraded?(state: unknown, protocolVersion: number): unknown;
   readonly expiry?: Expiry<unknown>;
   readonly quota?: QuotaAccess<unknown>;
+  bumpRevision?(state: unknown, count: number, timeMs: number): unknown;
   command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
   comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
   healthFigures?(state: unknown): Readonly<Record<string, readonly [
@@ -229,6 +230,14 @@ declare class ApplicationFailure extends Error {
   readonly seqno: number | undefined;
   constructor(application: string, { client, session, seqno }: Pick<ExecuteRequest, "client"> & Partial<ExecuteRequest>, cause: unknown);
 }
+interface ApplicationStep {
+  readonly client?: EndPoint;
+  readonly before: unknown;
+  readonly after: unknown;
+  readonly operations: readonly Uint8Array[];
+  readonly replies: readonly Uint8Array[];
+  readonly timeMs: number;
+}
 interface Applied extends Held {
   readonly outcome: Outcome;
 }
@@ -250,6 +259,9 @@ interface AppliedMany<A> {
 }
 type ArgumentsOf<Method> = Method extends (...args: infer Args) => unknown ? Args : never;
 type AskArguments = Readonly<Record<string, readonly string[]>>;
+type AskResult = E.Either<{
+  readonly message: string;
+}, Result>;
 type Asked = Uint8Array | {
   readonly reads: Uint8Array;
 };
@@ -383,7 +395,7 @@ interface Awaited$shared {
   readonly key: string;
 }
 declare class Backlog {
-  readonly pace: Pace;
+  readonly pace: CongestionControl;
   readonly waiting: WaitingQueue<Request$ironkeel<Command$ironkv>>;
   underWay: number;
   silentSinceMs: number;
@@ -749,7 +761,7 @@ interface Change<S, M> {
   readonly sends: readonly Packet<M>[];
 }
 interface ChangeEnd {
-  readonly told: MembersTold;
+  readonly told: MembershipView;
   readonly late: boolean;
   readonly rest?: string;
 }
@@ -778,6 +790,7 @@ interface CheckExceptions {
   readonly differentialTests?: string;
   readonly abandonedRequests?: string;
   readonly uniqueValues?: string;
+  readonly understudy?: string;
 }
 type CheckKind = "RC" | "RED" | "INV" | "REF" | "DUR" | "LIN" | "LIVE" | "SEC" | "LOG" | "HOST" | "JUDGE";
 type CheckLevel = "inline" | "off";
@@ -930,9 +943,11 @@ interface ClientHistory<M, S = unknown> {
 interface ClientIo<M> {
   readonly me: EndPoint;
   readonly random: Random;
+  readonly productionSettings?: boolean | undefined;
   nowMs(): number;
   send(target: EndPoint, message: M): boolean;
   after(delayMs: number, callback: () => void): void;
+  readonly suspend?: ((work: () => Promise<void>) => void) | undefined;
 }
 interface ClientKeys {
   readonly members: ReadonlyMap<EndPoint, PublicKey>;
@@ -1132,7 +1147,7 @@ declare class Cluster$ironkv {
   get roster(): Roster;
   set roster(roster: Roster);
   mayHaveJoined(source: EndPoint): boolean;
-  standingOf(index: number): Standing$ironkv | undefined;
+  standingOf(index: number): MembershipStatus$ironkv | undefined;
 }
 type Cluster$ironrsm = Service$ironrsm["cluster"];
 interface ClusterConfig extends ClusterDescription {
@@ -1320,6 +1335,19 @@ interface Conflict {
   readonly opn: number;
   readonly one: unknown;
   readonly other: unknown;
+}
+declare class CongestionControl {
+  #private;
+  constructor(slowMs: number, waitMsMax: number);
+  get holdsBack(): boolean;
+  get expectedMs(): number;
+  get waitMs(): number;
+  hopelessMs(timeoutMs: number): number;
+  get roomAtMs(): number;
+  allows(underWay: number, nowMs: number): boolean;
+  answeredAfter(ms: number, nowMs: number): void;
+  silentFor(ms: number, nowMs: number): void;
+  gaveUp(count: number, nowMs: number): void;
 }
 interface ConnectOptions extends CallSettings {
   readonly api?: AnyService | undefined;
@@ -1588,6 +1616,18 @@ interface Decision {
   readonly tx: number;
   readonly changes: Changes | null;
 }
+interface DecisionRule<D> {
+  readonly name: string;
+  readonly source: string;
+  readonly isDuty?: boolean;
+  brokenBy(step: D): Readonly<Record<string, unknown>> | false | undefined;
+}
+interface Decisions<T extends HostTypes, D = unknown> {
+  readonly journal: () => (transition: Transition<T>) => D;
+  readonly rules: readonly DecisionRule<D>[];
+  readonly modes: readonly TemporaryMode<D>[];
+  readonly lateStepsMax?: number;
+}
 declare class Deferred<K extends MapKey, V> {
   readonly hash: number;
   readonly key: K;
@@ -1691,7 +1731,6 @@ interface DoneRun {
   readonly options: RunOptions;
   readonly result: RunResult;
 }
-type DoorListener = (messages: readonly Uint8Array[]) => void;
 interface DrawOptions extends WithSystemOptions {
   readonly nodes: number | undefined;
   readonly rate?: number | undefined;
@@ -1699,6 +1738,7 @@ interface DrawOptions extends WithSystemOptions {
   readonly requests?: number | undefined;
   readonly holdVersion?: number | undefined;
   readonly workloadVersion?: number | undefined;
+  readonly simulatorVersion?: number | undefined;
   readonly tier?: "light" | "full" | undefined;
   readonly seed?: number | undefined;
   readonly forgets?: boolean | undefined;
@@ -2017,7 +2057,8 @@ interface Expiry<A> {
   isPending(state: A): boolean;
   hasBacklog(state: A, timeMs: number): boolean;
   nextDueMs?(state: A): number;
-  sweep(state: A, timeMs: number): A;
+  nextTickMs?(state: A): number;
+  sweep(state: A, timeMs: number, pausedMs?: number): A;
 }
 interface Explanation {
   readonly part: string | undefined;
@@ -2544,6 +2585,7 @@ interface GroupSimulationOptions<C = unknown> {
   readonly joined?: (constants: C) => readonly EndPoint[];
   readonly goals?: readonly string[];
   readonly strangers?: Schema<InnerMessage>;
+  readonly earlierStrangers?: Schema<InnerMessage>;
 }
 interface GroupStatus extends GroupRoster {
   readonly tag: "groupStatus";
@@ -2703,6 +2745,10 @@ type History$tools = HistoryRecorder<Call, Result>;
 interface History$wormtx {
   bank: Bank;
 }
+interface HistoryObserver {
+  readonly asked: (client: EndPoint, operation: Uint8Array) => () => void;
+  readonly executed: (step: ApplicationStep) => void;
+}
 declare class HistoryRecorder<Op, Out> {
   #private;
   constructor(nowNs: () => number);
@@ -2765,7 +2811,7 @@ declare class HostDirectory {
 interface HostEntry {
   readonly address: EndPoint;
   readonly key: string;
-  readonly standing: Standing$ironkv;
+  readonly standing: MembershipStatus$ironkv;
 }
 interface HostFront {
   readonly pieces: Pieces;
@@ -2895,7 +2941,7 @@ interface HostState {
 interface HostStatus {
   readonly address: EndPoint;
   readonly answer: HostAnswer | undefined;
-  readonly standing: Standing$ironkv | undefined;
+  readonly standing: MembershipStatus$ironkv | undefined;
 }
 interface HostStep<Step> {
   readonly tag: string;
@@ -3323,6 +3369,7 @@ interface JudgedHistory {
 interface JudgedSteps {
   onStep(listener: () => void): void;
   afterSync(callback: () => void): void;
+  afterCommit?(callback: () => void): void;
 }
 type KeyCommand = Command;
 interface KeyNews {
@@ -3742,33 +3789,7 @@ interface Label {
   readonly name: Name;
   readonly modifier: "+" | "-" | undefined;
 }
-declare class Lane {
-  #private;
-  readonly target: EndPoint;
-  heldBytes: number;
-  constructor(target: EndPoint, parts: LaneParts);
-  get idle(): boolean;
-  get window(): {
-    readonly inFlightBytes: number;
-    readonly bytes: number;
-  };
-  get oldest(): Flight | undefined;
-  add(flight: Flight): void;
-  acknowledge(flight: Flight, ack: Ack): AckDrop | undefined;
-  end(flight: Flight, how: FlightEnd): void;
-  dropIfSilentSince(timeMs: number): void;
-  abandon(): void;
-}
 type LaneEnd = "unread" | "open" | "complete" | "torn";
-interface LaneParts {
-  readonly limits: PacingLimits;
-  readonly sizes?: TransportSizes;
-  readonly datagramBytesMax: number;
-  readonly time: TransportTime;
-  readonly counters: NetworkCounters;
-  readonly emit: (sent: Sent) => void;
-  readonly onEnd: (flight: Flight, end: FlightEnd) => void;
-}
 interface LargeFunction {
   readonly $entries: PersistentMap<MapKey, Entry>;
 }
@@ -4029,6 +4050,7 @@ interface LoadSettings extends MeasuredTime {
   readonly records: number;
   readonly valueBytes: number;
 }
+type LocalConnectionListener = (messages: readonly Uint8Array[]) => void;
 interface LocalDoor<M> {
   put(message: M, bytes: Uint8Array): boolean;
   close(): void;
@@ -4433,10 +4455,6 @@ interface MemberChange$raft {
   readonly peers: readonly Peer$raft[];
   readonly former: readonly EndPoint[];
 }
-interface MemberOffice {
-  readonly ask: (config: ClusterConfig, timeoutMs: number) => Promise<E.Either<string, MembersTold>>;
-  readonly order: (config: ClusterConfig, told: MembersTold, change: MemberChange, timeoutMs: number) => Promise<E.Either<string, ChangeEnd>>;
-}
 type MemberRefusal = (typeof memberRefusals)[number];
 type MemberVerdict = "changing" | "done" | MemberRefusal;
 interface Members<T extends ParameterTable> {
@@ -4485,13 +4503,6 @@ interface Members$raft {
   readonly former: readonly EndPoint[];
 }
 type MembersRequest = ReplaceRequest | ChangeRequest;
-interface MembersTold {
-  readonly configuration: number;
-  readonly members: readonly EndPoint[];
-  readonly awaited: readonly EndPoint[];
-  readonly answered: readonly EndPoint[];
-  readonly parameters?: Readonly<Record<string, number>>;
-}
 interface Membership {
   readonly configuration: number;
   readonly since: number;
@@ -4517,6 +4528,10 @@ declare class Membership$raft {
   urge({ handover }: Leadership$raft): void;
   abdicate(): void;
 }
+interface MembershipAdmin {
+  readonly ask: (config: ClusterConfig, timeoutMs: number) => Promise<E.Either<string, MembershipView>>;
+  readonly order: (config: ClusterConfig, told: MembershipView, change: MemberChange, timeoutMs: number) => Promise<E.Either<string, ChangeEnd>>;
+}
 interface MembershipParts {
   readonly constants: GroupConstants;
   readonly group: Group;
@@ -4527,6 +4542,20 @@ interface MembershipParts {
   };
   send(target: EndPoint, message: ReplicatedMessage): void;
   log(roster: GroupRoster): void;
+}
+interface MembershipStatus {
+  readonly configuration: number;
+  readonly birth: number;
+  readonly lives: ReadonlyMap<EndPoint, number>;
+  readonly hearsAllLives?: boolean;
+}
+type MembershipStatus$ironkv = (typeof standings)[number];
+interface MembershipView {
+  readonly configuration: number;
+  readonly members: readonly EndPoint[];
+  readonly awaited: readonly EndPoint[];
+  readonly answered: readonly EndPoint[];
+  readonly parameters?: Readonly<Record<string, number>>;
 }
 type Merged<T> = {
   readonly [K in keyof T]: T[K];
@@ -4799,6 +4828,7 @@ interface NewNode {
   readonly source?: SnapshotSource | undefined;
   readonly memoryBytesMax?: number | undefined;
   readonly placement?: Placement | undefined;
+  readonly bumpRevision?: number | undefined;
 }
 type Next<S, M> = Successor<S, M> | undefined;
 interface Node {
@@ -4881,6 +4911,7 @@ interface NodeDefinition<T extends HostTypes> {
   readonly stateVersion?: number;
   readonly varying?: readonly string[];
   readonly toleratesClockLeap?: (state: T["state"]) => boolean;
+  readonly sendsEveryVote?: (state: T["state"]) => boolean;
   readonly acceptsByteViews?: (constants: T["constants"]) => boolean;
   readonly health?: (state: T["state"]) => NodeHealth;
   readonly answersFirst?: AnswersFirst<T["message"]>;
@@ -4933,6 +4964,7 @@ interface NodeHealth {
     readonly view: string;
     readonly address: EndPoint | undefined;
   };
+  readonly needsLeader?: boolean;
   readonly role?: string;
   readonly applied?: {
     readonly value: number;
@@ -5168,7 +5200,7 @@ declare class OrderBook {
   #private;
   sent(change: MemberChange, order: Message<"change">, objection: Objection | undefined): void;
   withheld(objection: Objection): void;
-  told(now: MembersTold): void;
+  told(now: MembershipView): void;
   get underWay(): readonly Entry$checks[];
   observe(membership: Membership, isPartitioned: boolean): void;
   get counts(): Readonly<Record<string, number>>;
@@ -5180,7 +5212,8 @@ interface OrderedDraft<V> {
   update(key: string, change: (value: V | undefined) => V | undefined): void;
 }
 declare class OrderedMap<V> extends MapValue<string, V> {
-  private constructor();
+  protected constructor();
+  protected settled(): OrderedMap<V>;
   static empty<V>(): OrderedMap<V>;
   static of<V>(entries: Iterable<readonly [
     string,
@@ -5277,19 +5310,6 @@ interface Overtaken {
   readonly by: number;
   readonly sentByMs: number;
 }
-declare class Pace {
-  #private;
-  constructor(slowMs: number, waitMsMax: number);
-  get holdsBack(): boolean;
-  get expectedMs(): number;
-  get waitMs(): number;
-  hopelessMs(timeoutMs: number): number;
-  get roomAtMs(): number;
-  allows(underWay: number, nowMs: number): boolean;
-  answeredAfter(ms: number, nowMs: number): void;
-  silentFor(ms: number, nowMs: number): void;
-  gaveUp(count: number, nowMs: number): void;
-}
 interface PacingLimits {
   readonly windowBytesMax: number;
   readonly queuedBytesMax: number;
@@ -5376,7 +5396,7 @@ interface Part$ironkeel<T> {
   readonly hi: number;
   readonly lo: number;
 }
-type Part$transformers = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, "proofs" | "userCode">;
+type Part$transformers = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, "proofs" | "userCode" | "sendsEveryVote">;
 declare class PartPool<T extends object> {
   #private;
   get size(): number;
@@ -5692,6 +5712,32 @@ type PeerMessages<P extends {
     readonly tag: T;
   }>>;
 };
+declare class PeerQueue {
+  #private;
+  readonly target: EndPoint;
+  heldBytes: number;
+  constructor(target: EndPoint, parts: PeerQueueParts);
+  get idle(): boolean;
+  get window(): {
+    readonly inFlightBytes: number;
+    readonly bytes: number;
+  };
+  get oldest(): Flight | undefined;
+  add(flight: Flight): void;
+  acknowledge(flight: Flight, ack: Ack): AckDrop | undefined;
+  end(flight: Flight, how: FlightEnd): void;
+  dropIfSilentSince(timeMs: number): void;
+  abandon(): void;
+}
+interface PeerQueueParts {
+  readonly limits: PacingLimits;
+  readonly sizes?: TransportSizes;
+  readonly datagramBytesMax: number;
+  readonly time: TransportTime;
+  readonly counters: NetworkCounters;
+  readonly emit: (sent: Sent) => void;
+  readonly onEnd: (flight: Flight, end: FlightEnd) => void;
+}
 type Peered<T extends PeerMessage["tag"]> = Extract<PeerMessage, {
   tag: T;
 }>;
@@ -6945,6 +6991,7 @@ declare class RsmClient implements Requester {
 declare class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceReplica> {
   #private;
   constructor(configuration: Configuration, versions?: KeyVersions, proposedIn?: ProposedIn, keepsDeadlines?: boolean, appendedIn?: AppendedIn);
+  observe(observer: HistoryObserver): void;
   asked(client: EndPoint, operation: Uint8Array, nowMs: number): Asked$checks;
   mayAsk(client: EndPoint, value: Uint8Array, nowMs: number): void;
   isCommand(operation: Uint8Array): boolean;
@@ -7089,6 +7136,7 @@ interface RunOptions extends FaultSelection, Patience, WithSystemOptions {
   readonly recordCoverage?: boolean | undefined;
   readonly holdVersion?: number | undefined;
   readonly workloadVersion?: number | undefined;
+  readonly simulatorVersion?: number | undefined;
   readonly rate?: number | undefined;
   readonly clients?: number | undefined;
   readonly requests?: number | undefined;
@@ -7135,7 +7183,7 @@ declare class RunningNode<M, W> {
   get steps(): number;
   wake(): void;
   get counters(): Readonly<NetworkCounters>;
-  openDoor(client: EndPoint, listener: DoorListener): LocalDoor<M>;
+  openDoor(client: EndPoint, listener: LocalConnectionListener): LocalDoor<M>;
   halt(): void;
   close(): Promise<void>;
 }
@@ -7171,6 +7219,10 @@ declare const S: {
 interface Saved {
   readonly facts: SnapshotFacts;
   readonly bytes: number;
+}
+interface SavedVersions {
+  readonly workloadVersion?: number | undefined;
+  readonly simulatorVersion?: number | undefined;
 }
 interface Scenario<P = ServiceParameters> extends Omit<RsmSteering, "changes" | "handOvers"> {
   readonly counts?: boolean;
@@ -8058,6 +8110,7 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly losses?: Losses<T["state"]> | undefined;
   readonly history?: ClientHistory<T["message"], T["state"]>;
   readonly tally?: Tally<T> | undefined;
+  onProcess?(process: SimulatedProcess<T["state"]>): void;
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
   readonly store?: StoreUnderTest | undefined;
   readonly hasQuotas?: boolean | undefined;
@@ -8093,6 +8146,11 @@ declare class SimulatedNetwork {
   claim(socket: EventEmitter, address: string, port: number): EndPoint | undefined;
   release(bound: EndPoint): void;
 }
+interface SimulatedProcess<S> {
+  readonly host: EndPoint;
+  readonly steps: JudgedSteps;
+  state(): S;
+}
 interface SimulatedService<M> {
   readonly clients: ClientParts<M>;
   readonly asks: readonly string[];
@@ -8115,10 +8173,12 @@ interface SimulatedSystem<T extends SystemTypes> {
   readonly model: (constants: T["constants"]) => ModelOf<T>;
   readonly proofs?: (() => Promise<readonly SystemProof<T>[]>) | undefined;
   readonly conduct?: Conduct<T> | undefined;
+  readonly decisions?: Decisions<T> | undefined;
   readonly detours?: Detours<T> | undefined;
   readonly exceptions?: CheckExceptions | undefined;
   readonly steering?: Steering | undefined;
   readonly strangers: fc.Arbitrary<T["message"]>;
+  readonly earlierStrangers?: fc.Arbitrary<T["message"]> | undefined;
   readonly libraryMessages?: readonly string[] | undefined;
   readonly goals: readonly string[];
   readonly goalsOfFaults?: Readonly<Record<string, FaultName>>;
@@ -8156,7 +8216,7 @@ type SimulationOption = {
   readonly choices: readonly string[];
 });
 type SimulationOptions = Readonly<Record<string, SimulationOption>>;
-type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, "draw" | "claims"> & Partial<Pick<SimulatedSystem<T>, "goals" | "goalsOfFaults" | "triggers" | "reached" | "withoutRight" | "scheduledClients" | "conduct" | "detours" | "exceptions" | "workloadVersion">> & {
+type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, "draw" | "claims"> & Partial<Pick<SimulatedSystem<T>, "goals" | "goalsOfFaults" | "triggers" | "reached" | "withoutRight" | "scheduledClients" | "conduct" | "decisions" | "detours" | "exceptions" | "workloadVersion">> & {
   readonly plain?: PlainConstants<T["constants"]>;
 };
 type Sizes = {
@@ -8197,6 +8257,7 @@ interface SnapshotParts<S> {
   readonly holds: (state: S) => string;
   readonly rebased?: (state: S, clock: ClockAtSave) => S;
   readonly restored: (initial: S, then: readonly NodeThen<S>[], was: WrittenCluster, lost: readonly string[]) => E.Either<string, Beginning<S>>;
+  readonly bumpRevision?: (state: S, count: number) => S | undefined;
   readonly portable?: PortableSnapshots<S>;
 }
 interface SnapshotPosition {
@@ -8264,13 +8325,6 @@ interface StaleRange {
   readonly hi: string | null;
   readonly missing: boolean;
 }
-interface Standing {
-  readonly configuration: number;
-  readonly birth: number;
-  readonly lives: ReadonlyMap<EndPoint, number>;
-  readonly hearsAllLives?: boolean;
-}
-type Standing$ironkv = (typeof standings)[number];
 interface StateAtom<S> {
   readonly kind: "state";
   readonly holds: (state: S) => boolean;
@@ -8598,6 +8652,7 @@ declare class SuiteFailure extends Error {
 }
 interface SuiteOptions extends Partial<Omit<SuiteBudget, "seed">> {
   readonly seed?: number | undefined;
+  readonly lightRuns?: number | undefined;
   readonly regressions?: string | undefined;
   readonly saveRegressions?: boolean | undefined;
   readonly goals?: readonly string[] | undefined;
@@ -8633,7 +8688,7 @@ interface System extends SystemShape, StoredMessages {
   gatewayProblem(config: ClusterConfig, runner: Runner): string | undefined;
   replay(trace: NodeTrace, onStep?: OnReplayedStep): Promise<E.Either<string, Replayed>>;
   readonly status?: (config: ClusterConfig, timeoutMs: number) => Promise<E.Either<string, readonly (StatusFields | undefined)[]>>;
-  readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, Told>>;
+  readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, AskResult>>;
   readonly api?: AnyService;
   readonly asks?: readonly string[];
   readonly askArguments?: AskArguments;
@@ -8644,7 +8699,7 @@ interface System extends SystemShape, StoredMessages {
   readonly capabilities?: Capabilities;
   readonly protocolVersion?: number;
   readonly groupCodec?: Codec<GroupMessage>;
-  readonly members?: () => Promise<MemberOffice>;
+  readonly members?: () => Promise<MembershipAdmin>;
   simulation(runner: Runner, application?: string, steering?: Steering): Promise<Simulation>;
   readonly simulationOptions?: SimulationOptions;
   counterexamples(application?: string, steering?: Steering): Promise<Counterexamples>;
@@ -8689,6 +8744,7 @@ interface SystemDefinition<T extends HostTypes> {
   readonly stateVersion?: NodeDefinition<T>["stateVersion"];
   readonly varying?: NodeDefinition<T>["varying"];
   readonly toleratesClockLeap?: NodeDefinition<T>["toleratesClockLeap"];
+  readonly sendsEveryVote?: NodeDefinition<T>["sendsEveryVote"];
   readonly acceptsByteViews?: NodeDefinition<T>["acceptsByteViews"];
   readonly health?: {
     readonly host?: Hosted<T>["health"];
@@ -8717,7 +8773,7 @@ interface SystemParts<T extends ActionTypes & SystemTypes> extends Omit<NodeDefi
   readonly status?: StatusWords<T["message"]>;
   readonly gateway?: GatewayParts<T>;
   readonly snapshots?: SnapshotParts<T["state"]>;
-  readonly members?: () => Promise<MemberOffice>;
+  readonly members?: () => Promise<MembershipAdmin>;
   readonly capabilities?: Capabilities;
   readonly tools?: () => Promise<SystemTools>;
   readonly api?: AnyService;
@@ -8860,6 +8916,13 @@ interface TemporalSpec<S> {
     readonly formula: Formula<S>;
   }[];
 }
+interface TemporaryMode<D> {
+  readonly name: string;
+  isActiveAfter(step: D): boolean;
+  isRenewedBy?(step: D): boolean;
+  periodMs(step: D): number;
+  periods?(step: D): number;
+}
 interface Tenant<M> {
   onPacket(source: EndPoint, message: M, nowMs: number): void;
   flush(nowMs: number): void;
@@ -8884,6 +8947,7 @@ declare class Ticker {
   constructor(application: AnyApplication, scope: ServiceScope, executor: Executor, leadership: Leadership);
   get dueMs(): number;
   get timerWakeMs(): number;
+  get regularWakeMs(): number;
   poll(): boolean;
   executed(requests: readonly Request$shared[]): void;
 }
@@ -9038,9 +9102,6 @@ interface Token {
   readonly holder: EndPoint | null;
   readonly incarnation: number | null;
 }
-type Told = E.Either<{
-  readonly message: string;
-}, Result>;
 interface ToolContext {
   readonly config: ClusterConfig;
   readonly socket: ClientSocketOptions;
@@ -9127,14 +9188,14 @@ declare class Transport<M> {
   get pending(): number;
   get heldBytes(): number;
   get unacknowledgedBytes(): number;
-  windowTo(target: EndPoint): Lane["window"] | undefined;
+  windowTo(target: EndPoint): PeerQueue["window"] | undefined;
   onMessages(callback: () => void): void;
   onAside(callback: (source: EndPoint, message: Uint8Array) => void): void;
   onBirth(callback: (source: EndPoint, birth: number) => boolean): void;
   know(member: EndPoint, key: string): void;
   knowName(peer: EndPoint): void;
   sendAside(target: EndPoint, message: Uint8Array): void;
-  enter(standing: Standing): void;
+  enter(standing: MembershipStatus): void;
   raiseVersion(version: number): void;
   onOlderVersion(callback: (source: EndPoint, version: number) => void): void;
   turnClientsAway(): void;
@@ -9389,7 +9450,8 @@ interface UserMachine {
 }
 interface UsersParts<M, A, O, C extends UsedClient<M, A>> {
   readonly habits: UserHabits;
-  readonly client: (effects: ClientEffects<M, O>, random: Random, before: C | undefined) => C;
+  readonly client: (effects: ClientEffects<M, O>, random: Random, before: C | undefined, paced?: boolean) => C;
+  readonly flush?: ((client: C, nowMs: number) => void) | undefined;
   readonly next: (random: Random) => A;
   readonly record: (io: ClientIo<M>, user: string, asked: A, deadlineMs: number) => (outcome: O, nowMs: number) => Ending;
 }
@@ -10478,12 +10540,13 @@ declare const handlers: <S, M extends Tagged = never, In = never, Out = never, c
 declare const has: (set: Data, value: Data) => boolean;
 declare const hasKey: (f: Data, key: Data) => boolean;
 declare const hasKeyCount: (value: object, count: number) => boolean;
+declare const hasProductionSettings: (run: SavedVersions) => boolean;
 declare const hasRoom: (parameters: ServiceParameters, count: number, bytes: number, length: number) => boolean;
 declare const head: (s: Data) => Data;
 declare const healthFrom: (parts: HealthParts) => NodeHealth;
 declare const holds: Check;
 declare const hostModel: <T extends HostTypes>(parts: HostModelParts<T>) => SuccessorModel<HostedState<T>, HostedStep<T>>;
-declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, userCode, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, acceptsByteViews, health, answersFirst, }: NodeDefinition<T>, hosted: Hosted<T>) => SystemDefinition<T>;
+declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, userCode, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, sendsEveryVote, acceptsByteViews, health, answersFirst, }: NodeDefinition<T>, hosted: Hosted<T>) => SystemDefinition<T>;
 declare const hosts: <S, A extends ActionValue>(parts: Omit<Hosts, "make"> & {
   readonly make: (size: number, bound: number) => Promise<StateModel<S, A>>;
 }) => Hosts;
@@ -11233,6 +11296,7 @@ declare const isRead$ironkv: (command: Command$ironkv) => command is Read$ironkv
 declare const isReading: (command: KvOperation) => boolean;
 declare const isTableFull: <S extends Pick<ServiceReplica, "constants">>(s: S, count: number, length: number, bytesOf: (s: S) => number) => boolean;
 declare const isText: (value: unknown, lengthMax: number) => value is string;
+declare const isTickDue: ({ constants, executor: { machine } }: ServiceReplica, stamp: number) => boolean;
 declare const itemsOf: (sequence: Data) => readonly Data[];
 declare const itemsOf$protocol: <T>({ first, next, items }: Queue<T>) => T[];
 declare const itfNone: {
@@ -18180,7 +18244,7 @@ declare namespace entry_ironkeel {
   export type { AnswersFirst };
   export type { AnyFaultName };
   export type { AskArguments };
-  export type { Told as AskResult };
+  export type { AskResult };
   export { AskingClient };
   export type { AskingClientOptions };
   export { AskingCore };
@@ -18251,6 +18315,8 @@ declare namespace entry_ironkeel {
   export type { CrashingNode };
   export type { DatagramDrop };
   export type { Datum };
+  export type { DecisionRule };
+  export type { Decisions };
   export type { Detours };
   export type { Difference };
   export type { DrawOptions };
@@ -18385,10 +18451,10 @@ declare namespace entry_ironkeel {
   export type { MapPart };
   export type { MapValue };
   export type { Members };
-  export type { MemberOffice as MembershipAdmin };
+  export type { MembershipAdmin };
   export type { MemberChange as MembershipChange };
   export type { ChangeEnd as MembershipChangeResult };
-  export type { MembersTold as MembershipView };
+  export type { MembershipView };
   export type { MessageDecoder };
   export type { Model };
   export { ModelFault };
@@ -18586,6 +18652,7 @@ declare namespace entry_ironkeel {
   export type { Tagged };
   export type { Tally };
   export type { TemporalSpec };
+  export type { TemporaryMode };
   export type { Tenant };
   export type { Thoroughness };
   export { TimedClient };
@@ -18709,6 +18776,7 @@ declare namespace entry_ironkeel {
   export { guardOf };
   export { handOversOption };
   export { hasKeyCount };
+  export { hasProductionSettings };
   export { holds };
   export { hostModel };
   export { hostedBy };
@@ -18889,6 +18957,8 @@ declare namespace entry_ironkeel_checks {
   export type { CrashModelParts };
   export type { CrashingCluster };
   export type { CrashingNode };
+  export type { DecisionRule };
+  export type { Decisions };
   export type { Detours };
   export type { DrawOptions };
   export type { Drawn };
@@ -19024,6 +19094,7 @@ declare namespace entry_ironkeel_checks {
   export type { TableValue };
   export type { Tally };
   export type { TemporalSpec };
+  export type { TemporaryMode };
   export type { TraceOf };
   export type { Trigger };
   export type { Unauditable };
@@ -19083,6 +19154,7 @@ declare namespace entry_ironkeel_checks {
   export { groupNameOf };
   export { groupsOf };
   export { handOversOption };
+  export { hasProductionSettings };
   export { holds };
   export { hostModel };
   export { isAnnouncedSize };
@@ -19827,6 +19899,7 @@ declare namespace entry_ironkeel_replication_protocol {
   export { isOutsider };
   export { isOwed };
   export { isTableFull };
+  export { isTickDue };
   export { itemsOf$protocol as itemsOf };
   export { keyOf$protocol as keyOf };
   export { membershipOf };
