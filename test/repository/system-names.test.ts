@@ -7,11 +7,12 @@ import { systemNames } from '../../src/registry/systems.js';
 const src = fileURLToPath(new URL('../../src/', import.meta.url));
 
 /** The registry and the demo. */
-const mayNameSystems = /^registry\/(systems|model-names|explorations)\.ts$|^cli\/(demo\/|commands\/demo\.ts$)/;
+const mayNameSystems =
+  /^registry\/(systems|model-names|explorations|source-parts)\.ts$|^cli\/(demo\/|commands\/demo\.ts$)/;
 
-/** The linearizability checker has a model of its own that is called `lock`. */
+/** The linearizability checker has a model that is called `lock`, and etcd has such a method. */
 const isModelName = (file: string, name: string): boolean =>
-  name === 'lock' && file.startsWith('checks/linearizability/');
+  name === 'lock' && (file.startsWith('checks/linearizability/') || file === 'etcd/server/services.ts');
 
 /** Datagrams of every replication engine carry IronRSM's name, because released clients send it. */
 const isWireName = (file: string, name: string): boolean =>

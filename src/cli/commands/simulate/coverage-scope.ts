@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { builtInPart, checking, layerOf } from '../../../registry/source-parts.js';
 import { moduleOf } from '../../../registry/systems.js';
 import { ownDirectory } from '../../../system/modules/hooks.js';
 import { isDeployed, isModulePath } from '../../../system/modules.js';
@@ -23,28 +24,6 @@ const isOwn = (path: string): boolean => /^(dist\/)?(bin|src|systems)\//.test(be
 
 /** The name of a file in the report. */
 export const shownPath = (path: string): string => below(isOwn(path) ? ownRoot : process.cwd(), path);
-
-const checking =
-  /(^|\/)(spec|invariants|refinement|abstraction|checks|simulation|plants|proof|tools|client|public)[./]/;
-
-const layerOf = (name: string): string | undefined => /(?:^|\/)(protocol|host)[./]/.exec(name)?.[1];
-
-const keyValue = /^src\/(replication\/shared\/applications\/|key-value\/(applied|numbers|quota|versions)\.)/;
-
-/** Ironkeel's entry points load code of all systems, so the loaded files alone do not identify a system's own. */
-const builtInPart = (system: string, application: string | undefined, name: string): string | undefined => {
-  const isEngine = ['ironrsm', 'raft', 'wormpaxos'].includes(system);
-  if (checking.test(name) || (name.startsWith('src/replication/') && !isEngine)) return undefined;
-  if (/^src\/etcd\/store\//.test(name)) return application === undefined ? undefined : 'application';
-  if (keyValue.test(name))
-    return application === undefined && (isEngine || system.startsWith('ironkv')) ? 'application' : undefined;
-  if (/^systems\/(vard\/machine|ironkv\/shared\/commands)\./.test(name)) return 'application';
-  // Raft has its own state transfer, and each of its fronts serves another system.
-  if (system === 'raft' && /^src\/replication\/\w+\/(transfer|inbound-state|log-clock)\./.test(name)) return undefined;
-  if (/^systems\/raft\/\w+\/machine/.test(name) && system !== 'vard') return undefined;
-  if (/^systems\/raft\/\w+\/groups\//.test(name) && system !== 'ironkv-replicated') return undefined;
-  return /^(systems|src\/replication)\//.test(name) ? layerOf(name) : undefined;
-};
 
 const userPart = (module: string, otherwise: string, path: string): string | undefined => {
   const name = below(dirname(module), path);
