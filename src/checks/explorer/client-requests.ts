@@ -145,7 +145,7 @@ export class ClientRequests<M extends Tagged> {
     return this.#clients.oneNodeAtATime === true && first !== undefined && first.target !== packet.target;
   }
 
-  /** `states` after a step that changed its node or sent something new. */
+  /** Updates `states` for a step that changed its node or sent something new. */
   after(states: RequestStates, consumed: Packet<M> | undefined, sends: readonly Packet<M>[]): RequestStates {
     let next = states;
     const position = consumed === undefined ? -1 : this.#positionOf(consumed);

@@ -9,8 +9,8 @@ export interface Graph {
 }
 
 /**
- * Calls `found` for every component of the nodes for which `inside` holds, with its nodes. A node without an edge to
- * itself is a component too. Every component comes before those that lead to it.
+ * Calls `found` with each strongly connected component of the subgraph that `inside` selects, in reverse topological
+ * order. A node on no cycle is a component by itself.
  */
 export const stronglyConnected = (
   { starts, targets }: Pick<Graph, 'starts' | 'targets'>,

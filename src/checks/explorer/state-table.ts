@@ -70,7 +70,7 @@ export const grown = (memory: TableMemory, shared: boolean): TableMemory => {
   return larger;
 };
 
-/** Enters every state below `next` into empty slots. */
+/** Rebuilds the hash index from the stored states. `slots` must be empty. */
 export const fillSlots = ({ keys, parents, slots, next }: TableMemory): void => {
   const mask = slots.length - 1;
   const size = next[0] as number;

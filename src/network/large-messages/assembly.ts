@@ -16,7 +16,7 @@ export const assemblyOverheadBytes = 1024;
 
 const capacityMin = 4096;
 
-/** The peak memory needed to reassemble such a message, for any order of its chunks. */
+/** The peak memory needed to reassemble a message of `length` bytes from `count` chunks, in any order. */
 export const assemblyBytesMax = ({ length, count }: Pick<Chunk, 'length' | 'count'>): number => {
   const size = chunkSizeOf(length, count);
   const ahead = Math.min(count - 1, aheadChunksOf(size));

@@ -210,7 +210,7 @@ export class Sessions {
       const oldest = this.#byUseWithReplies.first();
       if (oldest === undefined) return;
       this.#forgetReplies(oldest, oldest === id ? seqno : undefined);
-      // This is the newest session, so no other has replies left. It keeps one, and must stay in the order.
+      // No older session has replies left. This one keeps its new reply, so it must stay in the eviction order.
       if (oldest === id) return;
       this.#byUseWithReplies.pass();
     }

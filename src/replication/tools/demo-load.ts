@@ -13,7 +13,7 @@ const isAcknowledged = (reply: E.Either<CommandError, unknown>): boolean => {
   return E.isRight(reply);
 };
 
-/** Its history follows the model `kv`. */
+/** The demo's clients. Their history can be checked against the linearizability model `kv`. */
 export class DemoLoad extends ReplicatedKvLoad {
   start(clients: number): void {
     this.run(clients, (i) =>

@@ -1,4 +1,4 @@
-/** Which faults a network of `src/protocol/network.ts` has, and whether a system's claims cover a run. */
+/** Maps network models to the faults that they allow, and decides whether a system's claims cover a run. */
 import type { NetworkSemantics } from '../../../protocol/network.js';
 import type { Claims } from '../simulated-system.js';
 import type { AnyFaultName, FaultName } from './faults.js';

@@ -31,7 +31,7 @@ export class CoverageRecorder {
   readonly #outcomes = new Map<number, number>();
   readonly #states = new Map<number, number>();
 
-  /** Takes the protocol step number `at`. */
+  /** Records the coverage of one protocol step. `at` is its position in the run. */
   add(at: number, action: string, consumed: Tagged | undefined, sends: readonly Tagged[], step: AbstractStep): void {
     const cause = mix(hashOf(action), hashOf(consumed?.message.tag ?? ''));
     note(this.#outcomes, cause, at);

@@ -9,7 +9,7 @@ import type { VirtualTime } from './virtual-time.js';
 /** The longest delay of a scheduled step. Packets pile up meanwhile, so that steps of all sizes occur. */
 const schedulingMsMax = 3;
 
-/** The time of one process. */
+/** The clock and timers of one simulated process. */
 export class ProcessTime {
   /** Which part of the node is running. The watchdog blames it if a step hangs. */
   busy: 'host' | 'judge' | undefined;

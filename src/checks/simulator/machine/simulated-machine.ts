@@ -64,7 +64,7 @@ export class SimulatedMachine {
     return { boot: String(this.#boots), uptimeMs: trueMs - this.#bootedAtMs, dateMs };
   }
 
-  /** In a short start: the reading with which the clock of the incarnation `life` continues now. */
+  /** Returns the clock reading at which incarnation `life` resumes after a short start, which has no `clock.json`. */
   resume(life: number, recovered: Omit<StoredClock, 'anchor'>): number {
     const { createdAtMs, mayLeap } = recovered;
     const boot = String(this.#boots);

@@ -15,7 +15,7 @@ export const drawTransportSizes = (seed: number): TransportSizes => {
     sourcesMax: random.pick([1, 4, 16_384]),
     earlyMax: random.pick([16, 64]),
     lanesMax: random.pick([1, 4, 1024]),
-    // A sender retransmits only the messages that it has in flight.
+    // Stay above `activeMax`, so that the receiver recognizes retransmissions of the messages still in flight.
     finishedPerSourceMax: random.pick([4 * activeMax, 256]),
     finishedSourcesMax: random.pick([16, 1024]),
     sharesMax: random.pick([16, 1024]),

@@ -50,7 +50,7 @@ const withLocalRedis = (cluster: Cluster, model: KvModelCheck): Cluster => {
   return withReplyCheck({ ...cluster, clients: [...cluster.clients, program] }, check);
 };
 
-/** `cluster`, whose history is `history`, with the checks that apply to its application. */
+/** Adds the reply checks for the cluster's application. `history` must be the cluster's own. */
 export const withReplyChecks = (
   cluster: Cluster,
   history: RsmClientHistory,

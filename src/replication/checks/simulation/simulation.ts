@@ -421,7 +421,7 @@ export const serviceSimulation =
     const loaded = await simulatedApplication(place);
     if (E.isLeft(loaded)) throw new ModuleFault(loaded.left);
     const application = loaded.right;
-    // No differential tests: an application only has to accept pieces of its own states.
+    // Differential tests are off: they send altered state pieces, which a user's application need not handle.
     const { applicationGoals: goals = ['executed request', 'state transfer'] } = engine;
     // Few sessions and unknown outcomes: all requests act on one object, so the checker has many orders to try.
     const scenario = { application, sessions: 3, unknownMax: 2, wellBehaved: true };

@@ -50,7 +50,7 @@ export const drawSizes = (random: Random): Sizes => {
     lookedAtMax: random.pick([1, 2, 8]),
     slabBytes: random.pick([16, 64, 4096]),
     slabValueBytesMax: random.pick([1, 8, 16]),
-    // Not drawn by itself: another draw would change the runs of recorded seeds.
+    // Derived from `chunkKeysMax`, because another random draw would change the runs of recorded seeds.
     versionsKept: chunkKeysMax / 2,
   };
 };

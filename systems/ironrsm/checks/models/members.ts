@@ -68,7 +68,7 @@ class Change {
     return (of === 0 ? this.#ballots : 1) * this.#operations;
   }
 
-  /** After the first operation it matters only which configuration decided. */
+  /** Only the first operation can be the change. Later ones need just one value per configuration to disagree. */
   #valuesAt(of: 0 | 1, place: number): readonly Value[] {
     if (place % this.#operations === 0) return ['c', 'x'];
     return of === 0 ? ['x'] : ['y'];
