@@ -64,6 +64,7 @@ const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM ex
     losses,
     tally,
     judgeTiming,
+    selfTests,
     handsOver,
     isolatesLeader,
   }: SimulatedCluster<T>,
@@ -76,6 +77,7 @@ const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM ex
     hosts,
     roles,
     judgeTiming,
+    selfTests,
     handsOver,
     isolatesLeader,
     clients: clients.map((client) => liftedClient(client, layer, numbering(retryKey))),
@@ -101,6 +103,7 @@ const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM ex
         },
         judge: (evenClocks) => history.judge(evenClocks),
         spoil: () => history.spoil(),
+        selfTests: history.selfTests,
       },
     }),
   };

@@ -3,7 +3,7 @@
  * wrong "not executed" only if a later read happens to see the write.
  */
 import type { Violation } from '../../spec/check.js';
-import type { EndPoint } from '../../spec/endpoint.js';
+import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import type { ReplyCheck } from './reply-check.js';
 
 interface Row {
@@ -18,6 +18,14 @@ interface Row {
 export class OutcomeLedger implements ReplyCheck {
   readonly #rows = new Map<string, Row>();
   #refusals = 0;
+
+  readonly selfTests = {
+    'an executed request with the outcome "not executed"': (): void => {
+      const [client, request] = [endPoint('10.9.9.9:1'), Uint8Array.of(0)];
+      this.asked(client, request)();
+      this.executed(client, request);
+    },
+  };
 
   /** Returns the function to call if the client reports that the request was not executed. */
   asked(client: EndPoint, bytes: Uint8Array): () => void {

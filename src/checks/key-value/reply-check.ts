@@ -6,6 +6,8 @@ import type { SimulatedCluster } from '../simulator/simulated-system.js';
 
 /** A check that sees more than the linearizability checker, which takes each key alone and has no clock. */
 export interface ReplyCheck<S = unknown, M = unknown> {
+  /** Each gives the check the wrong observation that its key describes. */
+  readonly selfTests: Readonly<Record<string, () => void>>;
   handled?(change: Change<S, M>): void;
   /** Returns the first violation. It is skipped if the history itself is not linearizable. */
   judge(): Violation | undefined;
@@ -29,6 +31,7 @@ export const withReplyCheck = <T extends HostTypes>(
     history: {
       strangerSent: (packet) => history.strangerSent(packet),
       spoil: () => history.spoil(),
+      selfTests: { ...history.selfTests, ...check.selfTests },
       handled: (change) => {
         history.handled?.(change);
         check.handled?.(change);

@@ -89,10 +89,11 @@ const gatewayIoOf = <M>(socket: GatewaySocket<M>, me: EndPoint): GatewayIo<M> =>
 };
 
 /** The verdict and counts of workloads. */
-export const redisCheck = (name: string, workloads: readonly RedisWorkload[]): ReplyCheck => {
+export const redisCheck = (name: string, workloads: RedisWorkload[]): ReplyCheck => {
   const sum = (field: keyof RedisWorkload['counts']): number =>
     workloads.reduce((n, { counts }) => n + counts[field], 0);
   return {
+    selfTests: { [`a wrong ${name}`]: () => void workloads.push(RedisWorkload.withWrongReply()) },
     judge: () => workloads.map((workload) => workload.judge()).find(Boolean),
     counts: () => ({ [name]: sum('compared'), [`${name}: search abandoned`]: sum('outOfBudget') }),
   };

@@ -1,10 +1,10 @@
 /** The Redis gateways and clients of one store, and the verdict on their replies. */
 import type { RespStore } from '../../redis/store.js';
 import type { Violation } from '../../spec/check.js';
-import type { Random } from '../simulator/random.js';
+import { Random } from '../simulator/random.js';
 import { SimulatedGateway } from './gateway.js';
 import { Group } from './group.js';
-import type { SimulatedLoop } from './simulated-loop.js';
+import { SimulatedLoop } from './simulated-loop.js';
 
 /** The store under test. */
 export interface WorkloadParts {
@@ -45,6 +45,24 @@ export class RedisWorkload {
     const isAlone = random.chance(hasExactClock ? 0.6 : 0.25);
     this.#running = isAlone || hasExactClock ? 1 : 3;
     for (const letter of 'abc'.slice(0, this.#running)) this.#start(letter, isAlone);
+  }
+
+  /** For a self-test: a workload that never runs, in which one connection has received a wrong reply. */
+  static withWrongReply(): RedisWorkload {
+    const unused = (): never => {
+      throw new Error('a self-test sends no command to the store');
+    };
+    const random = new Random(1);
+    const workload = new RedisWorkload({
+      random,
+      loop: new SimulatedLoop({ random, nowMs: () => 0, after: () => undefined }),
+      stores: [{ keyBytesMax: 256, valueBytesMax: 256, session: unused, sizeOf: unused, close: unused }],
+      hasVersions: () => true,
+      isResting: () => false,
+      hasExactClock: true,
+    });
+    workload.#groups[0]?.clients[0]?.operations.push({ words: ['ping'], reply: ':1', dateMs: 0, sent: 0, answered: 1 });
+    return workload;
   }
 
   /** The commands that open connections wait for. */

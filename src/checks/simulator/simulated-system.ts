@@ -67,6 +67,8 @@ export interface ClientHistory<M, S = unknown> {
   judge(evenClocks: boolean): HistoryVerdict;
   /** Makes the history non-linearizable, for a self-test. `judge` must then report a violation. */
   spoil(): void;
+  /** The self-tests of further checks that `judge` makes. See `SimulatedCluster.selfTests`. */
+  readonly selfTests?: Readonly<Record<string, () => void>> | undefined;
 }
 
 /**
@@ -137,6 +139,11 @@ export interface SimulatedCluster<T extends HostTypes> {
    * time that the hosts' clocks gained through `skew`, `jump` and declared drift. It is `Infinity` in a light run.
    */
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
+  /**
+   * The self-tests of the checks behind `judgeTiming`. Each gives its check the wrong observation that its key
+   * describes. A run without clients or steps must then fail.
+   */
+  readonly selfTests?: Readonly<Record<string, () => void>> | undefined;
   /** Present if the run checks a key-value store's TTLs against real time, and restores it. */
   readonly store?: StoreUnderTest | undefined;
   /** Whether the nodes get small memory quotas. The clients must expect refused writes then. */

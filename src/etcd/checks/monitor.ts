@@ -43,7 +43,7 @@ export class EtcdMonitor {
   /** The highest revision that any client has seen. */
   seen = 1;
   readonly counts: Record<string, number> = {};
-  readonly #leases = new LeaseChecker((rule, evidence) => this.fail('TTL_WRONG', rule, evidence));
+  readonly leases: LeaseChecker = new LeaseChecker((rule, evidence) => this.fail('TTL_WRONG', rule, evidence));
   #verdict: Check = holds;
   #sequence = 0;
   #model = emptyModel;
@@ -78,7 +78,7 @@ export class EtcdMonitor {
     const steps = this.#follow(origin, state);
     const { leases } = this.spec;
     for (const step of steps) this.#take(step, origin.timeMs, nowMs);
-    if (state.outages && this.#leases.stepped(leases, this.spec.leases, origin.timeMs, origin.pausedMs))
+    if (state.outages && this.leases.stepped(leases, this.spec.leases, origin.timeMs, origin.pausedMs))
       this.count('lease kept after an outage');
     this.#compare(state, steps);
     this.calls.committed(this.#model, state, origin.executed?.command);

@@ -24,6 +24,7 @@ import { Caller, Watcher, type World } from './clients.js';
 import { LastingGateways } from './lasting-gateways.js';
 import { EtcdMonitor } from './monitor.js';
 import { NodeGateways } from './node-gateways.js';
+import { selfTestsOf } from './self-tests.js';
 import { speedUp } from './traced.js';
 
 export { etcdGoals } from './monitor.js';
@@ -155,6 +156,7 @@ export const withGateways = (cluster: Cluster, usesWholeApi: boolean): Cluster =
     },
     onProcess: (process) => gateways.started(process),
     judgeTiming: (clockGainMs) => gateways.monitor.judge(clockGainMs),
+    selfTests: selfTestsOf(gateways.monitor),
     progress: (healed) => {
       gateways.running = healed.running;
       return cluster.progress ? followedBy(cluster.progress(healed), settled) : settled();

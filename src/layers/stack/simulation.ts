@@ -97,6 +97,7 @@ const observers = (
         },
         judge: (evenClocks) => history.judge(evenClocks),
         spoil: () => history.spoil(),
+        selfTests: history.selfTests,
       },
     }),
   };
@@ -119,6 +120,7 @@ const drawStack = (
     libraries: above.libraries,
     clients: above.clients,
     judgeTiming: above.judgeTiming,
+    selfTests: above.selfTests,
     store: above.store,
     hasQuotas: above.hasQuotas,
     handsOver: above.handsOver,

@@ -47,6 +47,7 @@ export const withDeadlines = (cluster: Cluster, waitsForSwitch: boolean): Cluste
       },
       judge: (evenClocks) => history.judge(evenClocks && isPromised),
       spoil: () => history.spoil(),
+      selfTests: history.selfTests,
     },
   };
 };

@@ -12,6 +12,7 @@ import type { RunOptions, RunResult } from '../run-result.js';
 import type { SimulatedSystem } from '../simulated-system.js';
 import type { Patience } from '../watchdog.js';
 import { type SelfTest, selfTestsOf } from './catalog.js';
+import { tryClusterChecks } from './cluster-checks.js';
 import { decisionSelfTestsOf } from './decision-checks.js';
 import { Occasions } from './occasions.js';
 import { optionalSelfTestsOf, withoutLiveness } from './optional-checks.js';
@@ -44,7 +45,7 @@ const seedsMax = 16;
 type Tier = NonNullable<RunOptions['tier']>;
 
 /** Light runs check liveness in every third seed. The first is short, because it nearly always suffices. */
-const runOf = (tier: Tier, i: number): RunOptions =>
+export const runOf = (tier: Tier, i: number): RunOptions =>
   tier === 'full' ? { ...options, seed: i + 1 } : { ...options, tier, seed: 3 * i + 1, ...(i === 0 && { steps: 100 }) };
 
 const tryTier = async <T extends SystemTypes>(
@@ -55,7 +56,8 @@ const tryTier = async <T extends SystemTypes>(
 ): Promise<CanaryReport> => {
   // These could report a planted bug before the check that it is meant for.
   const plain: SimulatedSystem<T> = { ...whole, conduct: undefined, detours: undefined, decisions: undefined };
-  const tally = new Tally(tier === 'light' ? 'in light runs, ' : '');
+  const prefix = tier === 'light' ? 'in light runs, ' : '';
+  const tally = new Tally(prefix);
   for (let i = 0; i < seedsMax && !tally.complete; i++) {
     const occasions = new Occasions();
     const run = runOf(tier, i);
@@ -73,7 +75,12 @@ const tryTier = async <T extends SystemTypes>(
     // Two self-tests cover the comparison of states, and in many systems one of them is never applicable.
     if (tier === 'light' && hasPassed(tally.report())) break;
   }
-  return { ...tally.report(), violating: undefined };
+  const runs = Array.from({ length: seedsMax }, (_, i) => ({ ...runOf(tier, i), ...patience }));
+  const dropped = [...(await tryClusterChecks(plain, simulate, runs))].flatMap(([planted, rule]) =>
+    rule === undefined ? [`${prefix}${planted} was planted, but the checks reported nothing.`] : [],
+  );
+  const { silent, untried } = tally.report();
+  return { silent: [...silent, ...dropped], untried, violating: undefined };
 };
 
 const hasPassed = ({ silent, untried }: Omit<CanaryReport, 'violating'>): boolean =>

@@ -5,7 +5,7 @@ import { isOutOfMemory, outOfMemory } from '../../../key-value/quota.js';
 import { equalValues } from '../../../refinement/values/index.js';
 import type { Violation } from '../../../spec/check.js';
 import { E } from '../../../spec/prelude.js';
-import type { KvState } from '../../shared/applications/kv.js';
+import { type KvState, kv } from '../../shared/applications/kv.js';
 import {
   type KvOperation,
   type KvOperationReply,
@@ -111,6 +111,14 @@ class KvModel {
 export class KvModelCheck implements ReplyCheck {
   #violation: Violation | undefined;
   #compared = 0;
+
+  readonly selfTests = {
+    'a reply that differs from the key-value model': (): void => {
+      const operations = [operationCodec.encode({ tag: 'length', key: Uint8Array.of(0) })];
+      const replies = [operationReplyCodec.encode({ tag: 'length', length: 1 })];
+      this.observe({ before: kv.initial, after: kv.initial, operations, replies, timeMs: 0 });
+    },
+  };
 
   observe({ before, after, operations, replies, timeMs }: ApplicationStep): void {
     const [model, state] = [new KvModel(before as KvState, timeMs), after as KvState];

@@ -48,6 +48,14 @@ class ExecutionCheck implements ReplyCheck<HostState, KvMessage> {
   #violation: Violation | undefined;
   #compared = 0;
 
+  readonly selfTests = {
+    ...this.ledger.selfTests,
+    'a reply that differs from the key-value model': (): void => {
+      const command = { tag: 'length', key: Uint8Array.of(0) } as const;
+      this.#compare(command, 0, { tag: 'length', length: 1 }, new TableModel(new Map(), 0, 1).execute(command));
+    },
+  };
+
   handled(change: KvChange): void {
     const [request, reply, { before, after }] = [executedIn(change), replyIn(change), change];
     if (!request || !reply || !before || !after) return;
@@ -60,6 +68,10 @@ class ExecutionCheck implements ReplyCheck<HostState, KvMessage> {
     const table = new TableModel(entriesOf(keys, before.table, before.ends), timeMs, valueBytesMax);
     const expected = [expectedOf(table, command, reply.outcome, before), liveIn(table.entries, timeMs)];
     const found = [reply.outcome, liveIn(entriesOf(keys, after.table, after.ends), timeMs)];
+    this.#compare(command, timeMs, found, expected);
+  }
+
+  #compare(command: Command, timeMs: number, found: unknown, expected: unknown): void {
     this.#compared++;
     if (equalValues(found, expected)) return;
     const rule = 'a command has the reply and the effect of the key-value model';

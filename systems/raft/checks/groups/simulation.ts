@@ -141,6 +141,7 @@ const replicatedHistory = (
     },
     judge: (evenClocks) => history.judge(evenClocks),
     spoil: () => history.spoil(),
+    selfTests: history.selfTests,
   };
 };
 
@@ -178,6 +179,7 @@ const drawCluster = (
     ...(drawn.history && { history: replicatedHistory(inner, groups, drawn.history) }),
     // Before the switch to version 3, a group's failover can shorten TTLs. `store` checks the time after it.
     judgeTiming: drawn.store === undefined ? drawn.judgeTiming : undefined,
+    selfTests: drawn.store === undefined ? drawn.selfTests : undefined,
     store: drawn.store && { ...drawn.store, groupOf: (host) => groups.find(({ nodes }) => nodes.includes(host))?.name },
     hasQuotas: drawn.hasQuotas,
     handsOver: (options.workloadVersion ?? simulated.workloadVersion ?? 1) > 1 && random.chance(0.2),
