@@ -13,6 +13,7 @@ import { type KvState, kv, stateKey } from '../../shared/applications/kv.js';
 import { serviceCodec, versionOf } from '../../shared/messages.js';
 import type { RsmClientHistory } from './history.js';
 import { KvModelCheck } from './kv-model.js';
+import { runLocalKv } from './local-kv.js';
 import { runLocalRedis } from './local-redis.js';
 
 type Cluster = SimulatedCluster<ServiceTypes>;
@@ -43,6 +44,7 @@ const withLocalRedis = (cluster: Cluster, model: KvModelCheck): Cluster => {
     start: ({ suspend, random }) =>
       suspend?.(async () => {
         for (let i = 0; i < localRuns; i++) workloads.push(await runLocalRedis(random.fork(), model));
+        runLocalKv(random, model);
       }),
     receive: () => undefined,
   };

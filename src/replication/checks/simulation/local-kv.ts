@@ -1,0 +1,42 @@
+/**
+ * Commands on one copy of the key-value application. Clients of a cluster send no malformed command, rarely watch an
+ * expired key, and seldom hold enough key versions for a state transfer in several pieces.
+ */
+import type { Random } from '../../../checks/simulator/random.js';
+import { E } from '../../../spec/prelude.js';
+import { type KvState, kv } from '../../shared/applications/kv.js';
+import { operationCodec } from '../../shared/applications/kv-commands.js';
+import { anyOperation } from './draw.js';
+import type { KvModelCheck } from './kv-model.js';
+
+const commands = 200;
+
+/** Far more than three keys need. It ends a transfer whose cursor does not advance. */
+const piecesMax = 100;
+
+/** The copy that a state transfer makes. If the transfer fails, the model finds the copy incomplete. */
+const transferred = (state: KvState, bytesMax: number): KvState => {
+  let copy = kv.initial;
+  let piece = kv.piece(state, null, bytesMax);
+  for (let left = piecesMax; piece !== undefined && left > 0; left--) {
+    const joined = kv.join(copy, piece.bytes);
+    if (E.isLeft(joined)) break;
+    copy = joined.right;
+    piece = piece.next === null ? undefined : kv.piece(state, piece.next, bytesMax);
+  }
+  return copy;
+};
+
+/** Shows each step to `model`. */
+export const runLocalKv = (random: Random, model: KvModelCheck): void => {
+  let before: KvState = kv.upgraded(kv.initial);
+  if (random.chance(0.5)) before = kv.quota.set(before, random.pick([600, 1e9]));
+  for (let i = 0, timeMs = 0; i < commands; i++, timeMs += random.pick([0, 1, 50])) {
+    const whole = operationCodec.encode(anyOperation(random));
+    const operation = random.chance(0.02) ? whole.subarray(0, -1) : whole;
+    const from = random.chance(0.1) ? transferred(before, random.pick([1, 30])) : before;
+    const { state: after, reply } = kv.apply(from, operation, timeMs);
+    model.observe({ before, after, operations: [operation], replies: [reply], timeMs });
+    before = after;
+  }
+};
