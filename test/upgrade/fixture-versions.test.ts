@@ -34,7 +34,9 @@ const formatsOf = (path: string): readonly string[] => {
     const identity = jsonIn<Identity>(join(path, '..', 'node.json'));
     const system = identity.terms.some((term) => term.name.startsWith('spec:')) ? 'deployed-spec' : identity.system;
     const { version = 1, protocolVersion = 1 } = firstLineIn(path).head;
-    return [`${system}-state ${version}`, `${system} protocol ${protocolVersion}`];
+    const isEtcd = identity.terms.some(({ name, value }) => name === 'application' && value.startsWith('etcd'));
+    const ofEtcd = isEtcd ? [`etcd-v3-outages ${protocolVersion}`] : [];
+    return [`${system}-state ${version}`, `${system} protocol ${protocolVersion}`, ...ofEtcd];
   }
   if (name === 'node.json') {
     const { version, terms } = jsonIn<Identity>(path);
