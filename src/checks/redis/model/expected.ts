@@ -35,8 +35,8 @@ class ErrorReply {
 }
 
 /** Ends the current command with an error. */
-export function refuse(text = 'syntax error', code = 'ERR'): never {
-  throw new ErrorReply(`-${code} ${text}`.replace(/[\r\n]/g, ' '));
+export function refuse(text = 'syntax error', prefix = 'ERR'): never {
+  throw new ErrorReply(`-${prefix} ${text}`.replace(/[\r\n]/g, ' '));
 }
 
 /** The result of `command`, or the error that it passed to `refuse`. */
