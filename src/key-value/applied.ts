@@ -62,6 +62,7 @@ const added = (held: Held, { by, kind }: Extract<Command, { tag: 'add' }>, value
   const text = value.length > numberBytesMax ? '' : textOfKey(value);
   const sum = (kind === 'integer' ? integerSum : decimalSum)(text, textOfKey(by));
   if (typeof sum !== 'string') return failed(held, sum.error);
+  // Not simulated: the values of an engine's run stay far below this limit.
   if (sum.length > valueBytesMax) return failed(held, 'VALUE_TOO_LARGE');
   return { value: Buffer.from(sum), endsAtMs: held.endsAtMs, outcome: { tag: 'sum', sum } };
 };
@@ -81,6 +82,7 @@ const written = (held: Held, at: number, piece: Uint8Array, valueBytesMax: numbe
 
 const appended = (held: Held, more: Uint8Array, valueBytesMax: number): Applied => {
   const length = (held.value?.length ?? 0) + more.length;
+  // Not simulated: the values of an engine's run stay far below this limit.
   if (length > valueBytesMax) return failed(held, 'VALUE_TOO_LARGE');
   return numbered(Buffer.concat([held.value ?? new Uint8Array(), more]), held.endsAtMs, length);
 };

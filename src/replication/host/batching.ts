@@ -10,6 +10,7 @@ const listBytesMax = 13;
 const requestBytesMax = 57;
 const numberBytesMax = 9;
 
+// Not simulated: Raft batches no membership change; IronRSM does.
 /** The extra bytes of a request's host names and IPv6 addresses. */
 const addressExtraBytes = (request: Request): number => {
   if ('client' in request) return endPointExtraBytes(request.client);
@@ -21,6 +22,7 @@ const addressExtraBytes = (request: Request): number => {
 /** The extra bytes of a public key. `requestBytesMax` already leaves 32 bytes for the opener of an `open`. */
 const keyExtraBytes = (request: Request): number => {
   if (request.tag === 'open') return Math.max(0, Buffer.byteLength(request.opener) - 32);
+  // Not simulated: Raft batches no membership change; IronRSM does.
   return request.tag === 'change' && request.add !== null ? Buffer.byteLength(request.add.key) : 0;
 };
 

@@ -17,6 +17,7 @@ export const hasRoom = (parameters: ServiceParameters, count: number, bytes: num
 export class HeldRequests extends TurnoverMap<number | string, Request> {
   #bytes = 0;
 
+  // Not simulated: Raft does not call this; other engines do.
   get bytes(): number {
     return this.#bytes;
   }

@@ -94,6 +94,7 @@ export class Executor {
     return this.time - (this.members.current.pausedMs ?? 0);
   }
 
+  // Not simulated: Raft asks this only about upgrades; other engines run the rest.
   /** Whether this replica is responsible for getting `request` executed. */
   owes(request: Request): boolean {
     if (request.tag === 'open') return !this.sessions.tokens.has(request.token);
@@ -181,6 +182,7 @@ export class Executor {
    */
   execute(executedByAll: number, isSettled = false): readonly Request[] | undefined {
     const { decided } = this;
+    // Not simulated: Raft calls this only after a decision.
     if (decided === undefined) return undefined;
     this.#scope.record(actions.execute);
     const isMine = decided.ballot?.proposer === this.#cluster.myIndex;
@@ -225,6 +227,7 @@ export class Executor {
       else if (request.tag === 'open') this.#open(request, answering);
       else if (request.tag === 'close') this.sessions.drop(request.session);
       else if (request.tag === 'upgrade' && request.quotaBytes !== undefined) this.#setQuota(request.quotaBytes);
+      // Not simulated: only a user's service has such commands.
       else if (request.tag === 'upgrade' && isCommand(request)) this.#command(request);
       else if (request.tag === 'upgrade') this.#upgrade(request.version);
       else if (request.tag === 'tick') this.#tick();
@@ -238,6 +241,7 @@ export class Executor {
   #advance(stamp: number, measured: Measurement | undefined): void {
     const { members, time } = this;
     let countedUntil = time;
+    // Not simulated: runs rarely pause for a minute before version 3, and only WormPaxos measures concurrently.
     if (measured === undefined) {
       if (stamp - time <= batchGapMsMax || members.version < 2) countedUntil = stamp;
     } else if (measured.after === time || (measured.concurrent && measured.after < time))
@@ -249,12 +253,14 @@ export class Executor {
 
   #tick(): void {
     const { expiry } = this.#application;
+    // Not simulated: only a user's application takes ticks without having an expiry.
     if (expiry === undefined) return;
     this.app = expiry.sweep(this.app, this.applicationTime, this.time - this.applicationTime);
     this.#scope.touch('executor.app');
   }
 
   #setQuota(limitBytes: number): void {
+    // Not simulated: runs offer a quota only to an application that supports one.
     if (this.#application.quota === undefined) return;
     this.app = this.#application.quota.set(this.app, limitBytes);
     this.#scope.touch('executor.app');
@@ -293,6 +299,7 @@ export class Executor {
       if (answering && id < sessions.nextId) this.#replyEnded(client, id);
       return;
     }
+    // Not simulated: admission drops such a request, so only a faulty peer proposes it.
     if (floor > seqno) return;
     if (floor > session.floor) sessions.raiseFloor(id, session, floor);
     if (seqno < session.floor || seqno - session.floor >= this.#cluster.parameters.sessionWindow) return;
@@ -326,6 +333,7 @@ export class Executor {
       for (let i = 0; i < operations.length; i++) {
         const reply = first?.replies[i] ?? this.#applyOne(operations[i] as Uint8Array);
         bytes += partHeaderBytes + reply.length;
+        // Not simulated: a run is too small to reach this limit.
         if (bytes > wireMax.valueBytes) {
           this.app = before;
           return joined([]);

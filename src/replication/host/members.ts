@@ -77,6 +77,7 @@ export class Members {
     return this.#current.members[this.#cluster.myIndex]?.life === this.life;
   }
 
+  // Not simulated: Raft does not call this; other engines do.
   /** Whether a ballot belongs to this replica's current configuration. */
   hold(ballot: Ballot): boolean {
     return configurationOf(ballot) === this.#current.configuration;
@@ -101,6 +102,7 @@ export class Members {
   /** Executes a change, which is a part of operation `opn`. */
   execute(request: MembersRequest, opn: number): void {
     const { configuration } = this.#current;
+    // Not simulated: Raft appends one change at a time, so none is outdated; IronRSM's can be.
     if (request.configuration !== configuration || configuration === configurationsMax) return;
     const after = this.#after(request);
     if (after !== undefined)
@@ -122,10 +124,12 @@ export class Members {
 
   #letIn({ member, life }: ReplaceRequest): Next | undefined {
     const { members, awaited, former, limits } = this.#current;
+    // Not simulated: only a faulty peer fails this check.
     if (member > members.length) return undefined;
     if (member < members.length) {
       return { members: members.map((m, i) => (i === member ? { ...m, life } : m)), awaited, former, limits };
     }
+    // Not simulated: only a faulty peer fails this check.
     if (awaited === null) return undefined;
     return { members: members.concat({ ...awaited, life }), awaited: null, former, limits };
   }
@@ -143,6 +147,7 @@ export class Members {
         { address: remove, life: index === undefined ? null : (current.members[index]?.life ?? null) },
       ];
     } else if (add === null && !this.#isNews(limits)) return undefined;
+    // Not simulated: rare; the operator must try to remove the only member.
     if (members.length === 0) return undefined;
     if (add !== null) {
       if (!this.#hasRoomFor(add, members, awaited)) return undefined;

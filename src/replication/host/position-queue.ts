@@ -48,6 +48,7 @@ export class PositionQueue<A> {
 
   /** Removes and returns the oldest item, if any. */
   shift(): A | undefined {
+    // Not simulated: callers take only from a queue that has items.
     if (this.first === this.next) return undefined;
     const item = this.#items[this.#head];
     this.#drop(1);

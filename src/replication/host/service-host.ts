@@ -78,6 +78,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
         return this.#onOpen(source, message);
       case 'close':
         return this.#onClose(source, message);
+      // Not simulated: Raft promotes a server without a join request; IronRSM needs one.
       case 'join':
         return this.members.requestOf(source, message);
       case 'change':
@@ -87,6 +88,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
           // Not simulated: only a user's service has such commands.
           const since = message.command === undefined ? quotaVersion : managedVersion;
           const isActive = this.members.version >= since && message.version <= this.members.version;
+          // Not simulated: runs offer a setting only through the node itself, once its version is active.
           return isActive && source === versionSource ? message : undefined;
         }
         return source === versionSource && this.executor.owes(message) ? { ...message } : undefined;
@@ -191,6 +193,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
       bytes += read.reply.length + partHeaderBytes;
       if (read.state !== app || bytes > wireMax.valueBytes) return null;
       // If the application takes the time, only replies marked `timeless` may bypass the log.
+      // Not simulated: the key-value application marks all its replies, and the counter has no reads.
       if (read.timeless === false || (read.timeless === undefined && this.#application.takesTime === true)) return null;
       replies.push(read.reply);
     }

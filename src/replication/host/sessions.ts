@@ -105,6 +105,7 @@ export class Sessions {
   /** Drops a session, if it is live, with all that is known of its requests. */
   drop(id: number): void {
     const session = this.live.get(id);
+    // Not simulated: rare; a session must end between the admission of its close and the execution.
     if (session === undefined) return;
     this.live.delete(id);
     this.tokens.delete(session.token);
@@ -198,6 +199,7 @@ export class Sessions {
   /** The least recently used session, if it was idle for long enough. */
   #idleAt(time: number): number | undefined {
     const id = this.#byUse.first();
+    // Not simulated: this is called only while the table of sessions is full.
     const session = id === undefined ? undefined : this.live.get(id);
     const isIdle = session !== undefined && time - session.usedAt > this.limits.sessionIdleMs;
     return isIdle ? id : undefined;
@@ -208,6 +210,7 @@ export class Sessions {
     const bytesMax = Math.max(this.limits.replyBytesMax, replyBytes);
     while (this.replyBytes > bytesMax) {
       const oldest = this.#byUseWithReplies.first();
+      // Not simulated: replies exceed the limit only while some session holds one.
       if (oldest === undefined) return;
       this.#forgetReplies(oldest, oldest === id ? seqno : undefined);
       // No older session has replies left. This one keeps its new reply, so it must stay in the eviction order.

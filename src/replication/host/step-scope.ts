@@ -50,6 +50,7 @@ export class StepScope<M, A> {
     this.#deliverToSelf(io, message);
   }
 
+  // Not simulated: Raft does not call this; other engines do.
   /** Sends to every replica but this one. */
   sendToOthers(message: M): void {
     this.#current().broadcast(this.#cluster.others, message);
@@ -65,6 +66,7 @@ export class StepScope<M, A> {
   /** Sends to one endpoint, which may be this replica's own. */
   send(target: EndPoint, message: M): void {
     const io = this.#current();
+    // Not simulated: Raft sends nothing to itself; IronRSM does.
     if (target === this.#cluster.me) this.#deliverToSelf(io, message);
     else io.send(target, message);
   }
@@ -93,6 +95,7 @@ export class StepScope<M, A> {
     this.#selfTaken = 0;
   }
 
+  // Not simulated: Raft sends nothing to itself; IronRSM does.
   #deliverToSelf(io: StepIo<M, A>, message: M): void {
     this.#selfIndices.push(io.deliverToSelf(message));
     this.#selfMessages.push(message);

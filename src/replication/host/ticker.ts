@@ -44,7 +44,9 @@ export class Ticker {
     const { expiry, takesTime = false } = this.#application;
     if (!(expiry?.isPending(app) ?? takesTime)) return Infinity;
     if (this.#leadership.leading()) return Math.min(this.#tickAtMs + tickPeriodMs, this.#timerDueMs);
+    // Not simulated: in Raft, only the leader polls; IronRSM's followers do too.
     this.#batchAtMs ??= this.#scope.now;
+    // Not simulated: in Raft, only the leader polls; IronRSM's followers do too.
     return this.#batchAtMs + tickSilenceMsMax;
   }
 
@@ -55,6 +57,7 @@ export class Ticker {
     return dueMs > this.#scope.now ? dueMs : Infinity;
   }
 
+  // Not simulated: only IronRSM calls this.
   /** Like `timerWakeMs`, but only if the application needs regular ticks, and would take a late one for an outage. */
   get regularWakeMs(): number {
     // Not simulated: only applications with timers take this path.

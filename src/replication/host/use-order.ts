@@ -46,6 +46,7 @@ export class UseOrder {
     // Sessions with an older use were skipped by `pass`.
     for (const [id, { use }] of this.#live) if (use > this.#listed) this.#places.push({ id, use });
     this.#places.sort((a, b) => a.use - b.use);
+    // Not simulated: callers ask only while a session is left to list.
     this.#listed = this.#places.at(-1)?.use ?? this.#listed;
   }
 }

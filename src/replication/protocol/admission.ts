@@ -80,6 +80,7 @@ const changeRequest = (s: ServiceReplica, source: EndPoint, m: Message<'change'>
   return changed(membership, m, 0) === membership ? undefined : m;
 };
 
+// Not simulated: runs offer a setting only through the node itself, once its version is active.
 /** The request names an active version, so it is never owed. The leader's node repeats it if it is lost. */
 const admitSetting = (s: ServiceReplica, source: EndPoint, m: Message<'upgrade'>, since: number): Admission =>
   source === versionSource && versionOf(membershipOf(s)) >= Math.max(since, m.version) ? { request: m } : ignored;
@@ -93,6 +94,7 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
       return admitOpen(s, source, m);
     case 'close':
       return admitClose(s, source, m);
+    // Not simulated: Raft promotes a server without a join request; IronRSM needs one.
     case 'join':
       return { request: joinRequest(s, source, m) };
     case 'change':
@@ -105,6 +107,7 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
   }
 };
 
+// Not simulated: Raft asks this only about upgrades; other engines run the rest.
 /** Whether `r` is still outstanding, so that the replica must see it executed. */
 export const isOwed = (s: ServiceReplica, r: Request): boolean => {
   const { sessions, time, membership } = s.executor.machine;
@@ -126,6 +129,7 @@ const limitsText = (limits: Limits): string => limitNames.map((name) => String(l
 /** The name under which a replica holds a request. */
 export const keyOf = (r: Request, window: number): RequestKey => {
   if (r.tag === 'execute') return slotOf(r.session, r.seqno, window);
+  // Not simulated: Raft promotes a server without a join request; IronRSM needs one.
   if (r.tag === 'replace') return `${r.configuration}/${r.member}/${r.life}`;
   if (r.tag === 'upgrade' && r.quotaBytes !== undefined) return `q${r.quotaBytes}`;
   // Not simulated: only a user's service has such commands.

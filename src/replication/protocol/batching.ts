@@ -12,12 +12,14 @@ const natBytesMax = 9;
 
 /** The endpoints in a request. `emptyRequestBytesMax` allows for IPv4 ones only. */
 const endPointsIn = (r: Request | undefined): readonly EndPoint[] => {
+  // Not simulated: Raft batches no membership change; IronRSM does.
   if (r?.tag === 'change') return [r.add?.address, r.remove].flatMap((e) => e ?? []);
   return r !== undefined && 'client' in r ? [r.client] : [];
 };
 
 /** The bytes of a request's public key that `emptyRequestBytesMax` does not cover. */
 const keyBytesIn = (r: Request | undefined): number => {
+  // Not simulated: Raft batches no membership change; IronRSM does.
   if (r?.tag === 'change') return Buffer.byteLength(r.add?.key ?? '');
   return r?.tag === 'open' ? Math.max(0, Buffer.byteLength(r.opener) - 32) : 0;
 };

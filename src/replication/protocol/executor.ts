@@ -33,6 +33,7 @@ const logged = (
   return { log, logStart, logBytes };
 };
 
+// Not simulated: Raft has its own state transfer; IronRSM uses this one.
 /** Drops the transfer state that is obsolete once operation `opn` has been executed. */
 const transferAfter = (t: Transfer, opn: number): Transfer => {
   const supplied = t.supplied.delete(opn);

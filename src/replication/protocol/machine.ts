@@ -156,6 +156,7 @@ class BatchRun {
 
   tick(): void {
     const pausedMs = this.#time - this.#applicationTime;
+    // Not simulated: only a user's application takes ticks without having an expiry.
     this.app = this.#application.expiry?.sweep(this.app, this.#applicationTime, pausedMs) ?? this.app;
   }
 
@@ -176,6 +177,7 @@ class BatchRun {
       if (session < this.nextSession) this.answers.push({ client, message: endedAnswer(this, session, this.#time) });
       return;
     }
+    // Not simulated: admission drops such a request, so only a faulty peer proposes it.
     if (r.floor > seqno) return;
     if (r.floor > s.floor) {
       for (let below = s.floor; below <= s.high && below < r.floor; below++) this.#dropDone(session, below);
@@ -213,6 +215,7 @@ class BatchRun {
     for (let i = 0; i < operations.length; i++) {
       const { state, reply } = this.#application.apply(app, operations[i] as Uint8Array, this.#applicationTime);
       room -= reply.length + partHeaderBytes;
+      // Not simulated: a run is too small to reach this limit.
       if (room < 0) return new Uint8Array();
       app = state;
       replies[i] = reply;
@@ -320,6 +323,7 @@ export const batchIn = (bytes: Uint8Array): Batch => E.getOrElse(() => noBatch)(
 /** The part of the gap between the machine's time and `stamp` that does not count for the application. */
 const skippedMs = ({ time, membership }: Machine, stamp: number, measured: Measurement | undefined): number => {
   const gapMs = stamp - time;
+  // Not simulated: runs rarely pause for a minute before version 3.
   if (measured === undefined) return gapMs > batchGapMsMax && versionOf(membership) >= 2 ? gapMs : 0;
   // A proposer that missed the previous batch measured from before it, and would shorten the TTLs that it set.
   // Not simulated: only WormPaxos has concurrent measurements.
@@ -356,7 +360,9 @@ export const ran = (
         else if (isOfMembers(r)) membership = changed(membership, r, opn);
         else if (r.tag === 'execute') run.execute(r);
         else if (r.tag === 'tick') run.tick();
+        // Not simulated: only a user's service has such commands.
         else if (isCommand(r)) run.command(r);
+        // Not simulated: runs offer a quota only to an application that supports one.
         else if (r.quotaBytes !== undefined) run.app = c.app.quota?.set(run.app, r.quotaBytes) ?? run.app;
         else if (r.version > versionOf(membership)) {
           membership = { ...membership, version: r.version };

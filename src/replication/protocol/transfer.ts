@@ -68,6 +68,7 @@ const pieceAt = (s: ServiceReplica, o: Outbound, state: unknown, at: Cursor): Me
 
 const firstPiece = (s: ServiceReplica, o: Outbound, app: unknown, to: EndPoint): readonly Packet<ServiceMessage>[] => {
   const piece = pieceAt(s, o, app, start);
+  // Not simulated: every state has a first piece.
   return piece === undefined ? [] : [packetTo(s, to, piece)];
 };
 

@@ -138,6 +138,7 @@ export class Deliveries {
     index: number,
     { seqno, body }: Message<'deliver'>,
     isRight: (body: Body) => boolean,
+    // Not simulated: the host always passes this argument.
     hasMemory: (arriving?: Body) => boolean = () => true,
   ): Body | undefined {
     const peer = this.peer(index);

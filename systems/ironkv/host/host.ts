@@ -313,6 +313,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
   }
 
   #onQuota(source: EndPoint, limitBytes: number): void {
+    // Not simulated: runs offer a quota only through the node itself, once its version is active.
     if (this.#protocolVersion < quotaVersion || source !== versionSource) return;
     this.#memory.limitTo(limitBytes);
     this.#scope.touch('quota');

@@ -237,6 +237,7 @@ export class Members {
     const { map } = this.#holdings;
     if (this.#mover.moves.length > 0 || map.length > wireMax.ranges) return false;
     if (map.ownsAny(this.#cluster.myIndex, '', null) || this.#custody.held.size > 0) return false;
+    // Not simulated: rare; a leaving host must have unsettled pieces after its last move has ended.
     for (const { pieces } of this.#holdings.deliveries.peers.values()) if (pieces.length > 0) return false;
     return this.#allKnow(this.#cluster.roster.version);
   }

@@ -11,6 +11,7 @@ import { type ScopeIo, StepScope } from './step-scope.js';
 import { Ttls } from './ttls.js';
 import { ValueStore } from './value-store.js';
 
+// Not simulated: a trial of writes sends and records nothing.
 const unobserved: ScopeIo = { send: () => undefined, record: () => undefined, touch: () => undefined };
 
 /** An upper bound that needs no lookup. */

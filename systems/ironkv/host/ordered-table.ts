@@ -109,6 +109,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     const c = floorPosition(this.#los, key);
     const chunk = this.#chunks[c] as Chunk;
     const at = lowerBound(chunk.keys, key);
+    // Not simulated: the host removes only keys that it has found.
     if (chunk.keys[at] !== key) return false;
     this.#usedBytes -= entryBytes(key, chunk.values[at]);
     chunk.bytes -= key.length + (chunk.values[at] as Uint8Array).length;
@@ -148,11 +149,13 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     return { keys, bytes };
   }
 
+  // Not simulated: only the snapshots of replicated IronKV call this.
   *keys(): Generator<string, undefined> {
     for (const { keys } of this.#chunks) yield* keys;
     return undefined;
   }
 
+  // Not simulated: only the snapshots of replicated IronKV call this.
   *values(): Generator<Uint8Array, undefined> {
     for (const { values } of this.#chunks) yield* values;
     return undefined;

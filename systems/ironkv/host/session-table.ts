@@ -73,6 +73,7 @@ export class SessionTable {
   /** Raises the bounds to those in an `introduce`, which also cover hosts that have left. */
   hearBounds(bounds: readonly number[]): void {
     for (const [opener, bound] of bounds.entries()) {
+      // Not simulated: the roster is adopted first, so every opener has a bound.
       if (bound <= (this.bounds[opener] ?? Number.POSITIVE_INFINITY)) continue;
       this.bounds[opener] = bound;
       this.#scope.touch('bounds');

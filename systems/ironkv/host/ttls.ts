@@ -92,6 +92,7 @@ export class Ttls {
     if (now < Math.max(this.#earliestMs + this.pausedMs, this.#nextSweepMs)) return;
     const removedMax = sweepFactors.removed * this.#lookedAtMax;
     const removed = this.#buryAmong(sweepFactors.inspected * this.#lookedAtMax, removedMax);
+    // Not simulated: a run has too few keys to fill a sweep.
     this.#nextSweepMs = removed === removedMax ? now : now + sweepPeriodMs;
   }
 
@@ -104,6 +105,7 @@ export class Ttls {
         this.#roundEarliestMs = Infinity;
         this.#round = this.ends.entries();
         next = this.#round.next();
+        // Not simulated: the loop ends before it can run out of keys.
         if (next.done === true) break;
       }
       const [key, endsAtMs] = next.value;
@@ -126,10 +128,12 @@ export class Ttls {
       this.countAtMost(0);
       return;
     }
+    // Not simulated: rare; the clock must leap while version 2 is active.
     for (const [key, endsAtMs] of this.ends) {
       this.ends.set(key, add(endsAtMs, gapMs));
       this.#scope.touchAt('ends', key);
     }
+    // Not simulated: rare; the clock must leap while version 2 is active.
     this.tick();
   }
 

@@ -43,6 +43,7 @@ const withEnd = ({ ends }: Pick<Contents, 'ends'>, key: string, endsAtMs: number
 
 /** Removes these keys, which must be distinct. */
 export const withoutKeys = ({ table, ends, quota }: Contents, keys: readonly string[]): Contents => ({
+  // Not simulated: `charged` returns a quota whenever it gets one.
   ...(quota && { quota: keys.reduce((left, key) => charged(left, key, table.get(key), undefined) ?? left, quota) }),
   table: table.withMutations((draft) => {
     for (const key of keys) draft.delete(key);

@@ -58,6 +58,7 @@ export const ownsSome = (map: DelegationMap, { lo, hi }: KeyRange, host: number)
   for (let position = positionOf(map, lo); position < map.length; position++) {
     const entry = map[position] as MapEntry;
     if (!isAbove(hi, entry.lo)) return false;
+    // Not simulated: only a faulty peer fails this check.
     if (entry.host === host) return true;
   }
   return false;

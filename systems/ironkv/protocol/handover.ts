@@ -71,6 +71,7 @@ export const informed = (s: HostState, now: number, position: number): Effect | 
   if (news.length <= sessionsPerMessageMax) return undefined;
   const told = news.slice(0, sessionsPerMessageMax);
   const body: Body = { tag: 'inform', horizons: s.horizons, sessions: told.map(knowledgeOf) };
+  // Not simulated: `told` is never empty.
   return send(s, move.recipient, { ...peer, told: told.at(-1)?.stamp ?? peer.told }, body, now);
 };
 

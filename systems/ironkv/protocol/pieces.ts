@@ -126,6 +126,7 @@ const isTakenBack = ({ takenBack }: Settlement, key: string): boolean => takenBa
 
 /** Whether the `settle` would give this host a key that it already owns, or one key twice. */
 export const isWrongSettlement = (s: HostState, from: number, body: Settlement): boolean =>
+  // Not simulated: rare; one settlement must cover pieces of several moves, out of key order.
   settledBy(s, from, body)
     .filter((key) => !isTakenBack(body, key))
     .map((key) => rangeOf(s.held.get(key) as Delegate))

@@ -135,8 +135,10 @@ export const broughtIn = (s: HostState, source: EndPoint, { seqno, body }: Messa
   // Not simulated: only replicated IronKV takes this path.
   const isGroup = configuration.grouped === true && groupNameOf(source) !== undefined;
   if (!isGroup && configuration.joined?.includes(source) !== true) return s;
+  // Not simulated: rare; a joining host must miss the first message of a host that joined earlier.
   if (seqno !== 1 || body.tag !== 'introduce' || isWrongIntroduction(s, body)) return s;
   const from = body.roster.hosts.findIndex(({ address, standing }) => address === source && standing !== 'left');
+  // Not simulated: only a faulty peer fails this check.
   return from < 0 ? s : goingBy(s, from, body.roster);
 };
 

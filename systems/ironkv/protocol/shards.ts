@@ -128,6 +128,7 @@ const noLoad: Load = { requests: 0, keys: 0, bytes: 0, cuts: [] };
 
 /** Zero loads and counters, for a node without host code. The protocol state does not track them. */
 export const nothingObserved = (s: HostState, packet: Packet<KvMessage> | undefined): readonly Observed[] => {
+  // Not simulated: this is called only for a status request.
   if (packet?.message.tag !== 'statusRequest') return [];
   const { first, end } = shownFrom(s, packet.message.from);
   const own = s.map.slice(first, end).filter(({ host }) => host === s.index);

@@ -22,9 +22,11 @@ export const ticked = (s: HostState, now: number, measuredMs?: number): Effect |
   const pauseMs = gapMs - (measuredMs ?? (hasLeaped(s, now) ? 0 : gapMs));
   if (pauseMs <= 0) return { state: { ...s, seenMs: now }, sends: [] };
   if (versionOf(s) >= 3) return { state: { ...s, pausedMs: add(s.pausedMs ?? 0, pauseMs), seenMs: now }, sends: [] };
+  // Not simulated: rare; the clock must leap while version 2 is active.
   const ends = s.ends.withMutations((draft) => {
     for (const [key, endsAtMs] of s.ends) draft.set(key, add(endsAtMs, gapMs));
   });
+  // Not simulated: rare; the clock must leap while version 2 is active.
   return { state: { ...s, ends, seenMs: now }, sends: [] };
 };
 

@@ -15,6 +15,7 @@ export const processUpgrade = (s: HostState, { source, message: { version } }: P
 /** Sets the memory quota. Returns `undefined` for an input without one. */
 export const processQuota = (s: HostState, { source, message }: Packet<Message<'upgrade'>>): Effect | undefined => {
   if (message.quotaBytes === undefined) return undefined;
+  // Not simulated: runs offer a quota only through the node itself, once its version is active.
   if (source !== versionSource || versionOf(s) < quotaVersion) return { state: s, sends: [] };
   return { state: { ...s, quota: withLimit(s.quota, message.quotaBytes, s.table) }, sends: [] };
 };

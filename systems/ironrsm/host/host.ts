@@ -428,6 +428,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     const { members } = this.members.current;
     const { proposer } = this.election.view;
     const leader = before.members[proposer];
+    // Not simulated: the proposer of a view is always a member of its configuration.
     const index = leader === undefined ? undefined : this.#cluster.indexOf.get(leader.address);
     if (index === undefined) return proposer % members.length;
     return members[index]?.life === leader?.life ? index : (index + 1) % members.length;

@@ -113,6 +113,7 @@ export class Reads {
     const confirmed = this.#confirmedRound();
     if (!this.#isFirstReady(confirmed)) return false;
     // The step ends as unfinished, so the next one follows at once.
+    // Not simulated: a run is too small to reach this limit.
     if (this.#service.hasAnsweredEnough) return true;
     this.#scope.record(actions.answerReads);
     this.#scope.touch('reads');

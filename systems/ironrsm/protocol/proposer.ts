@@ -105,6 +105,7 @@ type Held = readonly [key: RequestKey, request: Request];
 const inOrder = ([x, a]: Held, [y, b]: Held): number => {
   if (a.tag === 'execute') return b.tag === 'execute' ? a.session - b.session || a.seqno - b.seqno : -1;
   if (b.tag === 'execute') return 1;
+  // Not simulated: no two held requests have the same key.
   return x < y ? -1 : x > y ? 1 : 0;
 };
 

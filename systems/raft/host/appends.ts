@@ -10,6 +10,7 @@ const wasteBytesMax = 16_384;
 const owned = (entry: Entry): Entry => {
   const { term, stamp, data, members } = entry;
   const isCheap = data.buffer.byteLength - data.length <= Math.max(wasteBytesMax, data.length);
+  // Not simulated: the appends of a run are too small to need a copy.
   return isCheap ? entry : { term, stamp, data: new Uint8Array(data), members };
 };
 

@@ -117,6 +117,7 @@ export class Consensus {
 
   wakeAtMs(): number {
     const s = this.server;
+    // Not simulated: the node wakes its host at once, and that step clears the flag.
     if (this.#isStopping) return 0;
     if (s.lead === null) return this.#elections.dueMs;
     return Math.min(s.beatMs, this.#quorumCheckMs, this.replication.noticeAtMs);

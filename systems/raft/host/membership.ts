@@ -64,6 +64,7 @@ export class Membership {
     else if (configIndex !== index) s.send(source, { tag: 'introduce', peers: members.voters.map(peerOf) });
   }
 
+  // Not simulated: all nodes of a run are in its cluster configuration, so an introduction adds none.
   onIntroduce(peers: readonly Peer[]): void {
     const s = this.#server;
     const keys = new Map(s.introduced.map(({ address, key }) => [address, key]));

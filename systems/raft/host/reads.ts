@@ -55,6 +55,7 @@ export class Reads {
       read !== undefined && read.round <= confirmedRound && read.opn <= server.applied;
     if (!isReady(oldest)) return false;
     // The step ends as unfinished, so the next one follows at once.
+    // Not simulated: a run is too small to reach this limit.
     if (this.#service.hasAnsweredEnough) return true;
     scope.record(answering);
     for (let bytes = 0; bytes < cluster.parameters.batchBytesMax && isReady(this.queue.at(this.queue.first)); ) {

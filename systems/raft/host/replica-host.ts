@@ -231,6 +231,7 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
       if (member === undefined) continue;
       const request: MembersRequest = { tag: 'replace', configuration, member, life: peer.life };
       const next = this.members.preview(request);
+      // Not simulated: a run never uses up the configuration numbers.
       if (next === undefined) continue;
       membership.promote(peer, changeOf(request, next));
       return true;
@@ -240,6 +241,7 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
 
   #install(opn: number, { head, app }: Image): boolean {
     const sessions = sessionsCodec.decode(head);
+    // Not simulated: only a faulty peer fails this check.
     if (E.isLeft(sessions) || !isConsistent(sessions.right, this.#service.cluster.parameters.sessionWindow))
       return false;
     this.executor.install({ opn, app, sessions: sessions.right });

@@ -201,6 +201,7 @@ export class Server {
   /** An entry was appended. */
   observeEntry({ stamp, data }: Entry): void {
     this.observeStamp(stamp);
+    // Not simulated: no entry of a run is large enough.
     if (data.length >= largeMessageBytes)
       this.busyUntilMs = Math.max(this.busyUntilMs, this.now + handlingMs(data.length));
     if (this.lastBatch !== undefined && data.length > 0) this.lastBatch = { stamp, atMs: this.now };

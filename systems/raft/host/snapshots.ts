@@ -106,6 +106,7 @@ export class Snapshots {
     s.record(actions.install);
     const { index, lastTerm, config, head, app } = s.inbound;
     s.inbound = null;
+    // Not simulated: rare; delayed appends must reach the snapshot's index during its transfer.
     if (s.log.matches(index, lastTerm)) return;
     // Not simulated: only a faulty peer fails this check.
     if (!s.front.install(index, { head: new Uint8Array(Buffer.concat(head)), app })) return;

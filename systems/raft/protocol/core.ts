@@ -117,6 +117,7 @@ const installing = <S extends WithRaft>(front: Front<S>, s: S): Next<S, PeerMess
   if (inbound?.at !== null) return undefined;
   const image = imageToInstall(s.raft, inbound);
   const taken = image && front.install(s, inbound.index, image);
+  // Not simulated: rare; delayed appends must reach the snapshot's index during its transfer.
   if (taken === undefined) return { state: front.withRaft(s, { ...s.raft, inbound: null }), sends: [] };
   const { state, sends } = installed(front.contextOf(s), s.raft, inbound);
   return { state: front.withRaft(taken, state), sends };
@@ -136,6 +137,7 @@ export const coreActions = <S extends WithRaft, M>(front: Front<S>): CoreActions
     ofServer<A>((c, r, argument) => (isLeader(r) ? act(c, r, argument) : undefined));
   const deciding = {
     reboot: onBoot((s, booted) => ({
+      // Not simulated: only a plain state machine, as in vard, has no `reboot`.
       state: withRaft(front.reboot?.(s) ?? s, rebooted(contextOf(s), s.raft, booted)),
       sends: [],
     })),

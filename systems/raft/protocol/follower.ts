@@ -54,5 +54,6 @@ export const nextCommitted = (r: Raft): Entry | undefined =>
 export const appliedOne = (r: Raft): Raft => {
   const applied = r.applied + 1;
   const configs = r.configs[1]?.index === applied ? r.configs.slice(1) : r.configs;
+  // Not simulated: rare; a follower must apply an earlier entry during a snapshot transfer.
   return { ...r, applied, configs, inbound: r.inbound !== null && r.inbound.index > applied ? r.inbound : null };
 };

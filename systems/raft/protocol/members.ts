@@ -129,6 +129,7 @@ export const abdicated = (c: Context, r: Leader, nowMs: number): Effect | undefi
   if (r.configs.length > 1 || isVoter(r, c.me, c.life)) return undefined;
   const { state, sends } = heartbeatSent(c, r, nowMs);
   const [best] = successorsOf(r);
+  // Not simulated: rare; no other voter may be receiving entries when the leader leaves.
   const urges = best === undefined ? [] : [packetTo(c, best.address, { tag: 'timeoutNow', term: r.term })];
   return { state: steppedDown(c, state, nowMs), sends: [...sends, ...urges] };
 };

@@ -37,6 +37,7 @@ export const progressOf = ({ lead }: Leader, address: EndPoint): Progress | unde
 /** The highest value that a quorum has reached. `own` is the leader's, which counts only while it is a voter. */
 export const quorumValue = (c: Context, r: Leader, own: number, reached: (peer: Progress) => number): number => {
   const values = configOf(r).members.voters.map(({ address, life }) => {
+    // Not simulated: rare; the leader's configuration must name another incarnation at its address.
     if (address === c.me) return life === c.life ? own : 0;
     const peer = progressOf(r, address);
     return peer?.life === life ? reached(peer) : 0;

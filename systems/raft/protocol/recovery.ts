@@ -17,5 +17,6 @@ export const entriesToRecover = (ahead: Raft, voters: readonly Raft[]): readonly
   const { applied, log } = ahead;
   // If `ahead` was saved so much later that this log does not continue its state, then that state has everything.
   const continues = best !== undefined && hasEntry(best, applied, termAt(log, applied) as number);
+  // Not simulated: rare; a backup must have no voter whose log continues the newest state.
   return continues ? entriesFrom(best.log, applied + 1, best.log.last - applied) : [];
 };

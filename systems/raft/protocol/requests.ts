@@ -51,6 +51,7 @@ const reconfigured = (s: Replica, request: ChangeRequest, nowMs: number): Replic
   if (!mayReconfigure(c, s.raft)) return s;
   const change = changeOf(request, changed(membershipOf(s), request, s.raft.log.last));
   const raft = changeProposed(c, s.raft, change, request.remove, nowMs);
+  // Not simulated: rare; the operator must remove the only voter while another member rejoins.
   return raft === undefined ? s : withParts(s, { raft });
 };
 
@@ -107,6 +108,7 @@ export const proposed = (s: Replica, nowMs: number, count: number): Effect | und
 export const tickPositions = (s: Replica, _: unknown, nowMs: number): readonly number[] => {
   const { raft: r, executor } = s;
   if (!isLeader(r) || r.applied < r.log.last || s.requests.queue.items.size > 0 || !awaitsTime(s)) return [];
+  // Not simulated: rare; an understudy must lead an idle cluster until a tick is due.
   return isTickDue(s, stampAt(r, nowMs)) ? [executor.opsComplete] : [];
 };
 

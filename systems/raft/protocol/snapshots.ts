@@ -101,6 +101,7 @@ export const onPull = (
   pieces: Pieces,
 ): Effect => {
   const peer = progressOf(r, source);
+  // Not simulated: rare; a pull must arrive after the leader has dropped its sender.
   if (peer === undefined) return silent(r);
   const state = withProgress(r, { ...peer, active: true });
   const piece = r.outbound?.index === index ? pieceAt(r.outbound, at, c.parameters.pieceBytesMax, pieces) : undefined;
@@ -134,5 +135,6 @@ export const imageToInstall = (r: Raft, { index, lastTerm, head, app }: Inbound)
 export const installed = (c: Context, r: Raft, { index, lastTerm, config }: Inbound): Effect => {
   const log = emptyLogAt(index, lastTerm);
   const state = { ...r, log, configs: [config], commit: index, applied: index, inbound: null };
+  // Not simulated: a host installs in the step of the last piece, so it still knows the leader.
   return r.leader === null ? silent(state) : acknowledging(c, state, r.leader, index);
 };

@@ -211,6 +211,7 @@ const applyAll = (
   for (const { key, value } of expected) {
     const told = applyToKey(before, { tag: 'get', key }, timeMs);
     timeless &&= told.timeless;
+    // Not simulated: a get always has a reply of this kind.
     const now = told.reply.tag === 'value' ? told.reply.value : null;
     const isSo = value === null || now === null ? value === now : equalBytes(value, now);
     if (!isSo) return { state: before, reply: { tag: 'all', replies: null }, timeless };
@@ -221,6 +222,7 @@ const applyAll = (
   for (const command of commands) {
     const one = applyToKey(state, command, timeMs);
     if (one.reply.tag === 'value') valuesBytes += one.reply.value?.length ?? 0;
+    // Not simulated: a run is too small to reach this limit.
     if (valuesBytes > allValuesBytesMax)
       return { state: before, reply: { tag: 'refused', error: 'REPLY_TOO_LARGE' }, timeless };
     state = one.state;
@@ -292,6 +294,7 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
   // Plain Sets come first, because they can also share their draft with other requests.
   for (const request of requests) {
     const command = operationCodec.decode(request);
+    // Not simulated: the clients of a cluster send no malformed command.
     const after = E.isRight(command) ? afterPlainSet(state, command.right) : undefined;
     if (after === undefined) break;
     state = after;
@@ -397,6 +400,7 @@ const piece = (state: KvState, after: Uint8Array | null, bytesMax: number): Piec
   }
   if (kind === cursorKinds.quota && key?.length === 0) return state.quota && quotaPiece(state.quota);
   const isFirst = kind === cursorKinds.firstVersion && key?.length === 0;
+  // Not simulated: only a faulty peer fails this check.
   if (!isFirst && kind !== cursorKinds.afterVersion) return undefined;
   const part = versionsPiece(state.watched, isFirst ? null : key, bytesMax);
   if (part?.next === null && state.quota !== undefined) return { ...part, next: Uint8Array.of(cursorKinds.quota) };
@@ -412,6 +416,7 @@ const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
   if (quota !== undefined) return E.isLeft(quota) ? quota : E.right(withQuota(state, quota.right));
   if (isVersionsPiece(bytes)) {
     const watched = joinVersions(state.watched ?? nothingWatched, bytes);
+    // Not simulated: only a faulty peer fails this check.
     return E.isLeft(watched)
       ? watched
       : E.right(stateOf(state.values, state.ends, state.swept, watched.right, state.quota));
