@@ -37,13 +37,16 @@ export const askAll = async <M, A>(
     transport.flush();
   };
   await new Promise<void>((resolve) => {
-    const again = setInterval(ask, askAgainMs);
+    let timer: NodeJS.Timeout | undefined;
     const finish = (): void => {
-      clearInterval(again);
-      clearTimeout(end);
+      clearTimeout(timer);
       resolve();
     };
-    const end = setTimeout(finish, timeoutMs);
+    // One timer for the whole wait would fire after a stall of this process, before the replies have been read.
+    const round = (leftMs: number): void => {
+      timer = leftMs > askAgainMs ? setTimeout(round, askAgainMs, leftMs - askAgainMs) : setTimeout(finish, leftMs);
+      ask();
+    };
     transport.onMessages(() => {
       for (let d = transport.inbox.shift(); d !== undefined; d = transport.inbox.shift()) {
         const answer = answerIn(d.packet.message);
@@ -54,7 +57,7 @@ export const askAll = async <M, A>(
       }
       if (awaited.size === 0) finish();
     });
-    ask();
+    round(timeoutMs);
   });
   return answers;
 };
