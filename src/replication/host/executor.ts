@@ -218,6 +218,7 @@ export class Executor {
 
   #applyBatch(batch: Uint8Array, answering: boolean): readonly Request[] {
     const decoded = batchCodec.decode(batch);
+    // Not simulated: only a faulty peer fails this check.
     if (E.isLeft(decoded)) return [];
     const { stamp, measured, requests } = decoded.right;
     if (stamp > this.time) this.#advance(stamp, measured);
@@ -241,10 +242,12 @@ export class Executor {
   #advance(stamp: number, measured: Measurement | undefined): void {
     const { members, time } = this;
     let countedUntil = time;
-    // Not simulated: runs rarely pause for a minute before version 3, and only WormPaxos measures concurrently.
+    // Not simulated: runs rarely pause for a minute before version 3.
     if (measured === undefined) {
       if (stamp - time <= batchGapMsMax || members.version < 2) countedUntil = stamp;
-    } else if (measured.after === time || (measured.concurrent && measured.after < time))
+    }
+    // Not simulated: only WormPaxos has concurrent measurements.
+    else if (measured.after === time || (measured.concurrent && measured.after < time))
       countedUntil = Math.max(time, measured.after + measured.elapsedMs);
     if (countedUntil < stamp)
       members.current = { ...members.current, pausedMs: (members.current.pausedMs ?? 0) + stamp - countedUntil };

@@ -52,6 +52,7 @@ export const isConsistent = (record: SessionsRecord, window: number): boolean =>
   }
   const gone = new Set<number>();
   for (const { session } of ended) {
+    // Not simulated: only a faulty peer fails this check.
     if (session >= nextSession || live.has(session) || gone.has(session)) return false;
     gone.add(session);
   }

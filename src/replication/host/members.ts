@@ -83,6 +83,7 @@ export class Members {
     return configurationOf(ballot) === this.#current.configuration;
   }
 
+  // Not simulated: Raft does not call this; other engines do.
   /** The request that makes `source` a voting member; `undefined` if it is ineligible or already is one. */
   requestOf(source: EndPoint, { configuration, life }: Message<'join'>): MembersRequest | undefined {
     const { members, awaited } = this.#current;

@@ -234,6 +234,7 @@ export class Transfer {
     this.#setInbound(undefined);
     const { sessionWindow } = this.#cluster.parameters;
     if (E.isLeft(sessions) || !isConsistent(sessions.right, sessionWindow)) return undefined;
+    // Not simulated: rare; a replica must still hold supplied batches when a whole state arrives.
     for (const n of this.supplied.keys()) {
       if (n >= opn) continue;
       this.supplied.delete(n);

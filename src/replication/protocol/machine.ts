@@ -317,6 +317,7 @@ export const answerAgain = (entry: DoneRecord, digest: number, time: number): Se
 
 const noBatch: Batch = { stamp: 0, requests: [] };
 
+// Not simulated: only a faulty peer fails this check.
 /** Decodes a batch. Malformed bytes yield an empty batch. */
 export const batchIn = (bytes: Uint8Array): Batch => E.getOrElse(() => noBatch)(batchCodec.decode(bytes));
 

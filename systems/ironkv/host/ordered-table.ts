@@ -161,14 +161,17 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     return undefined;
   }
 
+  // Not simulated: the interface `ReadonlyMap` requires this.
   entries(): Generator<[string, Uint8Array], undefined> {
     return this.from('');
   }
 
+  // Not simulated: the interface `ReadonlyMap` requires this.
   [Symbol.iterator](): Generator<[string, Uint8Array], undefined> {
     return this.from('');
   }
 
+  // Not simulated: the interface `ReadonlyMap` requires this.
   forEach(visit: (value: Uint8Array, key: string, map: ReadonlyMap<string, Uint8Array>) => void): void {
     for (const [key, value] of this) visit(value, key, this);
   }

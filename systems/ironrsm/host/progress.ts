@@ -79,6 +79,7 @@ export class ProgressCheck {
   // The peer to ask for a chosen batch that this replica lacks, or null.
   #fetchFrom(): number | null {
     const { executor, learner } = this.#roles;
+    // Not simulated: rare; the stall timer must fire between a decision and its execution.
     if (executor.decided !== undefined) return null;
     const slot = learner.chosen(executor.opsComplete);
     if (slot === undefined || learner.batchOf(executor.opsComplete) !== undefined) return null;
@@ -99,6 +100,7 @@ export class ProgressCheck {
       const index = (last + i) % replicas.length;
       if (index !== myIndex && isAllowed(index)) return index;
     }
+    // Not simulated: rare; no other member may have the missing operation.
     return null;
   }
 }

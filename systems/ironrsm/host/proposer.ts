@@ -240,6 +240,7 @@ export class Proposer {
     for (let opn = this.#executed(); opn < this.nextOpn && left > 0; opn++) {
       const vote = this.#acceptor.votes.get(opn);
       // Only a local vote in this ballot is known to hold the batch that this ballot proposed.
+      // Not simulated: rare; a leader must resend a proposal for which it lacks its own vote.
       if (vote === undefined || !ballotOrd.equals(vote.ballot, this.ballot)) continue;
       this.#scope.sendToOthers({ tag: '2a', ballot: this.ballot, opn, batch: vote.batch });
       left--;

@@ -48,6 +48,7 @@ const resends2a = (s: Replica): readonly Packet<RsmMessage>[] => {
   let left = s.constants.configuration.parameters.resendOpsMax;
   for (let opn = from; opn < nextOpn && left > 0; opn++) {
     const vote = s.acceptor.votes.get(opn);
+    // Not simulated: rare; a leader must resend a proposal for which it lacks its own vote.
     if (vote === undefined || !ballotOrd.equals(vote.ballot, ballot)) continue;
     sends.push(...toOthers(s, { tag: '2a', ballot, opn, batch: vote.batch }));
     left--;

@@ -5,13 +5,25 @@
 import type { Random } from '../../../checks/simulator/random.js';
 import { E } from '../../../spec/prelude.js';
 import { type KvState, kv } from '../../shared/applications/kv.js';
-import { operationCodec } from '../../shared/applications/kv-commands.js';
+import { type KvOperation, operationCodec } from '../../shared/applications/kv-commands.js';
 import { anyOperation } from './draw.js';
 import type { KvModelCheck } from './kv-model.js';
 
 const commands = 200;
 
-/** Far more than three keys need. It ends a transfer whose cursor does not advance. */
+/** More than the sweep before a command removes. */
+const keys = Array.from({ length: 32 }, (_, i) => Uint8Array.of(i));
+
+const watchOfExpiredKeys: readonly KvOperation[] = [
+  {
+    tag: 'all',
+    expected: [],
+    commands: keys.map((key) => ({ tag: 'setWithTtl', key, value: key, when: 'always', ttlMs: 1 })),
+  },
+  { tag: 'versions', keys },
+];
+
+/** More than these keys need. It ends a transfer whose cursor does not advance. */
 const piecesMax = 100;
 
 /** The copy that a state transfer makes. If the transfer fails, the model finds the copy incomplete. */
@@ -31,12 +43,14 @@ const transferred = (state: KvState, bytesMax: number): KvState => {
 export const runLocalKv = (random: Random, model: KvModelCheck): void => {
   let before: KvState = kv.upgraded(kv.initial);
   if (random.chance(0.5)) before = kv.quota.set(before, random.pick([600, 1e9]));
-  for (let i = 0, timeMs = 0; i < commands; i++, timeMs += random.pick([0, 1, 50])) {
-    const whole = operationCodec.encode(anyOperation(random));
+  let timeMs = 0;
+  for (const command of [...Array.from({ length: commands }, () => anyOperation(random)), ...watchOfExpiredKeys]) {
+    const whole = operationCodec.encode(command);
     const operation = random.chance(0.02) ? whole.subarray(0, -1) : whole;
     const from = random.chance(0.1) ? transferred(before, random.pick([1, 30])) : before;
     const { state: after, reply } = kv.apply(from, operation, timeMs);
     model.observe({ before, after, operations: [operation], replies: [reply], timeMs });
     before = after;
+    timeMs += random.pick([0, 1, 50]);
   }
 };

@@ -167,6 +167,7 @@ const applyVersions = (
       quota = charged(quota, key, BytesMap.sizeAt(values, key), undefined);
       values = values.delete(key);
       ends = ends.delete(key);
+      // Not simulated: `withoutVersion` returns a table whenever it gets one.
       watched = withoutVersion(watched, key) ?? watched;
     }
     const found = withVersion(watched, key, weighted === true ? versionWeight(key) : 1);
