@@ -18,8 +18,8 @@ import { runLocalRedis } from './local-redis.js';
 
 type Cluster = SimulatedCluster<ServiceTypes>;
 
-/** Each makes about 150 commands. */
-const localRuns = 6;
+/** Each makes about 150 commands. A bug in one command may show in only one of twenty, so light runs make more. */
+const localRuns = { full: 6, light: 24 };
 
 const activeIn = (state: ServiceTypes['state'] | undefined): number => (state ? versionOf(membershipOf(state)) : 1);
 
@@ -38,12 +38,12 @@ const backendOf = ({ hosts, constants: { parameters } }: Cluster, drawing: Rando
   },
 });
 
-const withLocalRedis = (cluster: Cluster, model: KvModelCheck): Cluster => {
+const withLocalRedis = (cluster: Cluster, model: KvModelCheck, runs: number): Cluster => {
   const workloads: RedisWorkload[] = [];
   const program: Cluster['clients'][number] = {
     start: ({ suspend, random }) =>
       suspend?.(async () => {
-        for (let i = 0; i < localRuns; i++) workloads.push(await runLocalRedis(random.fork(), model));
+        for (let i = 0; i < runs; i++) workloads.push(await runLocalRedis(random.fork(), model));
         runLocalKv(random, model);
       }),
     receive: () => undefined,
@@ -58,6 +58,7 @@ export const withReplyChecks = (
   history: RsmClientHistory,
   random: Random,
   hasRedis: boolean,
+  tier: keyof typeof localRuns = 'full',
 ): Cluster => {
   const ledger = new OutcomeLedger();
   const model = cluster.constants.app === kv ? new KvModelCheck() : undefined;
@@ -72,5 +73,6 @@ export const withReplyChecks = (
   const withLedger = withReplyCheck(cluster, ledger);
   if (model === undefined) return withLedger;
   const withModel = withReplyCheck(withLedger, model);
-  return hasRedis ? withRedisClients(withLocalRedis(withModel, model), backendOf(cluster, random)) : withModel;
+  if (!hasRedis) return withModel;
+  return withRedisClients(withLocalRedis(withModel, model, localRuns[tier]), backendOf(cluster, random));
 };
