@@ -24,6 +24,7 @@ import { logPlants } from './log.js';
 import { memberPlants } from './members.js';
 import { membersExplorationPlants } from './members-exploration.js';
 import { readPlants } from './reads.js';
+import { reportedPlants } from './reported.js';
 import { sessionPlants } from './sessions.js';
 import { shellPlants } from './shell.js';
 import { sizePlants } from './sizes.js';
@@ -53,6 +54,7 @@ export const plants: readonly Plant[] = [
   ...changePlants,
   ...handOverPlants,
   ...etcdPlants,
+  ...reportedPlants,
   ...controlPlants,
 ];
 

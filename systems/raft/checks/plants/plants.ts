@@ -72,4 +72,46 @@ export const plants: readonly Plant[] = [
     patches: [{ file: 'systems/raft/host/log.js', find: 'this.bytes += entry.data.length;', replace: '' }],
     hunt,
   },
+  {
+    id: 'PB1',
+    title: 'with an even number of voters, half of them can confirm a read',
+    seenIn: 'https://github.com/RedisLabs/raft/pull/34',
+    planted: 'protocol and host',
+    checks: ['INV', 'REF', 'LIN'],
+    patches: [
+      { file: 'systems/raft/protocol/reads.js', find: '=> round)', replace: '=> round, true)' },
+      { file: 'systems/raft/protocol/quorum.js', find: 'own, reached)', replace: 'own, reached, isRead)' },
+      {
+        file: 'systems/raft/protocol/quorum.js',
+        find: '[quorumOf(r) - 1]',
+        replace: '[isRead ? (values.length - 1) >> 1 : quorumOf(r) - 1]',
+      },
+      {
+        file: 'systems/raft/host/replication.js',
+        find: '[s.quorum - 1]',
+        replace: '[reached === roundOf ? (s.log.config.members.voters.length - 1) >> 1 : s.quorum - 1]',
+      },
+    ],
+    hunt: defaults,
+  },
+  {
+    id: 'PB2',
+    title: 'a follower keeps its old configuration when it installs a snapshot',
+    seenIn: 'https://github.com/apache/ratis/pull/253',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      {
+        file: 'systems/raft/protocol/snapshots.js',
+        find: 'configs: [config]',
+        replace: 'configs: r.configs.slice(-1)',
+      },
+      {
+        file: 'systems/raft/host/snapshots.js',
+        find: 'resetTo(index, lastTerm, config)',
+        replace: 'resetTo(index, lastTerm, s.log.config)',
+      },
+    ],
+    hunt: defaults,
+  },
 ];
