@@ -45,7 +45,7 @@ describe('a replica that lost its data directory', () => {
   });
 
   it.each([
-    ['in a cluster of two', 2, undefined, 'ironrsm clusters of three or more replicas'],
+    ['in a cluster of two', 2, undefined, 'a cluster or group of three or more replicas'],
     ['of another system', 3, 'system: ironkv\n', '--join applies only to nodes marked'],
   ])('cannot rejoin %s', async (_, count, system, why) => {
     const config = await bench.cluster(count, system);

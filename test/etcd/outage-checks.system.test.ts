@@ -8,10 +8,10 @@ import { EtcdMonitor } from '../../src/etcd/checks/monitor.js';
 import { NodeGateways } from '../../src/etcd/checks/node-gateways.js';
 import { tracedEtcd } from '../../src/etcd/checks/traced.js';
 import { Replica } from '../../src/etcd/gateway/replica.js';
-import { etcd } from '../../src/etcd/store/application.js';
 import { commandOf } from '../../src/etcd/store/commands.js';
 import { type EtcdState, initialState } from '../../src/etcd/store/state.js';
 import { CommitWait } from '../../src/node/judged-steps.js';
+import { OrderedMap } from '../../src/protocol/index.js';
 import { loadSystem } from '../../src/registry/systems.js';
 import type { ServiceTypes } from '../../src/replication/refinement/types.js';
 import { endPoint } from '../../src/spec/endpoint.js';
@@ -21,21 +21,18 @@ import type { AnySystem } from '../upgrade/behavior.js';
 
 afterEach(() => void vi.restoreAllMocks());
 
-const { sweep } = etcd.expiry;
+/** Stores every lease with this count of grace periods. The application itself may be frozen, so it takes no spy. */
+const miscount = (extensions: number): void => {
+  const { set } = OrderedMap.prototype;
+  vi.spyOn(OrderedMap.prototype, 'set').mockImplementation(function (this: unknown, key, value) {
+    return set.call(this, key, value?.endsAtMs === undefined ? value : { ...value, extensions });
+  });
+};
 
 /** Injects a bug, by the start of the rule that it breaks. */
 const bugs = {
-  'after an outage, a client has time': () =>
-    vi.spyOn(etcd.expiry, 'sweep').mockImplementation((state, tickMs) => {
-      const { outages, leases } = state;
-      return sweep(outages && leases.size > 0 ? { ...state, outages: { ...outages, tickMs } } : state, tickMs);
-    }),
-  'an abandoned lease ends': () =>
-    vi.spyOn(etcd.expiry, 'sweep').mockImplementation((state, ...times) => {
-      let { leases } = state;
-      for (const [id, { ttl, endsAtMs }] of state.leases) leases = leases.set(id, { ttl, endsAtMs });
-      return sweep({ ...state, leases }, ...times);
-    }),
+  'after an outage, a client has time': () => miscount(100),
+  'an abandoned lease ends': () => miscount(0),
   'a restarted node serves nothing': () => {
     const { local } = Replica.prototype;
     vi.spyOn(Replica.prototype, 'local').mockImplementation(function (this: Replica, done) {

@@ -123,8 +123,8 @@ describe('a node that gets SIGTERM', () => {
     if (client.socket.destroyed === false) await once(client.socket, 'close');
     const { code, stderr } = await node.ended;
     expect(code).toBe(0);
-    // A timer logs the stages of the version switch, so they have no fixed place.
+    // A timer logs the quota and the stages of the version switch, so they have no fixed place.
     const events = logLines(stderr).map(({ event }) => String(event));
-    expect(events.filter((event) => !event.startsWith('version'))).toEqual(['ready', 'stopping', 'stopped']);
+    expect(events.filter((event) => !/^(version|quota)/.test(event))).toEqual(['ready', 'stopping', 'stopped']);
   });
 });

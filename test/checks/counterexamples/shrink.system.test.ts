@@ -69,7 +69,7 @@ describe('a counterexample of the lock', () => {
 
 describe('a counterexample of IronRSM', () => {
   it('shrinks to a few steps that still reproduce it', async () => {
-    const small = made(await rsmCounterexamples.make(run(3), shrunkFully));
+    const small = made(await rsmCounterexamples.make({ ...run(3), simulatorVersion: 1 }, shrunkFully));
     expect(small.counterexample.violation).toMatchObject({ code: 'SENDS_MISMATCH', check: 'RC' });
     expect(small.kept.steps).toBeLessThanOrEqual(12);
     expect(small.kept.steps).toBeLessThan(small.recorded.steps);
