@@ -939,6 +939,7 @@ interface ClientHistory<M, S = unknown> {
   handled?(change: Change<S, M>): void;
   judge(evenClocks: boolean): HistoryVerdict;
   spoil(): void;
+  readonly selfTests?: Readonly<Record<string, () => void>> | undefined;
 }
 interface ClientIo<M> {
   readonly me: EndPoint;
@@ -8112,6 +8113,7 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly tally?: Tally<T> | undefined;
   onProcess?(process: SimulatedProcess<T["state"]>): void;
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
+  readonly selfTests?: Readonly<Record<string, () => void>> | undefined;
   readonly store?: StoreUnderTest | undefined;
   readonly hasQuotas?: boolean | undefined;
   readonly inputAfter?: ((state: T["state"]) => T["message"] | undefined) | undefined;
