@@ -21,7 +21,7 @@ it.skipIf(!hasNamespaces()).each(isCampaign ? ['ironkv', 'raft'] : ['ironkv'])(
     await serveAll();
     const client = (...words: readonly string[]) => run(3, 'client', '--timeout', '60000', ...words);
     expect(await client('set', 'k', 'first')).toMatchObject({ code: 0 });
-    const leader = /^([abc]) .* leader /m.exec((await run(3, 'status')).stdout)?.[1];
+    const leader = /^([abc]) .* leader /m.exec((await run(3, 'status', '--timeout', '20000')).stdout)?.[1];
     expect(leader).toBeDefined();
     machines[3]?.sh(`ip route add blackhole 10.77.0.${'abc'.indexOf(leader as string) + 1}`);
     const value = 'x'.repeat(50_000);

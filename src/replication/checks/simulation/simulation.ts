@@ -44,7 +44,7 @@ import { RsmScheduledClients } from './scheduled-clients.js';
 import { withServiceMonitor } from './service-monitor.js';
 import type { RsmSteering } from './steering.js';
 import { probed } from './ttl-probe.js';
-import { type Leads, watchableRequests, withWatchers } from './watchers.js';
+import { type EngineCluster, type Leads, watchableRequests, withWatchers } from './watchers.js';
 
 /** The settings that a campaign fixes. The seed decides the rest. */
 export interface Scenario<P = ServiceParameters> extends Omit<RsmSteering, 'changes' | 'handOvers'> {
@@ -293,7 +293,8 @@ const drawCluster = (
     : [];
   const [operator] = operators;
   const constants = changes ? { ...founded, joined, administrators: [administrator] } : founded;
-  const plain: Cluster = {
+  const plain: EngineCluster = {
+    clientHistory: history,
     constants: { ...constants, sizes: drawSizes(random) },
     ...{ hosts, history, clients: [...clients, ...misusers, ...operators] },
     losses: operator && losses,
@@ -404,7 +405,7 @@ const watching = <T extends EngineTypes>(
   const requests = watchableRequests(application);
   if (requests.length === 0) return simulation;
   const draw: ServiceSimulation<ServiceTypes>['draw'] = (random, options) => {
-    const cluster = simulation.draw(random, options) as unknown as Cluster;
+    const cluster = simulation.draw(random, options) as unknown as EngineCluster;
     if ((options.workloadVersion ?? watchersWorkload) < watchersWorkload || random.chance(0.5)) return cluster;
     return withWatchers(cluster, [random.pick(requests), random.pick(requests)], leads);
   };

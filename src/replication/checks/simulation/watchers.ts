@@ -26,7 +26,8 @@ import { partHeaderBytes, type ServiceMessage } from '../../shared/messages.js';
 import { watchedIn } from '../../watched.js';
 import type { RsmClientHistory } from './history.js';
 
-type Cluster = SimulatedCluster<ServiceTypes>;
+/** Further checks wrap `history`, so clients that are added later record their requests in `clientHistory`. */
+export type EngineCluster = SimulatedCluster<ServiceTypes> & { readonly clientHistory: RsmClientHistory };
 type State = ServiceTypes['state'];
 type Io = ClientIo<ServiceMessage>;
 
@@ -73,7 +74,7 @@ class Watchers implements ClientProgram<ServiceMessage> {
   /** Renewals since a read was last in flight. */
   idleRenewals = 0;
   #readsInFlight = 0;
-  readonly #cluster: Cluster;
+  readonly #cluster: EngineCluster;
   readonly #leads: Leads<State>;
   readonly #states = new Map<EndPoint, State>();
   readonly #servers = new Map<EndPoint, WatchServer>();
@@ -82,7 +83,7 @@ class Watchers implements ClientProgram<ServiceMessage> {
   #newest: State | undefined;
   #driven: DrivenClients<ServiceMessage> | undefined;
 
-  constructor(cluster: Cluster, requests: readonly Uint8Array[], leads: Leads<State>) {
+  constructor(cluster: EngineCluster, requests: readonly Uint8Array[], leads: Leads<State>) {
     this.#cluster = cluster;
     this.#leads = leads;
     this.#values = new Map(requests.map((request) => [request, undefined]));
@@ -161,7 +162,7 @@ class Watchers implements ClientProgram<ServiceMessage> {
   }
 
   #openReader(io: Io): { readonly core: ClientCore; readonly readOf: (request: Uint8Array) => Subscription['read'] } {
-    const { hosts: replicas, constants, history } = this.#cluster;
+    const { hosts: replicas, constants, clientHistory } = this.#cluster;
     const { requestBytesMax, sessionWindow: window } = constants.parameters;
     const waiting = new Map<number, (outcome: Outcome) => void>();
     // The tokens of unauthorized senders are odd.
@@ -183,7 +184,7 @@ class Watchers implements ClientProgram<ServiceMessage> {
     return {
       core,
       readOf: (request) => (done) => {
-        const asked = (history as RsmClientHistory).asked(io.me, request, io.nowMs());
+        const asked = clientHistory.asked(io.me, request, io.nowMs());
         this.idleRenewals = 0;
         this.#readsInFlight++;
         waiting.set(core.request(io.nowMs(), { reads: request }, Infinity), (outcome) => {
@@ -199,10 +200,10 @@ class Watchers implements ClientProgram<ServiceMessage> {
 
 /** `cluster` with a watcher for each of `requests`. */
 export const withWatchers = (
-  cluster: Cluster,
+  cluster: EngineCluster,
   requests: readonly Uint8Array[],
   leads: Leads<State> = () => true,
-): Cluster => {
+): EngineCluster => {
   const bytesMax = Math.min(watchedBytesMax, cluster.constants.parameters.requestBytesMax - partHeaderBytes);
   const watchers = new Watchers(
     cluster,
