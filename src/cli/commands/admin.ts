@@ -41,7 +41,9 @@ export const readMembership = async (
   unreachable: (why: string) => UsageError,
   timeoutMs = answerTimeoutMs,
 ): Promise<Membership> => {
-  const told = await office.ask(config, timeoutMs);
+  let told = await office.ask(config, timeoutMs);
+  // On a busy machine, looking up host names or the handshake can take all of the first attempt.
+  if (E.isLeft(told) && flags.timeout >= 3 * timeoutMs) told = await office.ask(config, 2 * timeoutMs);
   if (E.isRight(told)) return { config, office, told: told.right };
   await assertClientKey(config, flags);
   throw unreachable(told.left);
