@@ -60,6 +60,14 @@ const commandGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand
 
 const commands = Object.fromEntries(Object.values(commandGroups).flatMap((group) => Object.entries(group)));
 
+const systemsHeading = 'Commands of particular systems:';
+
+/** Nests the groups in one "Commands:" section, because scripts read the list of commands from it. */
+const nestedHeading = (title: string): string => {
+  const index = [...Object.keys(commandGroups), systemsHeading].indexOf(title);
+  return index < 0 ? title : `${index === 0 ? 'Commands:\n' : ''} ${title}`;
+};
+
 /** Joins Commander's "Did you mean" suggestion to the line of its error. */
 const oneLine = (text: string): string => text.replace(/^error: /, '').replace('\n(', ' (');
 
@@ -87,10 +95,10 @@ const newProgram = async (argv: readonly string[]): Promise<Command> => {
     program.commandsGroup(heading);
     for (const load of Object.values(group)) await (await load())(program);
   }
-  await registerSystemCommands(program.commandsGroup('Commands of particular systems:'));
+  await registerSystemCommands(program.commandsGroup(systemsHeading));
   // Without their arguments, the names leave room for the summaries. Subcommands keep their own help settings.
   return program
-    .configureHelp({ subcommandTerm: (command) => command.name() })
+    .configureHelp({ subcommandTerm: (command) => command.name(), styleTitle: nestedHeading })
     .commandsGroup('Get started:')
     .helpCommand('help [command]', "Show a command's arguments, options and examples");
 };

@@ -78,7 +78,7 @@ describe('--help', () => {
   it('groups the commands by purpose', () => {
     const help = commands[0]?.helpInformation();
     expect(help).toMatch(/Operate a cluster:\n +serve .+Check a system:\n +check .+Debug:\n +replay /s);
-    expect(help).not.toContain('\nCommands:');
+    expect(help).toMatch(/\nCommands:\n Get started:\n( .*\n|\n)+ {2}transfer-leadership /);
   });
 
   it.each([

@@ -75,7 +75,7 @@ describe('examples/deploy', () => {
     }
     for (const line of linesOf('RUN')) expect(await runIn(line)).toMatchObject({ code: 0 });
     const command = JSON.parse(linesOf('ENTRYPOINT')[0] ?? '').concat(JSON.parse(linesOf('CMD')[0] ?? '')) as string[];
-    expect((await runIn(command.join(' '))).said).toContain('serve [options]');
+    expect((await runIn(command.join(' '))).said).toContain('Run one node of a cluster');
     expect((await runIn('ls -d /data')).code).toBe(0);
   });
 
