@@ -19,7 +19,9 @@ const canonicalIpv4 = new RegExp(`^(?:${octet}\\.){3}${octet}:[1-9]\\d{0,4}$`);
 const ipv4Pattern = /^\d{1,3}(?:\.\d{1,3}){3}$/;
 const ipPattern = /^[\d.]+$|:/;
 const labelPattern = /^(?!-)[\w-]{1,63}(?<!-)$/;
-/** Resolvers read a name that ends in such a label as an IPv4 address: `127.1`, `0x7f000001`. */
+/**
+ * Matches a numeric label. Resolvers read a name that ends in one, such as `127.1` or `0x7f000001`, as an IPv4 address.
+ */
 const numberPattern = /^(?:\d+|0x[\da-f]*)$/i;
 
 const forms = 'such as 127.0.0.1:7001, [::1]:7001 or node-a.example:7001';
@@ -57,7 +59,7 @@ const hostNameIn = (text: string): E.Either<string, string> => {
 
 /**
  * The canonical form of an IPv4 address, an IPv6 address in brackets (returned without them), or a host name. `Left` is
- * an error message without its subject, which is `text`.
+ * the rest of an error sentence that the caller starts with `text`.
  */
 export const parseAddress = (text: string): E.Either<string, string> => {
   if (text.startsWith('[') && text.endsWith(']')) return ipv6In(text.slice(1, -1));

@@ -1,4 +1,4 @@
-/** The address from which a program talks to the judged library in its own process. */
+/** The address from which a program talks to a client library that runs as a host in the program's own process. */
 import { type EndPoint, endPoint } from './endpoint.js';
 
 /** The source of the packets that `Library.send` delivers. No machine has this address. */

@@ -1,4 +1,4 @@
-/** The error after which no understudy takes over. */
+/** The error that stops a node instead of letting the protocol take over from the host code as its understudy. */
 
 /**
  * Stops the node without an understudy taking over. A host throws it, directly or as a `cause`, when the fault is in
