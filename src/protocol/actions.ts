@@ -317,7 +317,10 @@ export const uncheckedProtocolOf = <C, S, T extends Table<S>, M extends Tagged =
   return protocol as unknown as ActionProtocol<C, S, M, StepsIn<T, M>>;
 };
 
-/** Wraps `action` to throw if a restart could not replay it. `handlers` are the user's functions that it calls. */
+/**
+ * Wraps `action` to throw if a restart could not replay it. `handlers` are the user's functions that the action calls.
+ * Their source is searched for a `catch`, which could hide a write to a frozen argument (see `scopesFor`).
+ */
 export const pureAction = <S>(
   words: StepWords,
   action: Action<S, Tagged>,
@@ -351,7 +354,7 @@ const advice = {
 export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageIn<S, T>>(
   name: string,
   init: (constants: C, me: EndPoint) => S,
-  // The actions give the state's type even if a parameter of `init` has no annotation.
+  // `& Table<S>` lets TypeScript infer the state's type from the actions if a parameter of `init` has no annotation.
   table: T & Table<S>,
 ): ActionProtocol<C, S, M, StepsIn<T, M>> => {
   const checked = Object.entries(table).map(([tag, action]) => [

@@ -28,6 +28,6 @@ export interface ProtocolHost<C, S, M, Step> {
    * the protocol needs neither volatile state nor randomness.
    */
   readonly boot?: (seed: number) => M;
-  /** For a stack: the name of the layer that sends or receives `packet`, which a violation then reports. */
+  /** For a stack of systems: the name of the layer that sends or receives `packet`. Violations report it. */
   layerOf?(packet: Packet<M>, end: 'sender' | 'receiver'): string | undefined;
 }

@@ -28,7 +28,8 @@ export const actionsOfRole =
           return next && { state: next.state === own ? s : { ...s, [role]: next.state }, sends: next.sends };
         },
       };
-      // The table recognizes an action without choices by its `witnesses`, which ignores its arguments.
+      // Keep `witnesses` unwrapped if it takes no arguments. `ActionTable` recognizes an action without choices by the
+      // identity of that function.
       if (action.witnesses.length === 0) return [name, lifted];
       const witnesses: typeof lifted.witnesses = (s, packet, nowMs) =>
         s[role] == null ? [] : action.witnesses(s[role], packet, nowMs);

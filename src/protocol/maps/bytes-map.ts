@@ -8,8 +8,8 @@ import type { MapValue } from './map-value.js';
 import { type MapDraft, type MapPart, PersistentMap } from './persistent-map.js';
 
 /**
- * Values up to this length are stored as latin1 strings, which take about as much heap as two typed arrays would
- * without their bytes. Longer values stay outside the heap, whose limit is far below the machine's memory.
+ * Values up to this length are stored as latin1 strings. Such a string takes at most about as much heap as the object
+ * overhead of two typed arrays. Longer values stay in typed arrays, whose bytes do not count toward V8's heap limit.
  */
 export const stringBytesMax = 256;
 
@@ -52,7 +52,7 @@ const bytesOf = (text: string): Uint8Array => {
 export class BytesMap extends PersistentMap<string, Uint8Array> {
   /** Replaces the inherited trie, which stays empty. */
   private stored: PersistentMap<string, Stored>;
-  /** Only in a result of `borrowed`. */
+  /** In a view that `borrowed` returned: the original map. Otherwise `undefined`. */
   private readonly lender: BytesMap | undefined;
 
   constructor(stored: PersistentMap<string, Stored> = PersistentMap.empty(), lender?: BytesMap) {
@@ -66,7 +66,7 @@ export class BytesMap extends PersistentMap<string, Uint8Array> {
     return map instanceof BytesMap ? (new BytesMap(map.stored, map) as M & BytesMap) : map;
   }
 
-  /** The length of the value at `key`. It copies nothing, and does not end a series of `put` calls. */
+  /** The length of the value at `key`. It copies nothing, and leaves the writes that `put` deferred unapplied. */
   static sizeAt(map: PersistentMap<string, Uint8Array>, key: string): { readonly length: number } | undefined {
     const value = PersistentMap.peek<string, Stored>(map instanceof BytesMap ? map.stored : map, key);
     return typeof value === 'object' ? { length: value.length } : value;
@@ -96,7 +96,7 @@ export class BytesMap extends PersistentMap<string, Uint8Array> {
     return new BytesMap(PersistentMap.mapValues(this.stored, (value) => value));
   }
 
-  /** The entries with short values as latin1 strings. Long values are borrowed. */
+  /** The entries with short values as latin1 strings. Long values are not copied, and must not be modified. */
   asStored(): PersistentMap<string, Stored> {
     return this.stored;
   }

@@ -36,8 +36,9 @@ export interface MapPart<K extends MapKey, V> {
 const deferredMax = 1024;
 
 /**
- * Deferred writes are numbered across all maps, and this table holds the latest number for each hash bucket. A lookup
- * can skip a list whose first write has a higher number.
+ * Lets `peek` avoid scanning a map's deferred writes. The deferred writes of all maps get ascending numbers, and this
+ * table holds the latest number for each hash bucket. If a list started after the last write to a key's bucket, the key
+ * cannot be in that list.
  */
 const lastWrites = new Float64Array(16 * deferredMax);
 let writeCount = 0;
@@ -280,7 +281,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
 // Reading the size completes the deferred writes, after which the fields depend only on the entries.
 beforeDeepComparison(PersistentMap.prototype, (map) => map.size);
 
-/** A subclass keeps its entries elsewhere. */
+/** Whether `map` keeps its entries in its own trie. That excludes subclasses such as `BytesMap`. */
 const hasTrie = <K extends MapKey, V>(map: MapValue<K, V>): map is PersistentMap<K, V> =>
   map.constructor === PersistentMap;
 

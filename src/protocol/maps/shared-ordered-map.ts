@@ -1,6 +1,7 @@
 /**
- * An ordered map of which a deployed host and its judge keep one copy (docs/reduction.md, "What host and judge share").
- * Both then hold the same values, and the judge cannot see one change in place. Use it only in built-in applications.
+ * An ordered map that a deployed host shares with its judge, so that the data is in memory only once
+ * (docs/reduction.md, "What host and judge share"). Both then hold the same value objects, so the judge cannot notice
+ * if the host modifies a value in place. Use this map only in built-in applications.
  */
 import { beforeDeepComparison } from './map-value.js';
 import { type OrderedDraft, OrderedMap } from './ordered-map.js';

@@ -1,7 +1,7 @@
 /**
  * Digests for comparing replicas of a live state. They detect accidental differences, and are not cryptographic. To
- * bound the cost, each turn covers a different part of a large `PersistentMap` or byte string. Arrays and ordered maps
- * are always hashed in full.
+ * bound the cost, a digest covers only a part of a large `PersistentMap` or byte string. The `turn`, which numbers the
+ * rounds of comparison, selects that part. Every entry of an array or an ordered map is visited in each turn.
  */
 import { BytesMap } from './bytes-map.js';
 import { MapValue } from './map-value.js';

@@ -13,12 +13,15 @@ export interface Source {
   readonly kind: 'clock' | 'random' | 'secret';
 }
 
-/** A Saturday in 2200. Neither it nor its seconds have a factor below 100, so remainders differ from those of 0. */
+/**
+ * The first clock reading at level 1: a Saturday in 2200. In milliseconds and in seconds, it has no prime factor below
+ * 100. A step that uses a remainder such as `now % 60` therefore gets a different result than at time 0.
+ */
 const latestMs = 7_274_155_067_009;
 
-/** The readings of one run. */
+/** Supplies fake clock readings and random numbers to one run of a step, and records which sources the run used. */
 export class Probe {
-  /** The clock or the `Math.random` that the run has read, preferring the latter. */
+  /** The source that the run has read: `Math.random` if it called that, and otherwise the last clock. */
   source: Source | undefined;
   secretSource: Source | undefined;
   secrets: Secrets | undefined;
@@ -28,15 +31,16 @@ export class Probe {
   #draws = 0;
 
   /**
-   * `level` is from 0 to 1. The readings at these two extremes lie on opposite sides of any realistic deadline or
-   * probability. Without `secretLevel`, cryptographic values are real.
+   * `level`, from 0 to 1, selects the fake values. At 0 the clock starts in 1970 and `Math.random` near 0, and at 1
+   * they start in 2200 and near 1. These two runs thus fall on opposite sides of any realistic deadline or probability.
+   * `secretLevel` does the same for cryptographic values, which are real if it is omitted.
    */
   constructor(level: number, secretLevel?: number) {
     this.#level = level;
     this.#ofSecrets = secretLevel === undefined ? undefined : new Probe(secretLevel);
   }
 
-  /** The run's value for a cryptographic draw. */
+  /** The value that the run gets from a cryptographic generator, which was called with `args` and returned `real`. */
   secret(real: unknown, args: readonly unknown[]): unknown {
     this.secrets ??= new Secrets();
     return this.secrets.draw(real, args, this.#ofSecrets?.random());
@@ -47,7 +51,9 @@ export class Probe {
     return Math.floor(this.#level * (latestMs + 1_000_002 * this.#ticks)) + this.#ticks++;
   }
 
-  /** The numbers vary, so that a loop that rejects some of them ends. */
+  /**
+   * Replaces `Math.random`. Successive numbers differ, or a loop that retries until it gets a suitable one would hang.
+   */
   random(): number {
     const offset = this.#draws++ * (0.618_033_988_749_895 + this.#level / Math.PI);
     return (1e-12 + this.#level * (1 - 2e-12) + offset) % 1;
@@ -156,7 +162,10 @@ export const underProbe = <A extends readonly unknown[], R>(probe: Probe, run: (
   }
 };
 
-/** For a watchdog that has terminated a step, which skips the `finally` above. The caller restores the globals. */
+/**
+ * Deactivates the probe after a watchdog has terminated a step, which skips the `finally` of `underProbe`. The caller
+ * restores the globals.
+ */
 export const abandonProbe = (): void => {
   active = undefined;
 };
@@ -177,7 +186,7 @@ export const loadWatched = async <A>(load: () => Promise<A>, onRead: () => Probe
   } finally {
     probeOfModule = undefined;
     install(globals);
-    // A client program loads a system but never runs it, and gets its modules back as they were.
+    // A client program loads a system but never runs a step, so remove the wrappers from Node's modules again.
     if (!hasRunStep) {
       unwatchBuiltIns();
       unwatchBuiltIns = undefined;

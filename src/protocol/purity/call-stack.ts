@@ -6,7 +6,10 @@
 export const isStackOverflow = (error: unknown): error is RangeError =>
   error instanceof RangeError && error.message.includes('call stack');
 
-/** Calls `run` with `slots` fewer words of stack. Arguments take the same space in compiled and interpreted code. */
+/**
+ * Calls `run` with `slots` fewer words of stack, by passing it that many unused arguments. Unlike nested calls,
+ * arguments take the same space in compiled and interpreted code.
+ */
 export const withLessStack = <A>(slots: number, run: () => A): A => {
   const padding = paddings.get(slots) ?? new Array(slots).fill(0);
   paddings.set(slots, padding);
@@ -40,9 +43,9 @@ export const isRecursion = ({ stack = '' }: Error): boolean => {
 let isUnoptimized = false;
 
 /**
- * Calls `run` without optimized code, so that its frames have the same size in every process. V8 discards that code,
- * and makes none, while it counts calls. The process is slower for some seconds afterwards. Returns `undefined` if the
- * inspector is not available.
+ * Calls `run` without optimized code, so that its frames have the same size in every process. To do so, it turns on
+ * precise code coverage, during which V8 discards optimized code and generates none. The process is slower for some
+ * seconds afterwards. Returns `undefined` if the inspector is not available.
  */
 export const unoptimized = <A>(run: () => A): { readonly result: A } | undefined => {
   if (!process.features.inspector || Reflect.has(process, 'permission')) return undefined;
@@ -65,9 +68,11 @@ const pauseMs = 5;
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
 
 /**
- * Calls `run`, and repeats a recursion that overflows. Compiled code has smaller frames, so a process that has just
- * started would otherwise fail on a request that the others executed. With `isPatient`, it waits up to a second for
- * the compiler's thread, and last tries unoptimized code, whose frames are smaller for some functions.
+ * Calls `run`, and retries if a recursion overflows the stack. The retries get V8 to optimize the code, which usually
+ * shrinks its frames. Without them, a replica that has just started could fail on a request that the others executed.
+ *
+ * With `isPatient`, the attempts are spread over about a second, to give V8's background compiler time. A final attempt
+ * then uses unoptimized code, whose frames are smaller for some functions.
  */
 export const warmedUp = <A>(run: () => A, isPatient = false): A => {
   for (let attempt = 1; ; attempt++) {

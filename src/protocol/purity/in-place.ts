@@ -4,7 +4,10 @@
  */
 import { isFreezing } from './storable.js';
 
-/** How much a run copies. Each scope includes the earlier ones. */
+/**
+ * What is copied before a step runs: nothing, the arguments other than the state, also the state except for its maps,
+ * or also the values in maps.
+ */
 export type CopyScope = 'nothing' | 'input' | 'state' | 'maps';
 
 let isInChecker = false;
@@ -32,8 +35,9 @@ const catchesErrors = (step: object | undefined): boolean =>
   step !== undefined && (wrapped.get(step)?.some(catchesErrors) ?? /\bcatch\s*[({]/.test(String(step)));
 
 /**
- * Returns a function that lists the scopes to try for `step`, cheapest first. A `catch` or sloppy mode would hide a
- * refused write, and the step would then lose it. Such code gets copies from the start.
+ * Returns a function that lists the scopes to try for `step`, cheapest first. Normally a write to a frozen argument
+ * throws, and the step is retried on copies. A `catch` in the step could swallow that error, and non-strict code throws
+ * none, so the write would be lost silently. Such code gets copies from the start.
  */
 export const scopesFor = (step: object): (() => readonly CopyScope[]) => {
   const catches = catchesErrors(step);

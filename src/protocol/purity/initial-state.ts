@@ -6,7 +6,10 @@ type Strip = (state: never) => unknown;
 
 const storedForms = new WeakMap<object, Strip>();
 
-/** Only a system knows which fields of its protocol's state are stored. The fixed ones may hold anything. */
+/**
+ * Registers the function that removes the fixed fields from the result of `init`. Those fields are never stored, so
+ * they may hold any value. `defineSystem` calls this, because a protocol does not know which fields are fixed.
+ */
 export const declareStoredForm = (init: object, strip: Strip): void => {
   storedForms.set(init, strip);
 };
@@ -14,7 +17,8 @@ export const declareStoredForm = (init: object, strip: Strip): void => {
 /** Wraps `init` to throw an `ImpureStep` unless it is deterministic and its result can be stored. */
 export const pureInit = <A extends readonly unknown[], S>(init: (...args: A) => S): ((...args: A) => S) => {
   const advice = 'Start from a constant, and set the field in onStart or in an onBoot action';
-  // The constants become a part of the frozen state, and `init` may sort its list of nodes, for example.
+  // `init` gets a copy of the constants. It may modify them, for example by sorting the nodes, and any part of them
+  // that it puts in the state is frozen below.
   const run = deterministic({ name: 'init', clock: advice, random: advice }, copying<A, S>('state')(init));
   const checked: typeof init = unlessInMemory(
     (...args: A): S =>

@@ -38,7 +38,8 @@ export const pureApply = <S, R extends Applied<S>>(
     return { ...applied, reply: copy(applied.reply, 'reply') };
   };
   const apply = pureStep(applyWords('apply'), wrapping(step, machine.apply), undefined, onWrite);
-  // Only a second copy of the module can show that this differs between processes, and that copy is loaded later.
+  // The initial state may depend on a clock or a random number that the module read while loading. Only a second copy
+  // of the module can reveal that. The copy is loaded later, so the check waits for the first request.
   const checkInitial = deterministic(applyWords('the initial state'), () => machine.initial);
   let isChecked = false;
   return (state, request, timeMs) => {

@@ -1,6 +1,6 @@
 /**
- * A node recovers by running its steps again from a checkpoint. This refuses a user's step that would not survive that,
- * before any of its packets is sent (docs/pure-steps.md).
+ * A node recovers by running its steps again from a checkpoint. These checks refuse a user's step that could not be
+ * recovered in that way, before any of its packets is sent (docs/pure-steps.md).
  */
 import { StopNode } from '../../spec/stop-node.js';
 import { Probe, type Source, underProbe } from './ambient.js';
@@ -22,7 +22,10 @@ export interface StepWords {
   readonly random: string;
 }
 
-/** A checked function. `twin` is the same function from a second copy of its module. */
+/**
+ * A function that `deterministic` has wrapped. If its module read a clock or a random source while loading, the module
+ * is loaded again with other readings, and `twin` is the same function from that copy. Both must give equal results.
+ */
 export interface Checked {
   readonly name: string;
   readonly run: unknown;
@@ -58,14 +61,15 @@ export const collectChecked = async <A>(load: () => Promise<A>): Promise<readonl
   const collected: Checked[] = [];
   collectors.add(collected);
   try {
-    // Those that ran already belong to a service's self-test, and their number depends on its results.
+    // Leave out functions that ran during the load. They belong to a service's self-test, and their number depends on
+    // its results, whereas the lists from two copies of a module are paired by position.
     return [await load(), collected.filter(({ hasRun }) => !hasRun)];
   } finally {
     collectors.delete(collected);
   }
 };
 
-/** V8 gives the error of a write to a frozen object no code of its own. */
+/** Whether `error` comes from a write to a frozen object. V8 gives it no code, so this matches the message. */
 export const isWriteRefused = (error: unknown): error is TypeError =>
   error instanceof TypeError && /not extensible|read only|Cannot (delete|redefine|remove)/.test(error.message);
 
@@ -96,7 +100,10 @@ const runUnder = <A extends readonly unknown[], R>(
   }
 };
 
-/** Testing only the two extremes would miss a branch on a middle value, such as one face of a die. */
+/**
+ * The number of extra runs of a step that uses randomness, each with other values. Testing only the lowest and the
+ * highest value would miss a branch on a middle one, such as one face of a die.
+ */
 const randomLevels = 32;
 
 const placeOf = (path: (string | number)[]): string => (path.length === 0 ? '' : ` at ${pathText(path)}`);
@@ -107,20 +114,23 @@ class SecretCheck {
   /** The probe of an aborted attempt, which may have cached a random value in the module before the retry. */
   #unfinished: Probe | undefined;
   #args: unknown;
-  /** Once the module has kept a value, later calls draw nothing and would pass. So the refusal is permanent. */
+  /**
+   * The source of a random value that the module has cached. Later calls would reuse that value without calling the
+   * generator, and so would pass the check. Once this is set, every call is therefore refused.
+   */
   #kept: Source | undefined;
 
   constructor(words: StepWords) {
     this.#words = words;
   }
 
-  /** All attempts of one call have the same `args`. */
+  /** Starts an attempt. The retries of one call are recognized by having the same `args` object. */
   begin(probe: Probe, args: unknown): void {
     if (args !== this.#args || this.#unfinished?.secrets === undefined) this.#unfinished = probe;
     this.#args = args;
   }
 
-  /** `result` is that of the run under `first`. */
+  /** Checks `result`, which came from the run under `first`. `again` repeats the call under another probe. */
   finish<R>(result: R, first: Probe, again: (probe: Probe) => R): void {
     const earlier = this.#unfinished;
     this.#unfinished = this.#args = undefined;
@@ -165,7 +175,8 @@ export const deterministic = <A extends readonly unknown[], R>(
     for (let i = levels; i > 0 && path === undefined; i--)
       path = runsDiffer(result, runUnder(words, new Probe(i / levels), run, args));
     if (path !== undefined) {
-      // A function that only logs the time may differ for another reason.
+      // Blame the clock or random source only if the original readings reproduce the original result. The function may
+      // merely log the time, and differ because of a counter in its module.
       if (early.source && !runsDiffer(result, runUnder(words, new Probe(0), run, args)))
         throw dependsOn(words, early.source);
       throw notDeterministic(
@@ -190,10 +201,15 @@ export const assertStorable = (name: string, before: unknown, state: unknown): v
   if (mistake !== undefined) throw new ImpureStep(`after ${name}, ${mistake}`);
 };
 
-/** `warn` reruns a step that modifies its arguments, on copies. `refuse` is for contracts that always forbade it. */
+/**
+ * What happens to a step that modifies its arguments: `warn` runs it again on copies, and `refuse` throws. Use `refuse`
+ * only for APIs that have forbidden such writes in every release.
+ */
 export type OnWrite = 'warn' | 'refuse';
 
-/** Makes a step run on copies. Adds the originals of those that it changes to `changed`. */
+/**
+ * Makes a step run on copies of its arguments. For each copy that the step modifies, adds the original to `changed`.
+ */
 export const copying =
   <A extends readonly unknown[], R>(scope: CopyScope, changed?: Set<unknown>) =>
   (step: Step<A, R>): Step<A, R> =>

@@ -8,7 +8,10 @@ type Path = (string | number)[];
 /** Anything deeper is circular, or refused when it is stored or sent. */
 const depthMax = 200;
 
-/** The path of the first difference. Values that cannot be stored count as equal: a fixed field may hold them. */
+/**
+ * The path of the first difference, or `undefined` if there is none. Two values that cannot be stored, such as
+ * functions, count as equal, because a field that checkpoints omit (`fixed`) may hold them.
+ */
 export const runsDiffer = (a: unknown, b: unknown, depth = 0): Path | undefined => {
   if (a === b || depth > depthMax) return undefined;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null)

@@ -1,6 +1,6 @@
 /**
- * Shows whether a step's result depends on cryptographic randomness. The run whose result counts gets real values.
- * The runs that are only compared with it get fixed ones, so that a rare outcome does not depend on luck.
+ * Detects whether a step's result depends on cryptographic randomness. The run whose result the node uses gets real
+ * random values. The comparison runs get fixed values that span the range, so that detection does not depend on luck.
  */
 import { MapValue } from '../maps/map-value.js';
 
@@ -40,7 +40,10 @@ export class Secrets {
     return this.#drawn.some((value) => typeof value === 'number' || value.length <= 4);
   }
 
-  /** The result of a call with `args`. With `fraction`, from 0 to 1, it is the value at that point of its range. */
+  /**
+   * Records a generator call with `args` that returned `real`, and returns the value that the step gets. Without
+   * `fraction`, that is `real`. With it, it is the value at that fraction, from 0 to 1, of the generator's range.
+   */
   draw(real: unknown, args: readonly unknown[], fraction: number | undefined): unknown {
     const value = typeof real === 'number' || typeof real === 'string' ? real : bytesIn(real, args);
     if (value === undefined || (real === args[0] && value instanceof Uint8Array && value.length >= poolBytesMin))
@@ -65,8 +68,9 @@ export class Secrets {
   }
 
   /**
-   * Whether `result` may depend on a value that the module kept, as in `key ??= randomBytes(16)`. The `next` run then
-   * draws less and has the same result, although a new process would not. Only a UUID can be traced in a result.
+   * Whether `result` may depend on a random value that the module cached, as in `key ??= randomBytes(16)`. The `next`
+   * run then requests fewer values and has the same result, although a new process would not. For a UUID, this checks
+   * whether `result` contains it. Numbers and bytes cannot be traced, so they are assumed to affect the result.
    */
   mayBeKeptIn(result: unknown, next: Secrets | undefined): boolean {
     if (this.#drawn.length <= (next === undefined ? 0 : next.#drawn.length)) return false;

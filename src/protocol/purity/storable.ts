@@ -2,7 +2,9 @@
 import { MapValue } from '../maps/map-value.js';
 import { isPlainObject, type PlainObject } from '../values/kind.js';
 
-/** A checkpoint is read to a depth of 200, which includes the layers around a user's state. */
+/**
+ * The nesting limit of a user's state. Checkpoints are read to a depth of 200, and the framework's wrappers need some.
+ */
 const depthMax = 180;
 
 /** A part of a value, and what is wrong with it. */
@@ -20,7 +22,7 @@ const within = (key: string | number, finding: Finding): Finding => {
 /** A path as code would write it, such as `state.users["a b"][0]`. A long one is cut off. */
 export const pathText = (path: Finding['path']): string => {
   const steps = path.map((key) => (/^[a-z_$][\w$]*$/i.test(`${key}`) ? `.${key}` : `[${JSON.stringify(key)}]`));
-  // The state of `handlers` is the field `state` of its protocol's state.
+  // A system built with `handlers` nests the user's state in a field `state`. Show `state.state.x` as `state.x`.
   return `${steps
     .slice(0, 8)
     .join('')
@@ -40,13 +42,15 @@ const unstorable = (value: unknown): Finding => {
   return { path: [], what: `is ${/^[AEIO]/.test(name) ? 'an' : 'a'} ${name}, which cannot be stored. ${instead}` };
 };
 
-/** Maps whose values are frozen. A map itself cannot be, because it completes deferred writes when it is read. */
+/** Maps whose values are frozen. A map itself cannot be frozen, because a read applies its deferred writes. */
 const frozenMaps = new WeakSet<object>();
 
 let hasSeenBytes = false;
 let freezes = true;
 
-/** For a process with code that would not notice a refused write. */
+/**
+ * Turns freezing off in a process that has loaded non-strict code, whose writes to frozen objects would fail silently.
+ */
 export const stopFreezing = (): void => {
   freezes = false;
 };
@@ -89,7 +93,7 @@ const settleArray = (before: unknown, after: readonly unknown[], depth: number):
   for (let i = 0, shift = 0, searches = 0; i < after.length; i++) {
     const item = after[i];
     if (item === was[i + shift]) continue;
-    // Removing the head of a queue moves all other items.
+    // The item may only have moved, as when the head of a queue is removed. If so, expect the same shift for the rest.
     const found = typeof item === 'object' && searches++ < searchesMax ? was.indexOf(item) : -1;
     if (found >= 0) shift = found - i;
     const finding = settle(was[i + shift], item, depth);
@@ -103,7 +107,8 @@ const settleObject = (before: unknown, after: PlainObject, depth: number): Findi
   const was = typeof before === 'object' && before !== null ? (before as PlainObject) : undefined;
   for (const key in after) {
     const old = was?.[key];
-    // A lookup such as `table[key]` may have put an inherited function, such as `constructor`, under that same key.
+    // If `key` is a name such as `constructor`, the step may have copied an inherited function into an own field. It
+    // would then equal `old`, and be skipped as unchanged although it cannot be stored.
     const isInherited = typeof old === 'function' && !Object.hasOwn(was as PlainObject, key);
     const finding = settle(isInherited ? undefined : old, after[key], depth);
     if (finding !== undefined) return within(key, finding);
@@ -135,7 +140,10 @@ const settle = (before: unknown, after: unknown, depth = 0): Finding | undefined
   return undefined;
 };
 
-/** `settle` for a whole state. Returns the mistake as a sentence without its full stop. */
+/**
+ * Freezes the parts of `state` that `before` does not have. If one of them cannot be stored, returns the reason as a
+ * sentence without its full stop.
+ */
 export const storageMistake = (before: unknown, state: unknown): string | undefined => {
   const finding = settle(before, state);
   return finding && `${pathText(['state', ...finding.path])} ${finding.what}`;

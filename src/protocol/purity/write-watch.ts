@@ -4,11 +4,17 @@ import { MapValue } from '../maps/map-value.js';
 import { isPlainObject } from '../values/kind.js';
 import { isFreezing } from './storable.js';
 
-/** These bound the cost of a step. They cover the small states of a new cluster and of a simulation. */
+/**
+ * Limits on the objects and bytes that are watched in each step, to bound its cost. They suffice for the small states
+ * of a new cluster or a simulation.
+ */
 const partsMax = 64;
 const bytesMax = 16 * 1024;
 
-/** The budget for bytes outside maps, if the step may write. A step can be retried only if its writes can be undone. */
+/**
+ * The larger byte limit outside maps, for a step that is retried on copies after a write. Such a retry is possible only
+ * if the write was watched, because it must be undone first.
+ */
 const undoneBytesMax = 1024 * 1024;
 
 const partsOf = (value: object): Iterable<unknown> => {
@@ -38,7 +44,7 @@ export interface WriteWatch {
   readonly cannotUndo: (part: unknown) => boolean;
 }
 
-/** Copies the parts nearest to the roots. */
+/** Saves copies of the unfrozen parts of `roots`, breadth first and up to the limits above, to detect later writes. */
 export const watchWrites = (roots: readonly unknown[], mayWrite: boolean): WriteWatch => {
   const objects: (() => boolean)[] = [];
   const watched: Uint8Array[] = [];

@@ -60,7 +60,7 @@ export const bytesOfValue = (value: unknown, bytesMax = Infinity): number => {
   return sum.bytes;
 };
 
-/** An entry or a field, where `undefined` means that it is absent. */
+/** Adds the growth of one map entry or object field to `sum`. `undefined` means that it is absent on that side. */
 const compareParts = (sum: Footprint, bytesOfKey: number, before: unknown, after: unknown): void => {
   if (before === after) return;
   if (before !== undefined && after !== undefined) compare(sum, before, after);

@@ -16,7 +16,7 @@ type Entry = readonly [MapKey, unknown];
 /** Starts each piece. No JSON text starts with it, so a piece differs from a whole value in its plain form. */
 const pieceMark = '+';
 
-/** JSON needs up to six bytes for a character, and the largest message holds 64 MiB. */
+/** Caps the data in a piece, so that it fits in a 64 MiB message even if JSON needs six bytes for each character. */
 const roomMax = 8 * 2 ** 20;
 
 /** A hash map and an object cannot seek to a position, so their keys are listed once for all pieces. */
@@ -102,7 +102,10 @@ export const pieceOf = (
   };
 };
 
-/** `state` with the next piece. The first piece replaces it, and so does a whole value as `plainText`. */
+/**
+ * Merges the next piece into `state`, the value received so far. A first piece replaces `state`, and so does a whole
+ * value in the form of `plainText`.
+ */
 export const joinPiece = (state: unknown, bytes: Uint8Array): E.Either<string, unknown> => {
   const text = decoder.decode(bytes);
   const isPiece = text.startsWith(pieceMark);
@@ -113,8 +116,8 @@ export const joinPiece = (state: unknown, bytes: Uint8Array): E.Either<string, u
 };
 
 /**
- * Like `pieceOf`, for a peer that may only read whole values: the value goes in one piece if that has at most
- * `wholeBytesMax` bytes.
+ * Like `pieceOf`, for a peer of an earlier release that may not understand pieces. The value is sent whole, as
+ * `plainText`, if that text has at most `wholeBytesMax` bytes.
  */
 export const wholeOrPieceOf =
   (wholeBytesMax: number): typeof pieceOf =>

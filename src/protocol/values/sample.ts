@@ -1,4 +1,7 @@
-/** The part of a state that replicas compare in one turn. It is bounded, and successive turns cover everything. */
+/**
+ * Selects the part of a state that replicas compare in one round, or "turn". Its size is bounded, and successive turns
+ * cover the whole state.
+ */
 import { MapValue } from '../maps/map-value.js';
 import { OrderedMap } from '../maps/ordered-map.js';
 import { PersistentMap } from '../maps/persistent-map.js';
@@ -22,7 +25,8 @@ type Chosen = readonly [size: number, entries: readonly (readonly [string | numb
 
 const chosenIn = (container: object, length: number, turn: number): Chosen => {
   if (container instanceof PersistentMap) {
-    // `part` selects by the low bits of the turn, so the entries need a turn that does not follow those bits.
+    // `part` selects entries by the low bits of `turn`, so an entry is always sampled with the same low bits. Hash the
+    // turn for its contents, or a nested map could be sampled at the same part every time.
     const innerTurn = container.size <= length ? turn : Math.imul(turn, 0x9e3779b1) >>> 8;
     return [container.size, [...container.part(turn, length)], innerTurn];
   }
@@ -67,7 +71,8 @@ const collect = (into: unknown[], value: unknown, budget: number, turn: number):
 };
 
 /**
- * Equal values have equal samples in each turn. Replicas compare their digests, so a change needs a protocol version.
+ * The sample of `value` for `turn`. Equal values have equal samples. Replicas compare digests of samples, so changing
+ * the selection needs a new protocol version.
  */
 export const sampleOf = (value: unknown, turn: number): readonly unknown[] => {
   const sample: unknown[] = [];

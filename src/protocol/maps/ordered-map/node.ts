@@ -11,12 +11,15 @@ export const leafKeysMax = 32;
 /** An ownership token that lets a draft mutate its own nodes in place. */
 export class Edit {}
 
-/** Unlike `undefined`, this is deeply equal to every other owner, so maps with the same entries are deeply equal. */
+/**
+ * The owner of nodes that no draft owns. Deep comparison treats all `Edit` objects as equal, but not `undefined`, so
+ * this placeholder keeps maps with the same entries deeply equal.
+ */
 const noOwner = new Edit();
 
-// Nodes are class instances, because V8 pretenures an object literal once most of its objects survive, as nodes do
-// while a table fills. Each replaced node would then keep its version of the path, including young objects, alive until
-// the next full garbage collection.
+// Nodes are class instances instead of object literals. Once most objects from a literal survive, as nodes do while a
+// table fills, V8 allocates the later ones in the old generation (pretenuring). A replaced node would then keep its
+// subtree, including young objects, alive until the next full garbage collection.
 
 /**
  * Keys in ascending UTF-16 order, with their values. Only the empty map has an empty leaf. A leaf owns its `values`

@@ -18,7 +18,7 @@ import {
   rankIn,
 } from './node.js';
 
-/** Without an edit nothing is changed in place. */
+/** The ownership token of the current draft, or `undefined` outside a draft, where no node is changed in place. */
 type Maybe = Edit | undefined;
 
 const isOwn = <V>(node: Node<V>, edit: Maybe): boolean => edit !== undefined && node.owner === edit;

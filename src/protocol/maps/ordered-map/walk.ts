@@ -143,7 +143,7 @@ export const diffTrees = <V>(a: Node<V>, b: Node<V>, into: string[]): void => {
       diffLeaves(flat(x), flat(y), into);
     } else if (x.place === y.place) pushDiffering(later, x, y);
     else {
-      // The narrower subtree overlaps at most one child of the wider one.
+      // The subtree that splits at the later digit overlaps at most one child of the other subtree.
       const [wide, narrow] = x.place < y.place ? [x, y] : [y, x];
       const met = childFor(wide, lowestLeaf(narrow).keys[0] as string);
       for (const child of wide.children) if (child !== met) later.push(child, none);

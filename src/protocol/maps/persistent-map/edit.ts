@@ -1,6 +1,7 @@
 /**
  * Updates of a single trie node. A node is mutated in place if the current draft owns it and its length stays the same,
- * and is copied otherwise. Array literals are avoided, because V8 pretenures them once many have survived.
+ * and is copied otherwise. Array literals are avoided: once many arrays from a literal have survived, V8 allocates the
+ * later ones in the old generation, where only a full garbage collection frees them.
  */
 import type { MapKey } from './hash.js';
 import {

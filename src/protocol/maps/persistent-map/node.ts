@@ -65,7 +65,7 @@ type AnyNode = Node<MapKey, unknown>;
 /** The bits at which `node` has an entry; none in a bucket. */
 export const dataMap = (node: AnyNode): number => node[1];
 
-/** The bits at which it has a child. */
+/** The bits at which `node` has a child. */
 export const nodeMap = (node: AnyNode): number => node[2];
 
 /** Whether both have entries, and children, at the same bits. */

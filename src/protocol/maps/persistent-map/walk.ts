@@ -150,7 +150,7 @@ const diffBits = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, level: numb
   }
 };
 
-/** A whole child on one side, at most one entry on the other. */
+/** Diffs the slot `bit`, in which one trie has the subtree `child` and the node `other` has at most one entry. */
 const diffSlot = <K extends MapKey, V>(
   child: Node<K, V>,
   other: Node<K, V>,
@@ -203,7 +203,8 @@ export const partAt = <K extends MapKey, V>(root: Node<K, V>, turn: number, leve
       continue;
     }
     if ((dataMap(node) & bit) === 0) return emptyNode;
-    // Assign a lone entry by its own hash. Its depth changes with other keys, and a scan could otherwise miss it.
+    // An entry that is stored above the depth of the parts still belongs to the one part that its hash selects. Other
+    // keys can move it up or down during a scan, and the scan would miss it if that changed its part.
     const at = entryPlace(node, bit);
     const own = Math.floor((hashOf(keyAt(node, at)) >>> 0) / 2 ** (32 - 5 * levels));
     if (own !== turn % 32 ** levels) return emptyNode;
