@@ -54,7 +54,7 @@ export const restrictToOwner = (directory: string): void => {
     const { mode } = statSync(directory);
     if ((mode & 0o077) !== 0) chmodSync(directory, mode & 0o7700);
   } catch {
-    // See above.
+    // Best effort: the directory may belong to another user.
   }
 };
 

@@ -45,7 +45,7 @@ export interface Disk {
   remove(path: string): void;
 }
 
-/** Freeing a file's blocks takes about a millisecond per megabyte. */
+/** Files of this size or more are freed in the background, because that takes about a millisecond per megabyte. */
 const largeFileBytes = 1 << 20;
 
 const openIfLarge = (path: string): number | undefined => {

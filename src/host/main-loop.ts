@@ -56,7 +56,7 @@ export interface ReleaseGate {
    * `bytes` is the size of the held messages, 0 by default.
    */
   hold(leave: () => void, bytes?: number): void;
-  /** Calls back once it is no longer full. */
+  /** Calls back once the gate is no longer `full`. */
   onRoom(callback: () => void): void;
 }
 
@@ -99,7 +99,7 @@ export class MainLoop<M, W> {
     this.#host = parts.host;
   }
 
-  /** The number of steps started in this incarnation. */
+  /** The number of steps since this loop started. */
   get steps(): number {
     return this.#step;
   }

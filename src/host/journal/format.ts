@@ -1,6 +1,9 @@
 /**
- * The on-disk journal format, version 6 (docs/audit.md has the tables). A journal covers one incarnation of one node.
- * It is a sequence of files, each with a header followed by blocks. All numbers are big-endian.
+ * The on-disk journal format, version 6 (docs/audit.md has the tables). The WAL and the audit journal both use it. A
+ * journal is a sequence of files, each with a header followed by blocks. All numbers are big-endian.
+ *
+ * A node starts a new journal whenever it restarts. In this directory, "incarnation" means the number of that journal.
+ * It is unrelated to the random incarnation ID (`life`), which a node keeps until it loses its state.
  *
  * Every header and block ends in a digest of its own bytes and the previous digest. The previous digest directly
  * precedes a block in the file, so both are hashed without copying.
@@ -17,7 +20,10 @@ export const magic = 'IKJRNL';
 /** The current format version. */
 export const version = 6;
 
-/** Version 5 lacks `protocolVersion`, roles, groups and text endpoints. It is written if possible, for older builds. */
+/**
+ * Version 5 lacks `protocolVersion`, roles, groups and endpoints other than IPv4. A header that needs none of these is
+ * written as version 5, so that older builds can read the file.
+ */
 const versionWithoutProtocol = 5;
 
 /** The oldest readable version apart from 1. Version 4 lacks `life`, and version 3 also lacks `salt`. */
@@ -50,17 +56,20 @@ export const checksumBytes = 4;
 /** The size of an IPv4 address and port. Other endpoints store their length and port 0 here, followed by their text. */
 export const endPointBytes = 6;
 
-/** The port is the low 16 bits of those bytes. */
+/** The number of possible ports. The port occupies the low 16 bits of a stored endpoint. */
 export const portSpan = 65_536;
 
 /** A body length at or above this limit is treated as corruption. */
 export const bodyBytesMax = 2 ** 31;
 
 /**
- * The kinds of blocks. The packets of a `step` are sent once it is written. Those of a `queuedStep` wait until the WAL
- * is synced, which only an audit journal records, with a `released` mark. `durable` and `recovered` are for durable
- * nodes. `ended` closes the last file, and `rotated` any other. `returned` precedes the first step of a node whose
- * incarnation ID is not one from the cluster's bootstrap, because the node is new or lost its state.
+ * The kinds of blocks. The packets of a `step` are sent once it is written, and those of a `queuedStep` once the WAL is
+ * synced. The other kinds are called marks.
+ *
+ * `released` records in an audit journal that queued steps were sent. `durable` names the last block known to be
+ * synced, and `recovered` the step from which a restarted node continues. `ended` closes the last file, and `rotated`
+ * any other. `returned` precedes the first step of a node whose incarnation ID is not one from the cluster's bootstrap,
+ * because the node is new or lost its state.
  */
 export const blockKinds = {
   step: 1,

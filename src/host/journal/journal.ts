@@ -13,8 +13,9 @@ export const bytesOfStep = ({ events }: StepRecord<unknown>): number => {
 
 /** A sliding window with one item per step, bounded by count and by bytes. */
 export class StepWindow<T> {
-  // Parallel arrays avoid a wrapper object per item. The first wrappers would survive, so V8 would pretenure all later
-  // ones. Each dropped wrapper would then keep its item alive until the next full garbage collection.
+  // Parallel arrays avoid a wrapper object per item. The first wrappers would survive, so V8 would allocate all later
+  // ones in the old generation. Each dropped wrapper would then keep its item alive until the next full garbage
+  // collection.
   readonly #items: T[] = [];
   readonly #bytesOfItems: number[] = [];
   readonly #stepsMax: number;
@@ -65,7 +66,7 @@ export class Journal<W> {
     this.#steps = new StepWindow(stepsMax, bytesMax);
   }
 
-  /** The number of steps appended in this incarnation, including evicted ones. */
+  /** The number of steps appended since the node started, including evicted ones. */
   get appended(): number {
     return this.#appended;
   }

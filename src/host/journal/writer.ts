@@ -59,7 +59,10 @@ export interface JournalWriterOptions<W> {
 
 const fileBytesDefault = 64 * 1024 * 1024;
 
-/** Otherwise one step with large messages would occupy twice their size for the rest of the process. */
+/**
+ * A larger write buffer is shrunk after a flush. Otherwise one step with large messages would leave twice their size
+ * allocated for the rest of the process.
+ */
 const keptBufferBytesMax = 16 * 1024 * 1024;
 
 const heldBytesDefault = 256 * 1024;
@@ -229,7 +232,8 @@ export class JournalWriter<W> {
     else this.#disk.syncLater(this.#handle, synced);
   }
 
-  // Syncing a file that has grown takes twice as long, because the file system must also write the new length.
+  // Extends the file with zeros, so that later writes do not change its length. Syncing a file that has grown takes
+  // twice as long, because the file system must also write the new length.
   #preallocate(): void {
     try {
       this.#disk.preallocate(this.#handle, this.#fileBytes, this.#preallocatedBytes);

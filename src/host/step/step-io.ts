@@ -23,7 +23,7 @@ export interface Touch {
 
 /**
  * The record of a host step. `W` is the type of the host's action records, which the judge turns into protocol steps.
- * Steps are numbered from 1 within an incarnation.
+ * Steps are numbered from 1, and the numbering starts over when the node restarts.
  */
 export interface StepRecord<W> {
   readonly step: number;
