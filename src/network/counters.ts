@@ -2,7 +2,10 @@
 
 /** The reasons for dropping a whole datagram. */
 export type DatagramDrop =
-  /** The source port is 0, or the envelope names the wrong source or target host. */
+  /**
+   * The source address is invalid (such as port 0) or reserved, the sender's host name is unknown or does not resolve
+   * to that address, or the datagram was meant for another host name.
+   */
   | 'droppedSource'
   | 'droppedTooShort'
   | 'droppedMagic'
@@ -106,7 +109,10 @@ type Other =
   | 'acksSent'
   | 'datagramsSent'
   | 'bytesSent'
-  /** Datagrams that the operating system refused to send, or whose target's name has no address. */
+  /**
+   * Sends that failed: the operating system refused a datagram, the target has no address, or the transport was
+   * silenced.
+   */
   | 'sendFailures'
   /** Messages that were not sent because they were empty or above `messageBytesMax`. */
   | 'sendsTooLarge'

@@ -7,7 +7,7 @@
 export interface EventLoop {
   nextTick(callback: () => void): void;
   setImmediate(callback: () => void): void;
-  /** It does not keep the process alive. */
+  /** Unlike Node's, this timer does not keep the process alive. */
   setTimeout(callback: () => void, ms: number): () => void;
   setInterval(callback: () => void, ms: number): () => void;
   /** Monotonic, with fractions. */

@@ -8,7 +8,9 @@ import type { DatagramDrop } from './counters.js';
 import { clusterIdOf, type FrameHead, frameHeadOf, isSpokenBy, isSpokenIn, outsider, speakerIn } from './frame.js';
 
 /**
- * The version in datagrams until the cluster agrees on a later one. IronRSM's ballots carry their own configuration.
+ * The protocol version in datagrams until the cluster agrees on a later one. Despite its name, a datagram's
+ * `configuration` does not follow membership changes. Journals and traces store this constant as their configuration
+ * number.
  */
 export const firstConfiguration = 1;
 
@@ -91,7 +93,7 @@ export class IncarnationFilter {
     if (birth !== standing.birth) return 'droppedBirth';
     if (configuration === standing.configuration) return 'droppedLife';
     if (configuration < firstConfiguration || configuration > standing.configuration) return 'droppedConfiguration';
-    // A client repeats the version of its first reply for as long as it lives.
+    // Accept an older version from a client, which keeps sending the version that it saw in its first reply.
     if (member === undefined && life === outsider.life) return undefined;
     this.onOlderVersion(source, configuration);
     return 'droppedConfiguration';
@@ -110,8 +112,8 @@ export class IncarnationFilter {
   }
 
   /**
-   * Whether the cluster ID is known and `source` is not a known member. Such a client learns of a wrong cluster ID or
-   * wire version only if this node replies.
+   * Whether to reply to `source` if it sends a wrong cluster ID or wire version. That holds for any sender but a known
+   * member, once this node knows the cluster ID. A client cannot learn of the mismatch in any other way.
    */
   isAstray(source: EndPoint): boolean {
     return this.#standing !== undefined && !this.#heads.has(source);

@@ -11,7 +11,10 @@ const isPackaged = (): boolean =>
   process.versions.electron !== undefined ||
   process.getBuiltinModule('node:sea')?.isSea() === true;
 
-/** This process's executable, if it is certainly Node.js. Not every packager leaves a mark, so the name counts too. */
+/**
+ * This process's executable, if it is certainly Node.js. `isPackaged` cannot detect every packager, so the file name is
+ * checked too.
+ */
 export const ownNode = (): string | undefined =>
   /^node(js)?[-.\d]*(\.exe)?$/i.test(basename(process.execPath)) && !isPackaged() ? process.execPath : undefined;
 

@@ -128,7 +128,8 @@ export class Receiver<M> {
     if (otherVersion !== undefined) {
       counters.droppedVersion++;
       this.#parts.unopened?.(source);
-      // A current client probes a node that is slow to answer. It must not be logged as an old client.
+      // A current client sends a probe in wire version 2 to a node that is slow to answer. Do not report the sender of
+      // that probe as an old client.
       if (!isWire2Probe(received)) this.#parts.otherBuild(source, otherVersion);
       // Reply, or the client would see only silence. The request must be longer than the reply, so that two builds
       // cannot answer each other forever.

@@ -35,7 +35,7 @@ export interface SenderParts {
   readonly bundleMessagesMax: number;
   /** The largest message to send; larger ones are counted and not sent. */
   readonly messageBytesMax: number;
-  /** The first ID for chunked messages. The IDs of different incarnations must not overlap. */
+  /** The first ID for chunked messages. A restarted process must not reuse the IDs of its predecessor. */
   readonly messageIdBase: number;
   readonly pacing: PacingLimits;
   readonly sizes?: TransportSizes;
@@ -54,8 +54,8 @@ interface Outbox {
 }
 
 /**
- * Collects messages until `flush`, then bundles the small ones and chunks the large ones. They leave in order, within
- * the limits of `SendOrder`.
+ * Collects messages until `flush`, then bundles the small ones and chunks the large ones. Messages to one destination
+ * leave in order, within the limits of `SendOrder`, except that those above `largeMessageBytes` can be overtaken.
  */
 export class Sender {
   readonly #parts: SenderParts;
@@ -109,7 +109,7 @@ export class Sender {
     return this.#outgoing.windowTo(target);
   }
 
-  /** Leaves `bytes` more of each datagram free from now on, for a layer below. */
+  /** Reserves another `bytes` in each later datagram for the header of a lower layer. */
   reserve(bytes: number): void {
     this.#bodyBytesMax -= bytes;
   }

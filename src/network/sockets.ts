@@ -13,7 +13,9 @@ import { errorCode } from './names/resolver.js';
 /** The default buffer overflows if the receiver stalls briefly. The kernel may grant less than this. */
 const recvBufferBytes = 4 * 1024 * 1024;
 
-/** Sockets get IP addresses only. Answering at once saves a trip through the event loop for each datagram. */
+/**
+ * Replaces Node's DNS lookup, which costs a trip through the event loop per datagram. Targets are always IP addresses.
+ */
 const lookup: NonNullable<dgram.SocketOptions['lookup']> = (address, _options, callback) =>
   callback(null, address, familyOf(address));
 
@@ -171,7 +173,7 @@ export class Sockets {
     return entry;
   }
 
-  /** The socket takes datagrams at once: Node queues them until it is bound. */
+  /** Opens a socket at any free port. It can be used at once, because Node queues datagrams until it is bound. */
   #open(address: string): Entry {
     const socket = create(address, this.#parts.dgram);
     const entry = this.#add({ socket, address, port: 0 });
@@ -179,7 +181,7 @@ export class Sockets {
       // Running out of file descriptors is temporary, so in that case the next datagram tries again.
       if (['EAFNOSUPPORT', 'EADDRNOTAVAIL'].includes(errorCode(error))) this.#unavailable.add(address);
       this.#entries = this.#entries.filter((other) => other !== entry);
-      // It rejects if the transport has closed the socket meanwhile.
+      // `close` rejects if the transport has closed the socket meanwhile.
       socket.close().catch(() => undefined);
     });
     return entry;

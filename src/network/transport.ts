@@ -81,7 +81,10 @@ export interface TransportOptions<M> {
    * second case, `version` is this build's own. The source may be unauthenticated.
    */
   readonly onOtherBuild?: ((source: EndPoint, version: number) => void) | undefined;
-  /** For clients: until anything arrives, each target gets one probe that a node of wire version 2 answers. */
+  /**
+   * For clients: whether to probe silent targets in wire version 2, so that a timeout can report that a node is too
+   * old. Each target gets at most one probe, and probing ends when any datagram arrives.
+   */
   readonly probesWire2?: boolean;
   /** A replacement for `machineDgram()`, such as the simulated network's module. */
   readonly dgram?: typeof dgram;
@@ -367,7 +370,7 @@ export class Transport<M> {
 
   /**
    * For clients: calls back when a sender has a different cluster ID. Return `true` if the sender is a server. The
-   * transport then adopts that ID, so that members with any other ID reject its datagrams.
+   * transport then puts that ID in its own datagrams, so that a node of any other cluster rejects them.
    */
   onBirth(callback: (source: EndPoint, birth: number) => boolean): void {
     this.#onBirth = callback;
@@ -469,8 +472,8 @@ export class Transport<M> {
   }
 
   /**
-   * Moves the sockets to a new transport, as if the process had restarted. For simulations, which cannot open a socket
-   * at that point.
+   * Moves the sockets to a new transport, as if the process had restarted. For simulations, which cannot wait for a new
+   * socket to be bound.
    */
   successor(change: Pick<TransportOptions<M>, 'messageIdBase' | 'after'>): Transport<M> {
     this.silence();

@@ -1,4 +1,6 @@
-/** Rewrites values according to their schema. Anything that does not fit is left for a guard or the codec to refuse. */
+/**
+ * Rewrites values according to their schema. An invalid value passes through, and validation or encoding rejects it.
+ */
 import { type IronSchemable1, interpret } from './schema.js';
 
 type Convert = (value: unknown) => unknown;

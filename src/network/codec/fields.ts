@@ -6,7 +6,8 @@ import { guardOf, type IronSchemable, type Schema, type TypeOf } from './schema.
 /** Schemas by field name. */
 export type Fields = Readonly<Record<string, Schema<unknown>>>;
 
-// The markers are aliases, so that the declarations of a user's module can spell them out.
+// `Optional` and `Accepting` are type aliases instead of interfaces. They are not exported, and TypeScript can inline
+// only an alias when it emits the declarations of a user's module.
 /** The mark of `S.optional`. */
 type Optional<HasDefault extends boolean> = {
   readonly hasDefault: HasDefault;
@@ -48,14 +49,18 @@ type PlainFields = Readonly<Record<string, Schema<unknown> & { readonly hasDefau
 export type Merged<T> = { readonly [K in keyof T]: T[K] } & {};
 
 /**
- * TypeScript postpones a generic call that returns a plain function type. Written inside `service` or `handlers`, such
- * a schema would be known too late to type the functions beside it.
+ * A `Schema` whose type is inferred at once. TypeScript defers inference for a generic call that returns a plain
+ * function type, and `& object` prevents that. Otherwise a schema that is written inside `service` or `handlers` would
+ * be inferred too late to type the functions beside it.
  */
 type Inline<A> = Schema<A> & object;
 
 type Literal = string | number | boolean | null;
 
-/** Modules load without a type check, so `S.text` can arrive in the place of `S.text(64)`. Throws a `TypeError`. */
+/**
+ * Throws a `TypeError` unless `given` is a schema. Users' modules load without a type check, so a mistake such as
+ * `S.text` instead of `S.text(64)` must be caught at run time.
+ */
 export const assertSchema = (place: string, given: unknown): void => {
   const builders: readonly unknown[] = [
     S.text,
@@ -182,7 +187,7 @@ export const S = {
   list,
   /** An object with these fields and no others. */
   struct,
-  /** An argument or a field that may be omitted. A default replaces it in the arguments of a request. */
+  /** An argument or a field that may be omitted. If a request omits it, it gets the default, if one is given. */
   optional,
   /** A value of any of these types. Members are numbered by position on the wire, so add new ones at the end. */
   union,

@@ -48,7 +48,10 @@ export type GroupMessage =
 
 const [nameLengthMax, keyLengthMax, membersMax, groupsMax] = [63, 64, 64, 256];
 
-/** Join it directly after the replicated system's schema, so that clients can omit the schemas that follow. */
+/**
+ * The schema of a group's status and admin messages. In `joinSchemas`, put it directly after the replicated system's
+ * schema. Messages are numbered by position, so clients can then omit the schemas that follow it.
+ */
 export const groupSchema: Schema<GroupMessage> = schema((S) => {
   const member = S.struct<GroupMember>({ address: S.endPoint, key: S.text(keyLengthMax) });
   const members = S.list<GroupMember>(member, membersMax);

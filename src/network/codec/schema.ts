@@ -35,7 +35,7 @@ export interface IronSchemable<S> extends Pick<Schemable<S>, 'URI' | 'literal' |
   readonly list: <A>(item: HKT<S, A>, lengthMax: number) => HKT<S, readonly A[]>;
   /** Use it through `withOptional`. */
   readonly extended?: <A>(base: HKT<S, A>, longer: HKT<S, A>, field: string) => HKT<S, A>;
-  /** Use this word and the following ones through `S.float`, `S.optional` and `S.union`. */
+  /** Use this building block and the following ones through `S.float`, `S.optional` and `S.union`. */
   readonly float?: HKT<S, number>;
   readonly omittable?: <A>(present: HKT<S, A>) => HKT<S, A | undefined>;
   readonly defaulted?: <A>(present: HKT<S, A>, fallback: A) => HKT<S, A>;
@@ -52,13 +52,16 @@ export interface IronSchemable1<S extends URIS>
   readonly text: (lengthMax: number) => Kind<S, string>;
   readonly endPoint: Kind<S, EndPoint>;
   readonly list: <A>(item: Kind<S, A>, lengthMax: number) => Kind<S, readonly A[]>;
-  /** A member of a sum that is `longer` if it has `field`. An interpreter without this word sees only `base`. */
+  /**
+   * A member of a sum with two forms: `longer` for values that have `field`, and `base` for the others. An interpreter
+   * that omits this function sees only `base`.
+   */
   readonly extended?: <A>(base: Kind<S, A>, longer: Kind<S, A>, field: string) => Kind<S, A>;
   /** A finite number. -0 equals 0. */
   readonly float?: Kind<S, number>;
   /** A field of a struct that may be missing or `undefined`. */
   readonly omittable?: <A>(present: Kind<S, A>) => Kind<S, A | undefined>;
-  /** A field that callers may omit. An interpreter without this word sees only `present`. */
+  /** A field with the default `fallback`. An interpreter that omits this function sees only `present`. */
   readonly defaulted?: <A>(present: Kind<S, A>, fallback: A) => Kind<S, A>;
   /** A union. `indexOf` returns the first member that allows a value, or -1. */
   readonly firstOf?: <A>(members: readonly Kind<S, A>[], indexOf: (value: unknown) => number) => Kind<S, A>;
@@ -143,7 +146,7 @@ const guardWords: IronSchemable1<Guard.URI> = {
         if (typeof u !== 'object' || u === null || Array.isArray(u)) return false;
         let keyCount = guards.length;
         for (const key of optional) if (!(key in u)) keyCount--;
-        // Empty bytes have no keys either, and may be another member of the same union.
+        // An empty `Uint8Array` has no keys, so it could pass for a struct and match the wrong member of a union.
         if (!hasKeyCount(u, keyCount) || u instanceof Uint8Array) return false;
         return guards.every(([key, guard]) => guard.is((u as Record<string, unknown>)[key]));
       },

@@ -52,7 +52,7 @@ const int = (min: number, max: number): Wire<number> => {
   };
 };
 
-/** Written as bytes, because msgpackr chooses the token of a number by its value. */
+/** A float is written as a byte string, because msgpackr would choose a different encoding for whole numbers. */
 const float: Wire<number> = {
   toWire: (value) => {
     if (!Number.isFinite(value)) return refuse('a finite number');

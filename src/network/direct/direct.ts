@@ -27,7 +27,10 @@ const ipv6Only = [41, 26] as const;
 /** The most datagrams queued while the kernel's send buffer is full. Further sends fail. */
 export const unsentMax = 4096;
 
-/** Even Linux's smallest default receive buffer covers this pause at 250,000 short datagrams per second. */
+/**
+ * How long `rest` pauses reading. Even Linux's smallest default receive buffer does not overflow in this time at
+ * 250,000 short datagrams per second.
+ */
 const restMs = 2;
 
 const { EAGAIN, EBADF, EINVAL, ENOBUFS } = constants.errno;
@@ -43,7 +46,10 @@ const resumed = (): void => {
   isResuming = false;
 };
 
-/** Node drains ticks and promises only around its own callbacks, not koffi's, so schedule one in this loop turn. */
+/**
+ * Node runs `nextTick` and promise callbacks only after its own native callbacks, and not after those of koffi, the FFI
+ * library. Scheduling an immediate makes it run them in this turn of the event loop.
+ */
 const resumeSoon = (): void => {
   if (!isResuming) setImmediate(resumed);
   isResuming = true;
@@ -284,7 +290,8 @@ export const corkableOf = (socket: dgram.Socket): Corkable | undefined =>
 /** A module for a transport's `dgram` option. It implements only `createSocket`. */
 export const directDgram = (calls: SystemCalls): typeof dgram => {
   const sendArea = new SendArea(calls);
-  // One per family: the kernel shortens each header's address length to that of IPv4, which would cut off IPv6 senders.
+  // One area per address family. Receiving over IPv4 makes the kernel shorten the address length in each header, which
+  // would truncate the address of a later IPv6 sender.
   const areas = new Map<dgram.SocketType, ReceiveArea>();
   const createSocket = (options: dgram.SocketOptions): DirectSocket => {
     const area = areas.get(options.type) ?? new ReceiveArea(calls);

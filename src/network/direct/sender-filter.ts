@@ -11,8 +11,8 @@ import type { SystemCalls } from './system-calls.js';
 export type MarkKey = readonly [number, number, number];
 
 /**
- * A filter that admits only datagrams with their sender's mark (see `markOf`), with the exceptions below. Offsets and
- * lengths are in bytes.
+ * A filter that admits only datagrams that carry their sender's mark, with the exceptions below. A mark is a one-byte
+ * keyed hash of the sender's address and port (`markOf`). Offsets and lengths are in bytes.
  */
 export interface Sieve {
   readonly key: MarkKey;
@@ -52,13 +52,19 @@ const [drop, keep] = [op('keep', 0), op('keep', -1)];
 
 let foldKey: readonly [number, number] | undefined;
 
-/** The key by which an IPv6 address is hashed to one word. It is secret, or a sender could get a member muted. */
+/**
+ * The key with which an IPv6 address is hashed to one word. It must be secret, or an attacker could flood from an
+ * address with the same hash as a member's, and the filter would then drop that member's datagrams too.
+ */
 const foldKeyOf = (): readonly [number, number] => {
   foldKey ??= [randomBytes(4).readInt32BE() | 1, randomBytes(4).readInt32BE() | 1];
   return foldKey;
 };
 
-/** An address as the 32-bit word that a filter compares. A host name gives 0; its member is exempted by IP address. */
+/**
+ * An address as the 32-bit word that a filter compares. A host name gives 0, and so no valid mark. A member with a host
+ * name passes the filter because its IP address is in `spared`.
+ */
 const numberOf = (address: string): number => {
   if (isHostName(address)) return 0;
   if (!address.includes(':')) return address.split('.').reduce((sum, octet) => 256 * sum + Number(octet), 0);
@@ -69,7 +75,7 @@ const numberOf = (address: string): number => {
   }, 0);
 };
 
-/** Loads `numberOf` the sender's address. */
+/** The instructions that compute `numberOf(address)` for the datagram's sender. */
 const loadAddress = (family: 4 | 6): number[][] => {
   if (family === 4) return [op('loadWord', offsets.address)];
   const [a, b] = foldKeyOf();

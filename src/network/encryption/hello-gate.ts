@@ -22,13 +22,16 @@ const knownCookiesMax = 512;
 /** The maximum number of unknown senders that get a cookie per second. */
 export const cookiesASecond = (wordsMax.first * 1000) / periodMs;
 
-/** Once `freeMax` is exceeded, cookies are required for this long, because a flood would take every free handshake. */
+/**
+ * Once `freeMax` is exceeded, cookies are required for this long. Otherwise a flood would use up the allowance again in
+ * every period.
+ */
 const loadMs = 1_000;
 
 /** The rotation period of the cookie secret. A cookie stays valid through one rotation. */
 const secretMsMax = 60_000;
 
-/** How to handle a hello. */
+/** How to handle a hello, the first message of a handshake. */
 export type Verdict = 'take' | 'askForCookie' | 'drop';
 
 /** A period's budget for a kind of reply. Repeats count separately, so that a busy sender cannot starve others. */

@@ -33,7 +33,10 @@ interface Attempt {
   readonly initiation: Initiation;
   /** `undefined` until the peer replies to the last hello with a cookie. */
   cookie: Uint8Array | undefined;
-  /** Our mark at the peer, or 0 if unknown. It gets a hello without a cookie past the peer's filter (./marks.ts). */
+  /**
+   * The byte that the peer's flood filter expects from this address (./marks.ts), or 0 if it is unknown. It lets a
+   * hello without a cookie pass that filter.
+   */
   mark: number;
   forged: number;
   readonly beganAtMs: number;

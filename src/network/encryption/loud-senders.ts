@@ -1,10 +1,11 @@
 /**
  * Mutes flooding senders, by having the kernel drop their datagrams to the main port (docs/adr/0016-keys.md). The node
- * samples unfiltered traffic briefly, mutes the loud senders for about a second, and repeats. Muting takes two loud
- * samples in a row, so a single burst under keys lost in a restart does not trigger it.
+ * samples unfiltered traffic briefly, mutes the "loud" senders of many rejected datagrams for about a second, and
+ * repeats. Muting takes two loud samples in a row, because a legitimate peer also causes one burst of rejections after
+ * this node restarts and loses its session keys.
  *
  * All other senders count together as the "crowd". If the crowd is loud, the kernel admits only marked datagrams
- * (./marks.ts), and as many hellos as the node can answer.
+ * (./marks.ts), and as many handshake requests (hellos) as the node can answer.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
@@ -24,7 +25,7 @@ const crowdLoudMin = 20;
  * even if two samples fall between its bursts.
  */
 const points = { muted: 2, most: 4 } as const;
-/** Limited because the kernel compares each datagram with every muted sender. */
+/** The maximum number of muted senders. The kernel compares each datagram with every one of them. */
 export const mutedMax = 128;
 const countedMax = 4_096;
 
@@ -59,7 +60,10 @@ export class LoudSenders {
   readonly #alarm: Alarm;
   /** The drops in the latest sample. */
   #dropped = new Tally();
-  /** Unmarked hellos since the previous sample, as a sample may miss a burst. The filter admitted `#helloShare`. */
+  /**
+   * The unmarked hellos that were dropped since the previous sample ended. They are counted between samples too,
+   * because a sample may miss a burst. During that time, the filter let only the fraction `#helloShare` through.
+   */
   #hellos = new Tally();
   #helloShare = 1;
   #listenedAtMs = 0;

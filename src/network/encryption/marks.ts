@@ -1,14 +1,15 @@
 /**
- * Marks defend against floods from more senders than can be muted. Each index and cookie that a node issues starts with
- * a byte derived from the recipient's address, which a sender with a forged address must guess. The kernel can check it
- * without per-sender state (docs/adr/0016-keys.md). A mark is not authentication; it only saves work.
+ * Marks defend against floods from more senders than the kernel can filter one by one. A mark is a byte derived from a
+ * peer's address and a secret key. Each channel index and cookie that a node issues starts with the recipient's mark,
+ * so the recipient echoes it, while a sender with a forged address must guess it. The kernel can check it without
+ * per-sender state (docs/adr/0016-keys.md). A mark is not authentication; it only saves work.
  */
 import { addressOf, type EndPoint, portOf } from '../../spec/endpoint.js';
 import { type MarkKey, markOf, type Sieve } from '../direct/sender-filter.js';
 import type { Place } from '../direct/socket-address.js';
 import { bodyAt, headOf, indexAt, lengthOf, sealedOverheadBytes } from './datagrams.js';
 
-/** Limited because the kernel compares each datagram with every exempt sender. The rest need marks, as clients do. */
+/** The maximum number of senders that need no mark. The kernel compares each datagram with every one of them. */
 export const sparedMax = 64;
 
 export const placeOf = (endPoint: EndPoint): Place => ({ address: addressOf(endPoint), port: portOf(endPoint) });
@@ -37,8 +38,9 @@ export class Marks {
   }
 
   /**
-   * A filter that admits marked datagrams, `helloShare` of the unmarked hellos, and the `spared` senders. These need
-   * the exemption because their `lost` replies carry no valid mark, and they advertise quiet ports from other ports.
+   * A filter that admits marked datagrams, `helloShare` of the unmarked hellos, and the `spared` senders: members and
+   * administrators. Two kinds of datagrams from members have no valid mark. A `lost` reply carries an index that this
+   * node did not issue, and the advertisement of a quiet port (./quiet-ports.ts) comes from another port.
    */
   sieve(spared: readonly EndPoint[], helloShare: number): Sieve {
     return {

@@ -76,7 +76,10 @@ export class MemberKeys {
     this.#revision++;
   }
 
-  /** Call it periodically. Removals in the first call get no grace, or each restart would revive their keys. */
+  /**
+   * Applies the current membership, and ends expired grace periods. Call it periodically. Nodes that are already
+   * removed at the first call get no grace period, or each restart of this node would make their keys valid again.
+   */
   follow(holders: KeyHolders, nowMs: number): void {
     if (JSON.stringify(holders) !== JSON.stringify(this.#holders)) {
       const graceUntilMs = this.#holders === undefined ? nowMs : nowMs + removalGraceMs;
@@ -104,7 +107,10 @@ export class MemberKeys {
     return this.#configured.get(node) ?? this.#learned.get(node);
   }
 
-  /** A key that the operator configured after the removal belongs to the node's successor. */
+  /**
+   * Whether `node` was removed and its grace period is over. If the operator has since configured another key for that
+   * address, the key belongs to a replacement node and is not revoked.
+   */
   #isRevoked(node: EndPoint): boolean {
     const removal = this.#removals.get(node);
     return removal?.isGraceOver === true && (this.#configured.get(node) ?? removal.key) === removal.key;

@@ -67,7 +67,8 @@ export class QuietPorts {
   }
 
   /**
-   * Whether clients need quiet ports too. Each costs a separate system call, whereas the main port reads in batches.
+   * Whether clients need quiet ports too, because muting senders has not stopped the flood. Otherwise they stay on the
+   * main port, which reads in batches, whereas each quiet port costs a separate system call.
    */
   areForAll(nowMs: number): boolean {
     return nowMs <= this.#unmutedUntilMs;

@@ -73,7 +73,10 @@ const waitingBytesMax = 256 * 1024;
 const newsPauseMs = 60_000;
 /** The limit on confirmed channels. `halfOpenMax` limits those that the peer has not confirmed yet. */
 const channelsMax = 65_536;
-/** Simultaneous handshakes create two channels, and datagrams under the previous two may still be in flight. */
+/**
+ * The channels kept per peer. If both sides start a handshake at once, that creates two, and datagrams of the previous
+ * two may still be in flight.
+ */
 const channelsOfPeerMax = 4;
 const halfOpenMax = 4_096;
 
@@ -254,7 +257,11 @@ export class Sealing {
     return [...[...this.#peers.keys()].filter((peer) => keyOf(peer) !== undefined), ...administrators];
   }
 
-  /** Source addresses can be forged, so mute a known client only if it is silent and was offered a quiet port. */
+  /**
+   * Has the kernel drop the datagrams of the flooding senders `loud`, and returns those that it muted. A flood may
+   * forge a victim's address, so members and administrators are never muted. A connected client is muted only if it has
+   * been silent, and has been offered a quiet port on which it can still reach this node.
+   */
   #mute(loud: readonly EndPoint[], helloShare: number | undefined, nowMs: number): readonly EndPoint[] {
     const muted = loud.filter((source) => {
       if (this.#isNamed(source)) return false;

@@ -8,15 +8,15 @@ export interface ClientShare {
   readonly peers: () => readonly EndPoint[];
 }
 
-/** A client that has been silent for this long no longer keeps others waiting. */
+/** After this long without progress, a client's transfer loses its claim on memory, so that it cannot block others. */
 export const stalledMsMin = 2000;
 
 /** A message always passes if its client's total stays within this size. */
 export const smallBytesMax = 64 * 1024;
 
 /**
- * Whether a message of `bytes` for `party` may join those in `held`. The second half of the share is for clients that
- * use little memory, so that a busy client waits before the others do.
+ * Whether there is room for a message of `bytes` to or from `party`. `held` lists the memory in use, by endpoint. Once
+ * half of the share is used, only clients that hold little memory are admitted, so that a busy client is refused first.
  */
 export const fitsShare = (
   share: ClientShare,
@@ -34,6 +34,6 @@ export const fitsShare = (
     largest = Math.max(largest, heldBytes);
   }
   if (own + bytes <= smallBytesMax || all < share.bytesMax / 2) return true;
-  // One message of the largest size must not block all others.
+  // Leave the largest holder out of the total, or a single huge message would block all other clients.
   return own + bytes <= share.bytesMax / 8 && all - largest < share.bytesMax;
 };

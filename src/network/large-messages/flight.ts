@@ -27,8 +27,9 @@ export interface Sent {
 }
 
 /**
- * The loss threshold. A chunk is lost if it was sent by `sentByMs`, a round trip ago, and a chunk sent at least `by`
- * transmissions later has arrived. This avoids retransmitting chunks that were merely reordered.
+ * The loss threshold. A chunk counts as lost if it was sent no later than `sentByMs`, about a round trip ago, and a
+ * chunk that was sent at least `by` transmissions after it has arrived. This avoids retransmitting chunks that were
+ * merely reordered.
  */
 export interface Overtaken {
   readonly by: number;
@@ -57,7 +58,7 @@ export class Flight {
   readonly target: EndPoint;
   readonly cut: Cut;
   readonly startedMs: number;
-  /** When it became active or last made progress; `undefined` while it is queued. */
+  /** When the message became active or last made progress; `undefined` while it is queued. */
   progressMs: number | undefined;
   #token: number | undefined;
   readonly #formerTokens: number[] = [];

@@ -15,7 +15,7 @@ export interface OutgoingParts {
   readonly limits: PacingLimits;
   readonly sizes?: TransportSizes;
   readonly datagramBytesMax: number;
-  /** The first message ID. The IDs of different incarnations must not overlap. */
+  /** The first message ID. A restarted process must not reuse the IDs of its predecessor. */
   readonly messageIdBase: number;
   readonly time: TransportTime;
   readonly counters: NetworkCounters;
@@ -54,8 +54,8 @@ export class Outgoing {
   }
 
   /**
-   * Takes ownership of a message that is larger than a datagram, and at most `unacknowledgedBytesMax` long. Returns its
-   * flight, unless it was dropped.
+   * Takes ownership of a message that is larger than a datagram, and at most `unacknowledgedBytesMax` long. Returns the
+   * `Flight` that tracks its chunks, or `undefined` if the message was dropped.
    */
   send(target: EndPoint, message: Uint8Array, datagramBytesMax = this.#parts.datagramBytesMax): Flight | undefined {
     const { counters, time, limits } = this.#parts;

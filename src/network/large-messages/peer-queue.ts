@@ -47,9 +47,9 @@ export interface PeerQueueParts {
   readonly datagramBytesMax: number;
   readonly time: TransportTime;
   readonly counters: NetworkCounters;
-  /** Sends a chunk; never calls back into the lane. */
+  /** Sends a chunk. It must not call back into the queue. */
   readonly emit: (sent: Sent) => void;
-  /** Called once for each message that left the lane. */
+  /** Called once for each message that leaves the queue. */
   readonly onEnd: (flight: Flight, end: FlightEnd) => void;
 }
 
@@ -77,7 +77,7 @@ const probes = 2;
 /** The messages to one destination, and their window. */
 export class PeerQueue {
   readonly target: EndPoint;
-  /** The memory that the lane's messages hold, including overhead. */
+  /** The memory that the queue's messages hold, including overhead. */
   heldBytes = 0;
   readonly #parts: PeerQueueParts;
   readonly #alarm: Alarm;
@@ -117,7 +117,7 @@ export class PeerQueue {
     this.#slowBytes = this.#windowBytesMax;
   }
 
-  /** Whether the lane has no messages. */
+  /** Whether the queue has no messages. */
   get idle(): boolean {
     return this.#flights.size === 0;
   }
@@ -127,7 +127,7 @@ export class PeerQueue {
     return { inFlightBytes: this.#inFlightBytes, bytes: this.#windowBytes };
   }
 
-  /** The lane's oldest message. */
+  /** The queue's oldest message. */
   get oldest(): Flight | undefined {
     const [oldest] = this.#flights;
     return oldest;
@@ -141,7 +141,7 @@ export class PeerQueue {
     this.#pump();
   }
 
-  /** Applies an ack for a message of this lane. Returns the reason if the ack is dropped. */
+  /** Applies an ack for a message in this queue. Returns the reason if the ack is dropped. */
   acknowledge(flight: Flight, ack: Ack): AckDrop | undefined {
     if (ack.status !== 'partial') {
       this.#progressMs = this.#parts.time.nowMs();
@@ -260,7 +260,7 @@ export class PeerQueue {
     this.#setAlarm();
   }
 
-  /** A small window requests acks more often, because losing one would stall it. */
+  /** The number of chunks per ack request. It is lower in a small window, which a single lost ack could stall. */
   #ackEvery(): number {
     return Math.min(Math.floor(this.#windowBytes / this.#parts.datagramBytesMax / acksPerWindow), ackEveryMax);
   }

@@ -51,7 +51,7 @@ export class Reassembler {
   #heldBytes = 0;
   #nextToken: number;
 
-  /** `tokenBase` is the first ID of a reassembly attempt. Each incarnation of a node should use a different one. */
+  /** `tokenBase` is the first ID of a reassembly attempt. It should differ after each restart. */
   constructor(
     limits: ReassemblyLimits,
     counters: NetworkCounters,

@@ -1,7 +1,7 @@
 /**
- * Keeps the messages to one destination in the order in which they were sent. A protocol with sequence numbers drops a
- * message that overtakes a chunked one. Its retransmissions would be reordered in the same way, and it would advance by
- * one message per timeout.
+ * Keeps the messages to one destination in the order in which they were sent. Otherwise small messages would overtake a
+ * chunked one, and a protocol with sequence numbers would drop them as out of order. The retransmissions would be
+ * reordered in the same way, so the protocol would advance by only one message per timeout.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';

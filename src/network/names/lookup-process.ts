@@ -8,7 +8,10 @@ import { ownNode } from '../node-executable.js';
 
 type Answer = { readonly addresses: readonly string[] } | { readonly code: string };
 
-/** The child outlasts the signals to its process group, because a stopping node still talks to its peers. */
+/**
+ * The child's source. It ignores the signals that reach the whole process group, such as Ctrl-C, because a node still
+ * resolves its peers' names during a graceful shutdown.
+ */
 const program = `
   process.title = 'ironkeel-dns';
   const end = () => process.kill(process.pid, 'SIGKILL');
@@ -19,7 +22,7 @@ const program = `
 
 /** Starts its child for the first lookup. Neither the child nor a lookup keeps this process alive. */
 export class LookupProcess {
-  /** Each gets `undefined` if the child ends first. */
+  /** The callbacks of pending lookups, by ID. Each gets `undefined` if the child exits before it answers. */
   readonly #waiting = new Map<number, (answer: Answer | undefined) => void>();
   readonly #executable: string | undefined;
   #child: ChildProcess | undefined;
@@ -32,7 +35,7 @@ export class LookupProcess {
   /** The addresses of `host`. Rejects with an error that has a `code`. */
   async lookUp(host: string): Promise<readonly string[]> {
     const answer = await this.#ask(host).catch(() => undefined);
-    // Names must also resolve in a packaged program, in a sandbox that forbids processes, or at the limit of processes.
+    // Resolve in this process if no child can run: in a packaged program, in a sandbox, or at the process limit.
     if (answer === undefined) return (await lookup(host, { all: true })).map(({ address }) => address);
     if ('code' in answer) throw Object.assign(new Error(`getaddrinfo ${answer.code} ${host}`), answer);
     return answer.addresses;

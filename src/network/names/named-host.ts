@@ -6,9 +6,9 @@ import type { NameEvent } from './options.js';
 export const lookupPauseMs = 1000;
 /** A host that has not answered for this long is resolved again. */
 export const silenceMs = 1000;
-/** After this long, the next address replaces an unconfirmed one, as in Happy Eyeballs (RFC 8305). */
+/** If an untested address does not answer in this time, the next one is tried, as in Happy Eyeballs (RFC 8305). */
 export const attemptMs = 150;
-/** A name in use is resolved again at this age, so that an address that it gave up does not stay trusted. */
+/** A name in use is resolved again at this interval, so that an address that it no longer has stops being trusted. */
 export const refreshMs = 30_000;
 /** The maximum total size of the datagrams that wait for a name's first address. */
 const waitingBytesMax = 256 * 1024;
@@ -66,7 +66,7 @@ export class NamedHost {
     const nowMs = this.#parts.nowMs();
     this.#unansweredSinceMs ??= nowMs;
     const isSilent = nowMs - this.#unansweredSinceMs >= (this.#isConfirmed ? silenceMs : attemptMs);
-    // A sender that was merely idle looks like silence too, so an address that has worked gets one more attempt.
+    // The silence may only mean that this side was idle, so an address that has worked gets one more attempt.
     if (isSilent) this.#attempt(this.#isConfirmed ? this.#current : this.#after(this.#current), nowMs);
     this.#lookUpIfOlder(isSilent || this.#current === undefined ? lookupPauseMs : refreshMs, nowMs);
     if (this.#current !== undefined) this.#parts.send(datagram, port, this.#current);

@@ -34,7 +34,7 @@ interface Route {
   readonly envelope: Buffer | undefined;
 }
 
-/** Far above any cluster's size. The oldest name is evicted, and is added again on its next use. */
+/** The limit on known host names, far above any cluster's size. Beyond it, the oldest is evicted until its next use. */
 const namesMax = 4096;
 
 const enclosed = (envelope: Buffer | undefined, datagram: Buffer): Buffer =>
@@ -49,8 +49,9 @@ export class Router {
   readonly #routes = new Map<string, Route>();
   readonly #byTag = new Map<Tag, NamedHost>();
   /**
-   * For a client that uses names: by IP address and port, the host that it addressed there last, or null if it used the
-   * IP address. The client's name for a server need not be the server's own.
+   * For a client that uses host names: maps a server's IP address and port to the name under which the client last sent
+   * to it, or to null if it used the IP address. Replies are attributed to that name, which may differ from the name
+   * that the server has for itself.
    */
   readonly #asked = new Map<string, Map<number, NamedHost | null>>();
   readonly #abort = new AbortController();
@@ -125,7 +126,10 @@ export class Router {
     else reject(datagram, address, port);
   }
 
-  /** For a socket that talks to one peer: its IP address now, and what to send in place of a datagram. */
+  /**
+   * For a socket that is connected to one peer: the peer's current IP address, and a function that adds the envelope to
+   * a datagram if one is needed.
+   */
   linkTo(address: string): { readonly address: string | undefined; enclose(datagram: Buffer): Buffer } {
     const route = isHostName(address) ? this.#routeTo(address) : undefined;
     return {
@@ -168,7 +172,8 @@ export class Router {
         this.#parts.send(datagram, port, address);
       },
     });
-    // A client may call a server by any name, and the server may be of a release that knows no envelopes.
+    // Clients send no envelope. Their name for a server may not be the server's own, and a server of an earlier release
+    // cannot read envelopes.
     const isPlain = !this.#parts.isMember && this.#ownTag === noTag;
     const route = { host, envelope: isPlain ? undefined : this.#envelopeTo(tagOf(name)) };
     this.#routes.set(name, route);
@@ -192,7 +197,10 @@ export class Router {
     }
   }
 
-  /** The name or address by which this transport contacted the sender. An unknown port is a server's quiet port. */
+  /**
+   * The name or address by which this transport contacted the sender. A port that it never sent to is assumed to be an
+   * extra port that the server opened during a flood (../encryption/quiet-ports.ts).
+   */
   #askedAs(address: string, port: number): string {
     const ports = this.#asked.get(address);
     const host = ports?.has(port) === true ? ports.get(port) : ports?.values().next().value;

@@ -14,7 +14,7 @@ const relaysPerRound = 3;
 const nodesMax = 4096;
 
 interface Path {
-  /** `undefined` while the node answers directly. */
+  /** The earliest time of the next round of pings; `undefined` while the node answers directly. */
   pingAtMs: number | undefined;
   hasAnswered: boolean;
   /** Rotates the relays that are tried. */

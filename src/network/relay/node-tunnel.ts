@@ -4,7 +4,7 @@ import type { RelayMessage } from './relay-messages.js';
 import { setBounded, Tunnel, type TunnelParts } from './tunnel.js';
 
 const clientsMax = 4096;
-/** A client that waits for a reply retries well within this time. */
+/** How long a node remembers a client's relay. A client that waits for a reply retries well within this time. */
 const routeMsMax = 10_000;
 /** How long the node list is cached. Rebuilding it for each datagram would be too slow. */
 const nodesMsMax = 100;
@@ -12,7 +12,7 @@ const nodesMsMax = 100;
 /** The tunnel of a node. */
 export class NodeTunnel extends Tunnel {
   readonly #listNodes: () => readonly EndPoint[];
-  /** The oldest first. */
+  /** The relay through which each client last sent, least recently used first. */
   readonly #routes = new Map<EndPoint, { readonly relay: EndPoint; readonly untilMs: number }>();
   #nodes: ReadonlySet<EndPoint> = new Set();
   #listedAtMs = -Infinity;
@@ -44,7 +44,8 @@ export class NodeTunnel extends Tunnel {
     if (message.tag === 'ping') this.send(source, { tag: 'pong' });
     if (message.tag !== 'to' && message.tag !== 'from') return;
     const { peer, payload } = message;
-    // Exactly one end is a node. Otherwise a client could send to any address, or one node could vote for another.
+    // Relay only between a node and a client. Otherwise a client could make this node send to any address, or one node
+    // could pose as another and vote in its name.
     const isFromNode = this.#isNode(source);
     if (isFromNode === this.#isNode(peer)) return;
     if (message.tag === 'to') this.send(peer, { tag: 'from', peer: source, payload });

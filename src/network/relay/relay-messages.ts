@@ -20,7 +20,10 @@ export type Payload =
   | { readonly tag: 'whole'; readonly bytes: Uint8Array }
   | Half;
 
-/** A relay turns `to` into `from`. `peer` is the far end. */
+/**
+ * A sender gives a relay a `to` message, whose `peer` is the destination. The relay forwards it as a `from` message,
+ * whose `peer` is the original sender.
+ */
 export type RelayMessage =
   | { readonly tag: 'ping' }
   | { readonly tag: 'pong' }

@@ -26,7 +26,10 @@ export interface TunnelParts {
 /** The limit on half datagrams that await their other half. */
 const halvesMax = 64;
 
-/** The longest endpoint with an IP address. A client does not know under which address a relay sees it. */
+/**
+ * The length of the longest endpoint with an IP address. A relay adds the client's address to each message, and the
+ * client does not know which address the relay sees, so it leaves this much room.
+ */
 const ipEndPointBytesMax = 47;
 
 /** Sets an entry, and drops the one that was set longest ago if there are too many. */
@@ -66,7 +69,8 @@ export abstract class Tunnel {
   /** Handles a control-channel message. Returns `false` if it is not a relay message. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = relayMessageIn(bytes);
-    // A ping that waited for a handshake may arrive through the relay, and then says nothing about the direct path.
+    // Ignore relay messages that were themselves relayed. A direct ping that was queued for a handshake may be diverted
+    // through the relay, and would then wrongly suggest that the direct path works.
     if (message !== undefined && !this.#isDelivering) this.onMessage(source, message);
     return message !== undefined;
   }
