@@ -94,6 +94,6 @@ export const reported = ({ kind, ...violation }: Violation): Violation & { reado
   check: checkOf(violation.code, kind),
 });
 
-/** Whether this kind of check finds faults in host code. It must do so before the step's packets are sent. */
+/** Whether this kind of check finds faults in host code. Such a fault must be found before the step sends packets. */
 export const stopsNode = (kind: CheckKind): boolean =>
   kind === 'RC' || kind === 'RED' || kind === 'SEC' || kind === 'HOST';

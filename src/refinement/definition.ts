@@ -123,8 +123,9 @@ export interface EarlierVersion<C = unknown> {
   /** Converts a state of this version to the next one. It must be pure. Omit it if the form is the same. */
   readonly migrate?: (state: never, constants: C) => unknown;
   /**
-   * The inverse of `migrate`, for states before the switchover. With it, and without `rules`, a node keeps writing this
-   * version's files until all members are upgraded, so that the operator can roll back.
+   * The inverse of `migrate`, for states from before the cluster switches to the next version. If `revert` is set and
+   * `rules` is not, a node keeps writing files in this version's form until all members are upgraded, so that the
+   * operator can roll back.
    */
   readonly revert?: (state: never, constants: C) => unknown;
 }
@@ -147,13 +148,17 @@ export interface Switchover<S, M> {
   /** The version whose semantics the node uses in this state; 1 in the initial state. It never decreases. */
   readonly active: (state: S) => number;
   /**
-   * For a system whose health reports `memory`: the input that sets its quota, from the version `since` on. A node
-   * receives it from `versionSource` while it reports another quota, unless another node is its leader.
+   * For a system whose health reports `memory`: the input that sets the memory quota, which the protocol accepts from
+   * version `since` on. The node's runtime sends it from `versionSource` while the reported quota is not the desired
+   * one, unless another node is the leader.
    */
   readonly quota?: { readonly since: number; readonly message: (limitBytes: number) => M };
   /** For a replication engine: how its node rolls out the versions of a user's service. */
   readonly service?: ServiceAccess<S, M> | undefined;
-  /** For a service without an engine; `undefined` until the protocol version has its limits. */
+  /**
+   * For a service that runs without a replication engine: the runtime's view of it. Returns `undefined` until the
+   * cluster has switched to a protocol version that supports the service's resource limits.
+   */
   readonly runningService?: (state: S) => RunningService<M> | undefined;
 }
 
@@ -161,7 +166,10 @@ export interface Switchover<S, M> {
 export interface Versions<C, S, M> extends VersionHistory<C> {
   /** Omit it if all changes are local to a node, so that nodes of any two versions work together. */
   readonly switchover?: Switchover<S, M>;
-  /** How `replicated` runs the versions. Without it, groups start at `current` and have no rolling upgrade. */
+  /**
+   * How protocol versions work when `replicated` runs each host as a group. Without it, groups start at `current` and
+   * have no rolling upgrade.
+   */
   readonly inGroups?: {
     /** The version at which a group starts. It must never change. Later versions are switched to through the log. */
     readonly startVersion: number;
@@ -177,7 +185,7 @@ export interface Versions<C, S, M> extends VersionHistory<C> {
 export interface NodeDefinition<T extends HostTypes> {
   readonly protocol: ActionProtocol<T['constants'], T['state'], T['message'], T['step']>;
   readonly codec: Codec<T['message']>;
-  /** The name in its datagrams, if that is not the protocol's. Systems that share one serve the same clients. */
+  /** The system name in datagrams, by default the protocol's. Systems with the same name can serve the same clients. */
   readonly wireName?: string;
   /** Builds the constants. `Left` has one sentence for each mistake, saying what to fix. */
   readonly constants: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>;
@@ -218,8 +226,9 @@ export interface NodeDefinition<T extends HostTypes> {
    */
   readonly toleratesClockLeap?: (state: T['state']) => boolean;
   /**
-   * Whether a node in this state sends each of its votes to another node, no later than it counts the vote. What the
-   * node has executed is then durable on a quorum once its packets have left, so its gateway needs no further sync.
+   * Whether a node in this state sends each of its votes to another node, no later than the step in which it counts
+   * that vote. Packets wait for the WAL sync, so once they have left, everything that the node has executed is durable
+   * on a quorum. Its gateway can then report the results without a sync of its own.
    */
   readonly sendsEveryVote?: (state: T['state']) => boolean;
   /**
@@ -259,7 +268,7 @@ export interface Hosted<T extends HostTypes> {
   readonly members?: KnownMembers<T['host']>;
   /** `Switchover.active` for the host. A node with `--check off` keeps no protocol state, and asks this instead. */
   readonly activeVersion?: (host: T['host']) => number;
-  /** Likewise, `Switchover.runningService` for the host. */
+  /** `Switchover.runningService` for the host, which a node with `--check off` uses instead. */
   readonly runningService?: (host: T['host']) => RunningService<T['message']> | undefined;
   /** The host's counters, by name. */
   readonly counters?: (host: T['host']) => Readonly<Record<string, number>>;

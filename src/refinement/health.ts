@@ -25,8 +25,9 @@ export interface NodeHealth {
   /** The node's current view, and that view's leader. */
   readonly leader?: { readonly view: string; readonly address: EndPoint | undefined };
   /**
-   * Set if the node cannot serve while it does not reach `leader`. It then reports that it is not ready. Leave it out
-   * if only clients' requests cause an election, because an unready node gets none.
+   * Set if the node cannot serve while `leader` is unreachable. The node then reports that it is not ready. Leave it
+   * out if only client requests trigger an election: no requests are routed to a node that is not ready, so it would
+   * never elect a new leader.
    */
   readonly needsLeader?: boolean;
   /** Such as `candidate` or `tail`. By default `leader` or `follower` if `leader` is given, and otherwise `member`. */
@@ -35,7 +36,7 @@ export interface NodeHealth {
   readonly applied?: { readonly value: number; readonly unit: string };
   /** How much the state holds, such as 12 `keys`. */
   readonly size?: { readonly value: number; readonly unit: string };
-  /** For a store that supports a memory quota. The fields are absent until it has one. */
+  /** For a store that supports a memory quota. Both fields are absent until a quota is set. */
   readonly memory?: { readonly limitBytes?: number; readonly usedBytes?: number };
   /** Client requests executed. Tools add up the nodes' rates only if there is no `quorum`. */
   readonly requests?: number;

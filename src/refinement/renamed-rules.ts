@@ -3,7 +3,7 @@
  * `explore --property` identify a rule by its text, so add a row whenever you reword one.
  */
 
-/** The current wording of each former one. */
+/** Maps each former wording to the current one. */
 export const renamedRules: ReadonlyMap<string, string> = new Map([
   [
     'two births in which a quorum took part are never both remembered',

@@ -13,8 +13,9 @@ export interface RunningService<M> {
   /** Present if the replicas compare their states. */
   readonly replica?: ReplicaState;
   /**
-   * The input that replaces a client's request if that needs almost the whole call stack. The replacement is logged, so
-   * the request fails alike in the host, in the judge, in a replay and on other replicas.
+   * If executing a client's request would need almost the whole call stack, returns an input that replaces the request
+   * and makes it fail. Whether a call overflows can vary, so this decision is logged: the request then fails in the
+   * same way in the host, in the judge, in a replay and on other replicas.
    */
   screen(packet: Packet<M>): Packet<M> | undefined;
 }

@@ -6,13 +6,13 @@ export interface ServiceControl<M> {
   /** The latest version in this node's code. */
   readonly supported: number;
   readonly active: number;
-  /** Log entries at which a migration failed. */
+  /** The number of logged attempts to switch versions whose migration failed. */
   readonly failedSwitches: number;
   /** Whether the state is still the initial one. */
   readonly isUnused: boolean;
   /** Why this node's code cannot run the state; `undefined` if it can. */
   problem(): string | undefined;
-  /** A digest of how the versions after the active one behave. */
+  /** A digest of the behavior of the service's versions above `active`, to compare the nodes' code before a switch. */
   fingerprint(): string;
   /** Migrates the state and discards the result. Returns why that failed, if it did. */
   switchMistake(): string | undefined;
@@ -20,7 +20,10 @@ export interface ServiceControl<M> {
   switchInput(): M;
   /** Equal for a client's request and its retries; `undefined` for other messages. */
   requestIdOf(message: M): string | undefined;
-  /** Tries a request on the remaining stack. Returns the input that must be executed before it, if any. */
+  /**
+   * Runs a request as a trial, to see whether it overflows the `stackSlots` words of stack that the caller has left.
+   * Returns an input if the log must first record that the request overflows, or that it no longer does.
+   */
   overflowInput(message: M, stackSlots: number): M | undefined;
 }
 

@@ -1,10 +1,10 @@
 /** Where a system runs a user's code, so that its nodes can notice an edit of that code (docs/code-changes.md). */
 import type { Schema } from '../network/codec/schema.js';
 
-/** A replicated state machine. One that executes a service has `api`. */
+/** A user's replicated state machine. `api` is set if the machine executes a service. */
 export interface UserMachine {
   readonly api?: unknown;
-  /** For a service with versions. */
+  /** For a service with versions: the version that `state` uses. */
   activeVersion?(state: unknown): number;
   readonly initial: unknown;
   readonly requests?: readonly (string | Uint8Array)[] | undefined;
@@ -26,9 +26,9 @@ export interface UserCode<C, S, H> {
   stateOfHost?(host: H): unknown;
   /** For a system that replicates a state machine. It returns `undefined` for a built-in one, which is not checked. */
   machineOf?(constants: C): UserMachine | undefined;
-  /** For other systems: a whole cluster in memory. */
+  /** For a system without `machineOf`: creates a whole cluster in memory, on which to run sample requests. */
   instanceOf?(constants: C): CodeInstance;
-  /** The service that such a system implements, or else some of its requests. */
+  /** For a system with `instanceOf`: the service that it implements. Without one, `asks` lists sample requests. */
   readonly api?: unknown;
   readonly asks?: readonly string[] | undefined;
   /** The messages that carry the service's requests, unless those travel as text. */

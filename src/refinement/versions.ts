@@ -36,7 +36,10 @@ export const rulesOf = <C, S, M extends Tagged, Step extends Tagged>(parts: Rule
 /** The version of the protocol in this build. */
 export const currentVersion = ({ versions }: Versioned): number => versions?.current ?? baseVersion;
 
-/** The entries of `earlier` that need no migration and no rules. They also hold for a system that wraps this one. */
+/**
+ * The entries of `earlier` that have neither `migrate` nor `rules`. They do not depend on the form of the state, so a
+ * system that wraps this one can reuse them.
+ */
 export const unchangedVersions = (versions: VersionHistory | undefined): Record<number, Record<string, never>> =>
   Object.fromEntries(
     Object.entries(versions?.earlier ?? {})
@@ -58,7 +61,10 @@ export const versionsMistake = ({ current, earlier = {} }: VersionHistory): stri
   return undefined;
 };
 
-/** Why this build cannot read a file written under `version`, to follow the file's name; `undefined` if it can. */
+/**
+ * Why this build cannot read a file written under `version`, or `undefined` if it can. The text follows the file's name
+ * in an error message.
+ */
 export const versionProblem = (system: Versioned, version: number): string | undefined => {
   const current = currentVersion(system);
   const written = `was written under version ${version} of the ${system.name} protocol`;
@@ -71,8 +77,8 @@ export const versionProblem = (system: Versioned, version: number): string | und
 };
 
 /**
- * The version whose rules replay a WAL written under `version`: the first one from there that brings its own rules, or
- * else the current one.
+ * The version whose rules replay a WAL written under `version`. That is the lowest version from `version` on that
+ * declares `rules`, or the current version if none does.
  */
 export const replayVersion = (system: Versioned, version: number): number => {
   let at = version;

@@ -24,7 +24,7 @@ export class ClusterJudge<T extends SystemTypes> {
   #spec: T['spec'];
   #specSteps = 0;
 
-  /** `sent` must be empty, and the judge takes ownership of it. If it discards packets, `full` is meaningless. */
+  /** `sent` must be empty, and the judge takes ownership of it. If `sent` ever discards packets, do not call `full`. */
   constructor(
     model: ModelOf<T>,
     protocol: ProtocolHost<T['constants'], T['state'], T['message'], T['step']>,

@@ -1,4 +1,7 @@
-/** A system's proved TLA+ modules, as the command line and the simulator see them. `ironkeel/tla` makes them. */
+/**
+ * A system's proved TLA+ modules, as the command line and the simulator see them. `ironkeel/tla` creates them. A module
+ * may have a "link": a mapping from the protocol to the module, with which simulated runs are checked against it.
+ */
 import { basename } from 'node:path';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -17,7 +20,7 @@ export interface ProvedModule {
   readonly safety?: string;
   /** A behavior that the module refines, such as `Abstract!Spec`. */
   readonly refines?: string;
-  /** Liveness claims with their proofs. No link checks the fairness that they assume. */
+  /** Liveness claims with their proofs. Runs of the protocol are not checked for the fairness that they assume. */
   readonly liveness?: string;
   /** Directories in which to look for other modules. */
   readonly libraries?: readonly string[];
@@ -28,7 +31,7 @@ export interface ProtocolRun<T extends HostTypes> {
   readonly constants: T['constants'];
   readonly hosts: readonly EndPoint[];
   readonly transitions: readonly Transition<T>[];
-  /** A check calls this with the number of steps that its link did not cover. */
+  /** `checkRun` calls this with the number of steps that it could not map to the module, and so did not check. */
   readonly onUnlinked?: ((steps: number) => void) | undefined;
 }
 
@@ -54,12 +57,12 @@ export interface SystemProof<T extends HostTypes> extends ProvedModule {
 /** The code of the violation in a `RefusedStep`. */
 export const moduleStepRefused = 'MODULE_STEP_REFUSED';
 
-/** A record keeps every state of its run in memory, so it ends after this many protocol steps. */
+/** A `RunRecord` keeps every state in memory, so it stops recording after this many protocol steps. */
 const transitionsMax = 50_000;
 
 /** Records a run's protocol steps, each with a `Place` that says where it happened, to check them afterwards. */
 export class RunRecord<T extends HostTypes, Place> {
-  /** By module. `firstRefusal` fills it in. */
+  /** How many steps were checked against each module, by module name. `firstRefusal` fills it in. */
   readonly linkedSteps: Record<string, LinkedSteps> = {};
   readonly #transitions: Transition<T>[] = [];
   readonly #places: Place[] = [];

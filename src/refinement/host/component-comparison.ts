@@ -21,8 +21,9 @@ import type { Component, TableComponent } from './host-refinement.js';
 import { union } from './key-union.js';
 
 /**
- * The number of entries in each step's rolling slice, which catches undeclared changes. It is small, because an entry
- * may be a large batch of requests that is not in the CPU cache.
+ * Each step also compares a few entries whether or not they changed. This "rolling slice" cycles through the whole
+ * state, and catches changes that the host did not declare. It is small, because an entry may be a large batch of
+ * requests that is not in the CPU cache.
  */
 const sliceEntries = 4;
 

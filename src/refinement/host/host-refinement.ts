@@ -28,7 +28,9 @@ export interface WholeComponent<H, S> {
   readonly protocol: (state: S) => unknown;
 }
 
-/** A component that can grow: compared at the keys that changed, and in rolling slices. */
+/**
+ * A component that can grow. Each step compares the keys that changed, and the other keys are compared a few at a time.
+ */
 export interface TableComponent<H, S> {
   readonly kind: 'table';
   readonly name: string;

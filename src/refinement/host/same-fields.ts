@@ -24,7 +24,10 @@ const componentOf = (name: string, sample: unknown): Component<Fields, Fields> =
   return { kind: sample instanceof MapValue ? 'persistent' : 'whole', name, host: field, protocol: field };
 };
 
-/** Pairs the fields `names`. A `Map` or a `Set` in the new host `sample` matches a map or an array in the protocol. */
+/**
+ * Maps each of the host's fields `names` to the protocol's field of the same name. `sample` is a new host, and shows
+ * the fields' types: a `Map` corresponds to a persistent map in the protocol, and a `Set` to an array.
+ */
 export const sameFields = (sample: Fields, names: readonly string[]): SameFields => ({
   components: names.map((name) => componentOf(name, sample[name])),
   restore: (host, state) => {

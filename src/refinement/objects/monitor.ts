@@ -1,7 +1,7 @@
 /**
- * A linearizability monitor for an object whose spec is nondeterministic. For each part it keeps every state that the
- * part may be in, so an implementation names no linearization points. All values are immutable and canonical, which
- * lets the model checker keep them in its states.
+ * A linearizability monitor for an object whose spec is nondeterministic. An object consists of independent parts, such
+ * as registers. The monitor tracks every state that each part may be in, so an implementation need not declare
+ * linearization points. All values are immutable and canonical, which lets the model checker keep them in its states.
  */
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { showValue } from '../values/index.js';
@@ -23,9 +23,9 @@ export interface MonitorState<S = unknown, C = unknown> {
 /** A pure monitor. A `key` identifies one call, such as its sender and ID. */
 export interface Monitor<S, C, R> {
   readonly init: MonitorState<S, C>;
-  /** A call begins. A key that is already open is a retransmission, and changes nothing. */
+  /** Records the start of a call. If a call with this key is still pending, this is a retransmission and is ignored. */
   called(state: MonitorState<S, C>, key: string, call: C): MonitorState<S, C>;
-  /** A call ends. A key that is not open breaks the history. */
+  /** Records the return of a call. Sets `broken` if no call with this key is pending, or no order explains `result`. */
   returned(state: MonitorState<S, C>, key: string, result: R): MonitorState<S, C>;
 }
 
@@ -75,7 +75,8 @@ class ObjectMonitor<S, C, R> implements Monitor<S, C, R> {
   #applied(m: MonitorState<S, C>, event: CallEvent<C>): MonitorState<S, C> {
     const where = this.#object.partOf(event.call);
     const isRange = typeof where === 'object';
-    // The first part of a range stands in for those that no call has used, so that the result is checked there too.
+    // Parts that no call has used yet have no entry. Always include the first part of a range, so that the result is
+    // checked even if the whole range is unused.
     const names = isRange
       ? new Set([where.from, ...[...m.parts.keys()].filter((name) => isInRange(where, name))])
       : [where];

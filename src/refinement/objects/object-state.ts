@@ -1,4 +1,7 @@
-/** All parts of an object as one immutable value, for the checks that run a system on the object's spec. */
+/**
+ * The state of all independent parts of an object, as one immutable value. Checks use it to run a system on top of the
+ * object's spec instead of an implementation.
+ */
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { equalValues } from '../values/index.js';
 import { type AtomicObject, isInRange, type PartRange, singleCalls } from './object.js';
@@ -11,7 +14,10 @@ export interface ObjectState {
   readonly ranges: readonly { readonly call: unknown; readonly result: unknown }[];
 }
 
-/** A call that has not returned. `results` has an entry for each of its single calls, `null` until it takes effect. */
+/**
+ * A call that has not returned. `results` has one entry for each call in a batch, or just one for any other call. An
+ * entry is `null` until its call takes effect.
+ */
 export interface OpenCall {
   readonly call: unknown;
   readonly results: readonly ({ readonly result: unknown } | null)[];
@@ -31,7 +37,10 @@ const unusedPart = (object: AtomicObject, { ranges }: ObjectState, name: number 
 const partAt = (object: AtomicObject, whole: ObjectState, name: number | string): unknown =>
   (whole.parts.get(name) ?? { state: unusedPart(object, whole, name) }).state;
 
-/** Equal objects get equal values: a part that looks unused has no entry. */
+/**
+ * Sets the state of a part. If that is the state that it would have without an entry, the entry is removed, so that
+ * each state of the object has only one representation.
+ */
 const withPart = (object: AtomicObject, whole: ObjectState, name: number | string, state: unknown): ObjectState => ({
   ...whole,
   parts: equalValues(state, unusedPart(object, whole, name))
@@ -90,7 +99,7 @@ export const resultOf = ({ batch }: AtomicObject, { call, results }: OpenCall): 
   return { result: batch?.calls(call) === undefined ? singles[0] : batch.result(call, singles) };
 };
 
-/** Every state that the object can reach in one step without a call. */
+/** The states that the object can reach by one `happens` step. Only parts with an entry in `parts` take such steps. */
 export const spontaneousStates = (object: AtomicObject, whole: ObjectState): readonly ObjectState[] =>
   [...whole.parts]
     .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1))

@@ -15,9 +15,11 @@ export interface PartRange {
 export const isInRange = ({ from, to }: PartRange, part: number | string): boolean =>
   typeof part === 'number' && part >= from && part < to;
 
-/** Calls that stand for several calls, each of which takes effect at its own moment. */
+/**
+ * Describes an object's batch calls. A batch consists of single calls, each of which takes effect at its own moment.
+ */
 export interface ObjectBatch<C, R> {
-  /** The single calls of a batch call; `undefined` for a call that is no batch. */
+  /** The single calls of a batch, or `undefined` if `call` is not a batch. */
   calls(call: C): readonly C[] | undefined;
   /** The results of the single calls, in the same order. */
   results(call: C, result: R): readonly R[];
@@ -59,7 +61,10 @@ export interface AtomicObject<N extends string = string, S = unknown, C = unknow
 /** The calls and returns of an object. */
 export type ObjectMessage<O extends { readonly schema: unknown }> = TypeOf<O['schema']>;
 
-/** Defines an object for the `provides` and `uses` parts of a system. Throws a `TypeError` if a part is missing. */
+/**
+ * Defines an object for a system's `provides` or `uses`. Throws a `TypeError` if the name is invalid or a required
+ * function is missing.
+ */
 export const defineObject = <const N extends string, S, C, R>(
   parts: ObjectParts<N, S, C, R>,
 ): AtomicObject<N, S, C, R> => {

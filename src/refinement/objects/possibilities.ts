@@ -1,7 +1,10 @@
 /**
- * The explanations of the calls on one part of an object. Their number is exponential in the open calls, and a call
- * stays open forever if its node crashes. Beyond a limit only the simplest ones are kept, which is enough to accept a
- * history. A history is rejected only after a search that left nothing out.
+ * Searches for linearizations of the calls on one part of an object. A "possibility" is the outcome of one order that
+ * explains the results so far. Their number is exponential in the open (pending) calls, and a call stays open forever
+ * if its node crashes.
+ *
+ * Beyond a limit, the search's "width", only the simplest possibilities are kept. Any one of them suffices to accept a
+ * history, but a history is rejected only after an exhaustive search.
  */
 import { toPlain } from '../values/index.js';
 import type { AtomicObject } from './object.js';
@@ -33,11 +36,14 @@ export interface CallEvent<C> {
   readonly result: string | null;
 }
 
-/** The number of possibilities that a return visits at first, and in each new attempt if none of them explains it. */
+/**
+ * The number of possibilities that the search visits when a call returns. If none explains the result, the search is
+ * repeated with each of `retryWidths`.
+ */
 const usualWidth = 128;
 const retryWidths = [1024, Infinity];
 
-/** A pruned part keeps this share of the width, so that the next return has room to extend its possibilities. */
+/** After an incomplete search, only this fraction of the width is kept, so that the next search has room to grow. */
 const keptShare = 1 / 32;
 
 /** With more open calls than this, a search of limited width tries the effect of only one of several equal calls. */
@@ -88,7 +94,7 @@ class Search<S, C, R> {
     this.#object = object;
   }
 
-  /** `part` after `event`. It has no possibility left if none within `width` explains a return. */
+  /** `part` after `event`. If `event` is a return that no visited possibility explains, `possible` is empty. */
   after(part: Part<S, C>, event: CallEvent<C>, width: number): Part<S, C> {
     const { key, call, result } = event;
     const pruned = { from: part.pruned?.from ?? part, events: [...(part.pruned?.events ?? []), event] };
@@ -157,7 +163,9 @@ class Search<S, C, R> {
     return { found: [...found.values()], isComplete };
   }
 
-  /** Equal states and equal calls get the same object. */
+  /**
+   * The outcomes of `call` in `state`. They are cached by value, so `closure` can recognize equal calls by identity.
+   */
   #outcomesOf(state: S, call: C): Outcomes<S> {
     const text = this.#textOf(state);
     const byCall = this.#outcomes.get(text) ?? new Map<string, Outcomes<S>>();
@@ -180,8 +188,8 @@ class Search<S, C, R> {
 }
 
 /**
- * `part` after `event`. Without a possibility, the result is a violation unless it is `pruned`: then the search has
- * run out of its budget.
+ * `part` after `event`. If the result's `possible` is empty, no order of the calls was found. That is a violation,
+ * unless `pruned` is set, which means that the search ran out of its budget.
  */
 export const partAfter = <S, C, R>(
   object: AtomicObject<string, S, C, R>,

@@ -19,7 +19,7 @@ const wholeState = <S>(): Component<{ readonly state: S }, S> => ({
   protocol: (state) => state,
 });
 
-/** `definition` for a node whose protocol continues from `state` in the place of its host. */
+/** A variant of `definition` whose node runs the protocol itself instead of the host code, starting in `state`. */
 export const continuedAlone = <T extends HostTypes>(
   definition: SystemDefinition<T>,
   state: T['state'],

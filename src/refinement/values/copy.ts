@@ -27,7 +27,7 @@ export const copied = (value: unknown): unknown => {
   const v = kindIfAny(value);
   switch (v?.kind) {
     case 'bytes':
-      // Code that copes with a view in the original copes with one in the copy.
+      // Use the pool only if the original is a view too. Other code may assume that the bytes fill their buffer.
       return v.value.byteOffset > 0 ? pool.copy(v.value) : new Uint8Array(v.value);
     case 'array':
       return v.value.map((item) => copied(item));

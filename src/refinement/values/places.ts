@@ -16,7 +16,7 @@ const smallPartsMax = 64;
 /** In a string or byte string, this many characters or bytes count as one part. */
 const lengthPerPart = 1024;
 
-/** A map, an array or a plain object, by key. */
+/** The size and the keys of a map, an array or a plain object. */
 interface Parts {
   readonly size: number;
   keys(): Iterable<string | number>;
