@@ -19,9 +19,12 @@ export interface BootstrapConstants {
   readonly birth: BootstrapRecord | null;
   /** Whether the member joins even if the record lists another incarnation, because its system will readmit it. */
   readonly returns: boolean;
-  /** Whether the member knows that it lost its state. If so, it never gives an empty answer. */
+  /**
+   * Whether the member knows that it lost its state. If so, it never answers that it has no bootstrap record, because
+   * the founder could then bootstrap a second cluster.
+   */
   readonly forgotten: boolean;
-  /** The number of its first question. */
+  /** The random ID of the member's first `ask`. Answers must repeat it. */
   readonly question: number;
 }
 

@@ -27,7 +27,7 @@ export type BootstrapAction =
   | { readonly action: 'begin' }
   | { readonly action: 'ask' };
 
-/** The content of an empty answer: the sender's incarnation ID and supported wire versions. */
+/** An answer from a member that has no bootstrap record: its incarnation ID and supported wire versions. */
 export interface EmptyAnswer {
   readonly life: number;
   readonly oldest: number;
@@ -58,7 +58,7 @@ type Component =
 
 const receiveMax = 64;
 
-/** The founder's index. */
+/** The index of the founder, the only member that may create the bootstrap record. */
 const founder = 0;
 
 /**

@@ -1,6 +1,7 @@
 /**
- * A node that joins after the bootstrap (README.md, "Nodes that join later"). It polls its contacts, and starts as soon
- * as any of them reports a cluster ID. It makes no promises in this exchange, so no judge checks it.
+ * A node that joins after the bootstrap, or an initial member that restarts when the other initial members may have
+ * left (README.md, "Nodes that join later"). It polls its contacts, and starts once one of them reports the cluster ID.
+ * It makes no promises in this exchange, so no judge checks it.
  */
 import type { LoopTime } from '../host/main-loop.js';
 import { firstConfiguration } from '../network/incarnation-filter.js';
@@ -37,13 +38,16 @@ export interface JoiningNodeParts {
   readonly draw: () => number;
   /** Called once when the node adopts a cluster ID, before it sends any message with that ID. */
   readonly onTake: (birth: BootstrapRecord) => void;
-  /** The system's host may run. */
+  /** Called when the system's host may start. */
   readonly onBegin: (birth: BootstrapRecord) => void;
   /** Called if a contact has different cluster-wide settings. `by` is that contact's index. */
   readonly onRefused: (refusal: Refusal) => void;
 }
 
-/** How many periods a restarted node waits for a peer to confirm its cluster ID. All peers may be down or removed. */
+/**
+ * How many periods a restarted node waits for a peer to confirm its cluster ID. It then starts anyway, because all its
+ * peers may be down or removed.
+ */
 const confirmationPeriods = 10;
 
 /** Discovers the cluster ID, and answers status requests. */

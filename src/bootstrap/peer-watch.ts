@@ -109,7 +109,10 @@ export class PeerWatch {
     return true;
   }
 
-  /** The majority must report the same ID at the same time. Separate starts on wrong directories must not add up. */
+  /**
+   * Calls `onOtherBirth` if a majority currently reports the foreign cluster ID `birth`. Stale reports do not count, or
+   * peers that were each briefly started on a wrong data directory could add up to a majority.
+   */
   #countThoseOf(birth: number): void {
     const apart = [...this.#heard].flatMap(([address, { otherBirth, missed }]) =>
       otherBirth === birth && missed <= missedMax ? [address] : [],
@@ -119,7 +122,7 @@ export class PeerWatch {
     this.#onOtherBirth = undefined;
   }
 
-  /** A late answer counts too, because it shows that the member is running. */
+  /** Whether a status answers a recent poll. A late answer counts too, because it shows that the member is running. */
   #isOurs({ question }: Message<'condition'>): boolean {
     return question <= this.#question && question > this.#question - 2 * missedMax;
   }

@@ -8,7 +8,7 @@ import { O } from '../spec/prelude.js';
 import { type BootstrapConstants, differingSettings, digestOfSettings } from './constants.js';
 import type { BootstrapMessage, BootstrapRecord, Message, Understudy } from './messages.js';
 
-/** The content of an empty answer. */
+/** An answer from a member that has no bootstrap record: its incarnation ID and supported wire versions. */
 export interface EmptyAnswer {
   readonly life: number;
   readonly oldest: number;
@@ -40,8 +40,8 @@ export interface Member {
 }
 
 /**
- * A member's actions. `drawn` is a fresh random number. `understudy` is an observation that the protocol does not
- * constrain.
+ * A member's actions. `drawn` is a fresh random number. `understudy` is a status from the node's runtime, which the
+ * protocol only copies into its reply to an `inquire`.
  */
 export type MemberStep =
   | {

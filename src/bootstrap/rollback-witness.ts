@@ -1,9 +1,9 @@
 /**
  * Members remember each other's write-ahead log (WAL) positions, so that a node can detect that its data directory was
- * replaced by an older copy (docs/adr/0037-storage-that-went-back-in-time.md).
+ * replaced by an older copy (docs/adr/0037-storage-that-went-back-in-time.md). A member in this role is a "witness".
  *
- * A node reports only positions that are already durable, and only the node itself draws the conclusion. A lost, late
- * or duplicated message can therefore delay a verdict, but never cause a wrong one.
+ * A node reports only positions that are already durable, and only the node itself decides that it was rolled back. A
+ * lost, late or duplicated message can therefore delay that verdict, but never cause a wrong one.
  */
 import type { LoopTime } from '../host/main-loop.js';
 import { codecOf } from '../network/codec/message-codec.js';
@@ -20,13 +20,13 @@ export interface WalPosition {
   readonly step: number;
 }
 
-/** A position that was durable. */
+/** A progress mark: a WAL position that was durable, together with the identity of its writer. */
 export interface ProgressMark extends WalPosition {
   /** The cluster ID. */
   readonly birth: number;
   /** The incarnation ID. */
   readonly life: number;
-  /** A random ID of the process. After a rollback, two processes have used the same `start`. */
+  /** A random ID of the process. `start` does not identify it, because a rolled-back node reuses that number. */
   readonly run: number;
 }
 
@@ -36,11 +36,11 @@ export interface OwnProgress {
   readonly run: number;
   /** Where the WAL ended when this process opened it. */
   readonly recovered: WalPosition;
-  /** Null until this process has begun to write. */
+  /** The latest durable position of this process; null until it has begun to write. */
   readonly reached: ProgressMark | null;
 }
 
-/** The only message. Builds that do not know it drop it, and so count as silent. */
+/** The message for reports, questions and answers alike. Builds that do not know it drop it, and so count as silent. */
 export interface WitnessMessage {
   /** Distinguishes this message from the others on the control channel. */
   readonly magic: string;
@@ -50,7 +50,7 @@ export interface WitnessMessage {
   readonly asks: boolean;
   /** The `run` that this message answers, or 0. */
   readonly answers: number;
-  /** In an answer: the sender's mark of the receiver's incarnation. */
+  /** In an answer: the highest position that the sender remembers for the receiver's incarnation. */
   readonly remembered: ProgressMark | null;
 }
 
@@ -109,7 +109,10 @@ export interface WitnessParts {
 
 const periodMsDefault = 100;
 
-/** How long a check waits for silent peers. It counts periods, so a stalled process still gets to read replies. */
+/**
+ * How many periods a check waits for silent peers. A deadline in milliseconds could expire while this process is
+ * stalled, before it has read the replies.
+ */
 const checkPeriods = 20;
 
 /** All peers get a report at this interval, because the last report may have been lost. */
@@ -122,7 +125,10 @@ export class Witness {
   /** Called if the evidence arrives after the check has ended. The node must stop at once. */
   onLateEvidence: (evidence: RollbackEvidence) => void = () => undefined;
   readonly #parts: WitnessParts;
-  /** Absent before `start` and after `stop`. An answer without the stored marks would wrongly clear a peer. */
+  /**
+   * Absent before `start` and after `stop`, and the witness then answers no peer. An answer that lacked the stored
+   * marks would let a rolled-back peer pass its check.
+   */
   #memory: WitnessMemory | undefined;
   #own: OwnProgress | undefined;
   #onChecked: ((evidence: RollbackEvidence | undefined) => void) | undefined;
@@ -188,7 +194,8 @@ export class Witness {
   /** Remembers a peer's progress. Returns whether the peer lacks something that it reported earlier. */
   #note(memory: WitnessMemory, peer: OwnProgress): boolean {
     const known = memory.get(peer.life);
-    // Keep the evidence: a rolled-back peer that runs on soon reports higher positions than the ones it lost.
+    // Do not overwrite the mark that proves a rollback. If the peer keeps running, it soon reports positions above the
+    // ones that it lost.
     if (known !== undefined && showsLoss(known, peer)) return true;
     const { reached } = peer;
     if (reached !== null && (known === undefined || isAhead(reached, known))) memory.set(peer.life, reached);

@@ -52,7 +52,10 @@ export interface AgreementParts {
   readonly me: EndPoint;
   /** The version of this build. */
   readonly current: number;
-  /** The highest version that this node proposes, at most `current`. At 1, the node is silent until it is pinned. */
+  /**
+   * The highest version that this node proposes, at most `current`. If it is 1, the node sends no advertisements until
+   * its data directory is pinned to a higher version.
+   */
   readonly proposed: number;
   /** A version that every member is known to support, so that it needs no agreement. */
   readonly versionMin?: number | undefined;
@@ -74,7 +77,10 @@ export interface AgreementParts {
 /** An advertisement expires after this many ticks, because its sender may have been replaced by another build. */
 const freshTicks = 3;
 
-/** A peer that merely missed the agreement catches up well within this many ticks. */
+/**
+ * A peer is reported as outdated once it has used an old version in this many ticks. A peer that merely missed the
+ * agreement catches up sooner.
+ */
 const outdatedTicks = 3;
 
 /** Bounds the memory, and the replies per tick, that senders of outdated datagrams can cause. */
@@ -149,8 +155,9 @@ export class VersionAgreement {
   }
 
   /**
-   * A node sent a datagram under `version`, which is below the agreed one. It may be joining, and so be unknown here:
-   * it gets an advertisement, from which it learns either the version or that it is too old.
+   * Handles a datagram that `source` sent under `version`, which is below the agreed one. The sender may be a joining
+   * node that broadcasts do not reach yet, so it gets an advertisement directly. It then either adopts the agreed
+   * version, or learns that its build is too old.
    */
   lags(source: EndPoint, version: number): void {
     const known = this.#laggards.get(source);
@@ -186,8 +193,8 @@ export class VersionAgreement {
   }
 
   /**
-   * A member's advertisement, if it has the same member list. A node that lags may not know of a member that joined
-   * with an old build, and would otherwise decide without it.
+   * A member's advertisement, if that member has the same member list as this node. If this node lags, it may not know
+   * of a new member with an old build, and would otherwise agree on a version that the new member does not support.
    */
   #of(member: EndPoint, digest: string): Advertisement | undefined {
     const advertisement = this.#heard.get(member)?.advertisement;

@@ -13,7 +13,10 @@ export interface Cluster {
   readonly members: readonly Member[];
   /** The answers that could still affect their receivers, sorted by `textOfAnswer`. */
   readonly answers: readonly AnswerSent[];
-  /** Ghost state: a sorted `BIRTH:INDEX` entry for each member that ever joined. Its packets may still be in flight. */
+  /**
+   * Ghost state: a sorted list with an entry `RECORD:INDEX` for each bootstrap record that a member ever adopted. An
+   * entry stays after the member loses its state, because its packets may still be in flight.
+   */
   readonly acted: readonly string[];
   /** How many times members have lost their state. */
   readonly losses: number;
