@@ -46,7 +46,7 @@ const arrayChange = (before: unknown, after: readonly unknown[]): number => {
     const change = changeDigest(was[i + shift], item);
     if (change === unchanged) continue;
     sum = plus(sum, i, change);
-    // Removing the head of a queue moves all other items.
+    // The item may only have moved, as when the head of a queue is removed. If so, expect the same shift for the rest.
     const searchesNow = i + shift < was.length && searches++ < searchesMax;
     const found = searchesNow ? was.findIndex((old) => equalValues(old, item)) : -1;
     if (found >= 0) shift = found - i;

@@ -18,7 +18,7 @@ export const recordBytesDefault = 4 * 1024 * 1024;
 /** The minimum interval before an early checkpoint. Even a tiny state costs four syncs and a file removal. */
 const pauseMsMin = 1_000;
 
-/** Limits early checkpoints to a fortieth of the write speed measured for a 5 MB state. */
+/** The average write rate that early checkpoints may use: a fortieth of the speed measured for a 5 MB state. */
 const stateBytesPerMs = 1_600;
 
 /** The last checkpoint's size, and the WAL bytes and time since it started. */

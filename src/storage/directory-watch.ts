@@ -13,7 +13,7 @@ const checkPeriodMs = 500;
 /** Bytes of the WAL that are compared from one check to the next. They cover the digest that ends each block. */
 const sampleBytes = 32;
 
-/** Any other error, such as EMFILE, says nothing about the file, and the next check tries again. */
+/** The errors that mean that a file is gone. After any other, such as EMFILE, the next check tries again. */
 const missingCodes = new Set(['ENOENT', 'ENOTDIR', 'ESTALE']);
 
 /** A file that only grows, and the bytes before `sampleEnd` as the previous check read them. */
@@ -34,7 +34,10 @@ const sampleBefore = (fd: number, end: number): Buffer => {
   return bytes.subarray(0, readSync(fd, bytes, 0, bytes.length, end - bytes.length));
 };
 
-/** Takes a new sample. `cp` keeps the inode of a file that it overwrites, so only the content shows the change. */
+/**
+ * Whether the bytes sampled by the previous check have changed, or the file has shrunk. Also takes the next sample.
+ * `cp` keeps the inode of a file that it overwrites, so only the content shows the change.
+ */
 const wasOverwritten = (file: AppendedFile): boolean => {
   const fd = openSync(file.path, 'r');
   try {
@@ -132,7 +135,10 @@ export class DirectoryWatch {
     return undefined;
   }
 
-  /** A checkpoint written between two checks would otherwise delete the older files of the replacement. */
+  /**
+   * Throws if the directory was removed or replaced. Otherwise a checkpoint between two periodic checks could write
+   * into the replacement, and delete the files there as obsolete.
+   */
   #assertIntact(): void {
     if (!this.check()) throw Object.assign(new Error('the data directory is gone'), { code: 'ESTALE' });
   }

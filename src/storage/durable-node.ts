@@ -1,4 +1,7 @@
-/** A durable node: each step is synced to the WAL before its packets are sent, except for settled answers. */
+/**
+ * A durable node: each step is synced to the WAL before its packets are sent. The exception is a reply that the host
+ * marks as `settled`, because it stays true even if this node loses the step in a crash.
+ */
 import { refusalWords } from '../host/directories.js';
 import { type JournalIdentity, JournalWriteError, JournalWriter } from '../host/journal/index.js';
 import { nextIncarnation } from '../host/journal/writer.js';

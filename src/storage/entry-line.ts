@@ -15,7 +15,7 @@ import { decodeBase64, encodeBase64, encodedLength } from '../text/base64.js';
 const shortBytesMax = 512;
 
 const [quote, comma, zero, bracket, backslash] = [0x22, 0x2c, 0x30, 0x5b, 0x5c];
-/** Every key in etcd's history contains zeros. */
+/** JSON's escape for NUL. It has a fast path, because every key in the etcd application's history contains NULs. */
 const escapedZero = '\\u0000';
 const beforeValue = Buffer.from('",{"#bytes":"');
 const afterValue = Buffer.from('"}]\n');

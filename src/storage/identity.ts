@@ -34,9 +34,9 @@ export interface Identity extends StoreOwner {
   readonly terms: readonly Term[];
   /** The bootstrap record, or null until the node has joined a cluster. */
   readonly birth: BootstrapRecord | null;
-  /** When the node's clock read 0, in milliseconds since 1970. */
+  /** When this incarnation was created, in milliseconds since 1970. It is the clock's origin if no anchor is stored. */
   readonly clockSinceMs: number;
-  /** Absent while both are 1. */
+  /** Absent while the pinned and the agreed version are both 1. */
   readonly protocol?: StoredVersions;
 }
 
@@ -56,7 +56,10 @@ export const identityFiles = {
 export const hasIdentity = (disk: Disk, directory: string): boolean =>
   Object.values(identityFiles).some((name) => disk.exists(join(directory, name)));
 
-/** The newest format version. Only a file with `protocol` has it, so that builds without that field refuse the file. */
+/**
+ * The newest format version. It is written only if the file has the field `protocol`, so that builds that do not know
+ * the field refuse the file instead of ignoring it.
+ */
 export const version = 3;
 
 /** The version of a new data directory. Version 1 is still read; its files may lack the incarnation ID. */

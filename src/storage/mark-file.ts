@@ -1,7 +1,7 @@
 /**
- * A small file of progress marks that is overwritten in place. A write costs one system call and no sync; the file is
- * synced in the background. That is safe because every mark describes something that is already durable elsewhere, so
- * an old or torn mark only means less evidence.
+ * A small file of progress marks, which are WAL positions that a node has made durable. They later reveal a WAL that
+ * was truncated or rolled back. The file is overwritten in place with one system call, and synced in the background.
+ * That is safe: a stale or torn mark can let a loss go unnoticed, but never reports one that did not happen.
  */
 import { crc32 } from 'node:zlib';
 import type { ProgressMark } from '../bootstrap/rollback-witness.js';
@@ -24,7 +24,7 @@ const checksumAt = slotBytes - 4;
 /** The maximum number of slots in a file. */
 export const slotsMax = 1024;
 
-/** A mark is durable within a second, unless the disk is slow. */
+/** The default delay from a write to its sync. A mark is thus durable within a second, unless the disk is slow. */
 const syncDelayMsDefault = 500;
 
 const encode = (mark: ProgressMark): Buffer => {

@@ -48,7 +48,8 @@ export const makeDataDirectory = (
     writeOtherFiles?.();
     // Write the identity last. A directory without it is refused, so no node can start from a partial state.
     const first: Identity = { format: 'ironkeel-node', version: initialVersion, ...identity, birth: null };
-    // The state may be from after a switchover, and then no later checkpoint may be written in an older form.
+    // Pin the snapshot's protocol version. The state may already use that version's features, so later checkpoints must
+    // not be converted to an older form.
     writeIdentity(disk, directory, withVersions(first, { pinned: protocolVersion, agreed: baseVersion }));
     return E.right(undefined);
   } catch (error) {

@@ -20,17 +20,26 @@ export interface StoredClock {
   readonly lastMs: number;
   /** The date at which the data directory was created. */
   readonly createdAtMs: number;
-  /** Whether the recovered protocol state tolerates a leap. */
+  /** Whether the recovered protocol state tolerates a leap: a jump of weeks after a reboot (see `clockLeapMsMin`). */
   readonly mayLeap: boolean;
 }
 
-/** Each start moves the clock by at least 1 ms, so quick restarts can put it slightly ahead of its anchor. */
+/**
+ * How far the WAL's last reading may be ahead of a valid anchor. Each start advances the clock by at least 1 ms, so
+ * quick restarts can put it slightly ahead.
+ */
 const roundingMsMax = 100;
 
-/** Journals store clock readings in 48 bits. After some 40,000 reboots, a clock therefore pauses without a leap. */
+/**
+ * The clock no longer leaps beyond this reading, because journals store readings in 48 bits. It takes some 40,000
+ * reboots to get there. After a further reboot, the clock continues from its last reading.
+ */
 const leapingMsMax = 2 ** 48 - 2 ** 44;
 
-/** Leaps are random, so that two rebooted replicas do not end up seconds apart, which would pass for elapsed time. */
+/**
+ * The size of a leap. It is random, because equal leaps could leave the clocks of two rebooted replicas seconds apart,
+ * and that difference would be mistaken for elapsed time.
+ */
 const leapMs = (lastMs: number, random: () => number): number =>
   lastMs < leapingMsMax ? clockLeapMsMin + Math.floor(random() * 2 ** 33) : 0;
 
@@ -67,7 +76,7 @@ export const resumeClock = (
 export const elapsedSinceLastStep = (stored: StoredClock, machine: MachineTime): number => {
   const { lastMs, mayLeap } = stored;
   const nowMs = measuredMs(stored, machine) ?? (mayLeap ? lastMs : machine.dateMs - zeroDateOf(stored, machine));
-  // The anchor includes a leap that no step has read yet.
+  // The node restarted with a leap, but has not logged a step since. The leap is not elapsed time.
   if (mayLeap && nowMs - lastMs >= clockLeapMsMin) return 0;
   return Math.max(0, nowMs - lastMs);
 };

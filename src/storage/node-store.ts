@@ -226,8 +226,9 @@ export class NodeStore<T extends HostTypes> {
   #writeNow(place: Place, state: T['state']): void {
     const path = join(this.#parts.directory, stateFile(place));
     const bytes = writeSnapshot(this.#disk, path, this.#stateHead(place), this.#stripped(state));
-    // Otherwise a large state would be written again after a few steps. Counting a small state would only change the
-    // runs of saved simulator seeds, whose WAL limits are tiny.
+    // Record the size, or the checkpoint policy would write a large state again after a few steps. A small size is left
+    // out: it makes no difference under the default WAL limit, but would change the runs of saved simulator seeds,
+    // whose limits are tiny.
     if (bytes > smallStateBytesMax) this.#stateBytes = bytes;
     this.#forgetBefore(place);
   }

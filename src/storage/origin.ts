@@ -1,6 +1,7 @@
 /**
  * The state from which a node's cluster began. In a cluster that was restored from snapshots, the replicated log starts
- * from that state. A replica that rejoined from an empty one would replay the log and silently lack the restored data.
+ * from that state. A replica that rejoined with an empty state would replay the log and silently lack the restored
+ * data.
  */
 import { join } from 'node:path';
 import type { HostTypes } from '../refinement/system-types.js';

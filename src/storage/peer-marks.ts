@@ -14,7 +14,10 @@ interface Entry {
   readonly mark: ProgressMark;
 }
 
-/** One mark per incarnation, so that a copy from before a member's last rejoin is recognized too. */
+/**
+ * The highest WAL position that each peer has reported, by incarnation ID. Earlier incarnations are kept, so that a
+ * copy of a data directory from before the peer's last rejoin is recognized too.
+ */
 export class PeerMarks implements WitnessMemory {
   readonly #parts: MarkFileParts;
   /** The least recently updated entry comes first. */

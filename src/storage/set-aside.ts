@@ -15,7 +15,7 @@ import type { E } from '../spec/prelude.js';
 import { type Identity, identityFiles, readIdentity, writeIdentity } from './identity.js';
 import { placeOfFile } from './wal-recovery.js';
 
-/** Holds the anchor of the node's clock. */
+/** The file that ties the node's clock to the machine's boot ID and uptime (`ClockAnchor`). */
 export const clockFileName = 'clock.json';
 
 /** The file that records the last durable position of this node's WAL. */
@@ -30,7 +30,7 @@ const prefix = 'damaged-';
 export const setAsideAmong = (names: readonly string[]): readonly string[] =>
   names.filter((name) => name.startsWith(prefix));
 
-/** The incarnation ID makes the name unique, even under a wrong date. */
+/** The name of the subdirectory for the old files. The incarnation ID makes it unique, even if the date is wrong. */
 const directoryNameFor = ({ clockSinceMs, life }: Identity): string =>
   `${prefix}${new Date(clockSinceMs).toISOString().replace(/[-:]|\.\d+/g, '')}-${life.toString(36)}`;
 

@@ -64,7 +64,10 @@ export interface SnapshotParts<S> {
     was: WrittenCluster,
     lost: readonly string[],
   ) => E.Either<string, Beginning<S>>;
-  /** Skips `count` revisions of a restored node's first state. `undefined` if the state has no revisions. Pure. */
+  /**
+   * Advances the revision of a restored node's first state by `count`, like etcd's `--bump-revision`. Returns
+   * `undefined` if the state has no revisions. Must be pure.
+   */
   readonly bumpRevision?: (state: S, count: number) => S | undefined;
   /** For systems that implement one service, and restore each other's snapshots. */
   readonly portable?: PortableSnapshots<S>;

@@ -1,6 +1,6 @@
 /**
- * The digests of a user's state in the WAL. Packets alone do not show edited code: a follower sends no replies, and a
- * reply such as 'ok' says nothing about the state.
+ * The WAL holds a digest of each change to a user's state, so that replay can detect that the user's code was edited.
+ * Comparing packets is not enough: a follower sends no replies, and a reply such as 'ok' says nothing about the state.
  */
 import type { StepRecord } from '../host/step/step-io.js';
 import type { SystemDefinition } from '../refinement/definition.js';
@@ -14,8 +14,9 @@ import type { Replay } from './replay.js';
 type StateDigest = NonNullable<StepRecord<unknown>['stateDigest']>;
 
 /**
- * Returns the function that gives the digest of each step, from the user's state after it. `recovered` is absent on a
- * new node. Its first digest covers the whole state, because no checkpoint holds the initial state.
+ * Returns a function that computes each step's digest from the user's state after that step. `recovered` is the
+ * starting state, or `undefined` on a new node. A new node's first digest covers the whole state, because no checkpoint
+ * holds the initial state.
  */
 export const stepDigests = (recovered: unknown): ((state: unknown) => StateDigest) => {
   let last = recovered;

@@ -231,8 +231,8 @@ export const damagedSnapshot = 'it is damaged or truncated';
 
 /**
  * Reads a file that `writeSnapshot` wrote. `allocate` provides the memory of a map's short byte strings, and of the
- * byte fields of its records. `model` is a state of the same system, and shows which maps host and judge can share. A
- * `Left` is the error text that follows the file's path.
+ * byte fields of its records. `model` is any state of the same system. It shows which maps to load as a `BytesMap` or a
+ * `SharedOrderedMap`, which the file does not record. A `Left` is the error text that follows the file's path.
  */
 export const readSnapshot = (
   disk: Disk,

@@ -96,7 +96,10 @@ export class StorageGuard<T extends HostTypes> {
     });
   }
 
-  /** Like `DurableNode.resume`, but also checks the end of the WAL against the high-water mark. Writes nothing. */
+  /**
+   * Like `DurableNode.resume`, but also checks that the WAL reaches its last durable position, which is recorded in a
+   * separate file as the high-water mark. Writes nothing.
+   */
   resume(store: NodeStore<T>, replay: Replay): E.Either<StorageProblem, DurableNode<T>> {
     const { directory, draw } = this.#parts;
     return this.#attempt<StorageProblem, DurableNode<T>>(() => {
@@ -122,7 +125,7 @@ export class StorageGuard<T extends HostTypes> {
     });
   }
 
-  /** Records that the peer `witness` remembers `mark`, which this storage lacks. The write is best effort. */
+  /** Records that the peer `witness` remembers the WAL position `mark`, which this storage has lost. Best effort. */
   rolledBack(mark: ProgressMark, witness: string): Damage {
     const { directory } = this.#parts;
     // If this write fails, the node still stops, and the next start asks the peers again.
@@ -182,7 +185,10 @@ export class StorageGuard<T extends HostTypes> {
     this.peerMarks.close();
   }
 
-  /** Runs before the step's packets are sent, so after a process crash the mark covers every acknowledged write. */
+  /**
+   * Raises the high-water mark to `step`. This runs before the step's packets are sent, so after a process crash the
+   * mark covers every acknowledged write.
+   */
   #advance(step: number): void {
     const progress = this.#progress;
     if (progress?.reached == null || step <= progress.reached.step) return;

@@ -5,7 +5,7 @@ export interface Damage {
   readonly cause: 'damaged' | 'rolledBack';
   /** The problem and its location. */
   readonly finding: string;
-  /** The cluster ID, if the evidence names it. A copy from before the bootstrap does not know it. */
+  /** The cluster ID, if the evidence has it. It is needed if the directory is a copy from before the bootstrap. */
   readonly birth?: number;
 }
 

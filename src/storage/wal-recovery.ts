@@ -91,7 +91,10 @@ export interface Recovered<S> {
 /** The position of a node that has no WAL. */
 export const noPosition: WalPosition = { start: 0, step: 0 };
 
-/** Runs `read`. An I/O error is reported as a plain problem, so that the node stops instead of starting afresh. */
+/**
+ * Runs `read`. An I/O error is reported as a string and not as `Damage`, because the files may be intact. The node then
+ * stops, instead of setting them aside and rejoining without state.
+ */
 const reading = <A>(directory: string, read: () => E.Either<StorageProblem, A>): E.Either<StorageProblem, A> => {
   try {
     return read();
@@ -195,7 +198,7 @@ export const headerIn = (
 ): E.Either<StorageProblem, JournalHeader | undefined> =>
   reading(parts.directory, () => headerAt(parts, identity, lastState(parts) ?? firstPlace));
 
-/** A checkpoint in the form of the rules that replay the WAL after it. */
+/** A checkpoint, migrated to the protocol version under which the WAL after it is replayed. */
 interface Checkpoint {
   readonly state: unknown;
   readonly nowMs: number;
@@ -217,12 +220,13 @@ const runThrough = <T extends HostTypes>(
     if (item.tag === 'fault') {
       // A torn tail, after the last write known to be durable. The packets of those steps were never sent.
       if (!reader.wasDurable) break;
-      // Check this second, so that it sees a write that completes between the two checks.
+      // A running node may have completed the block since it was read. Check this after `wasDurable`: in the other
+      // order, a block that was completed and synced between the two checks would be reported as damaged.
       if (mayRun === true && reader.wasOverwritten) break;
       return E.left(damaged(`${reader.path} is damaged: ${String(item.violation.evidence.why)}`));
     }
-    // The fix for a step that stopped the node may add a field to the initial state. Accept that mismatch, because the
-    // digests of all later changes have matched.
+    // The node stopped on a refused step, and the fix for that bug may have added a field to the initial state. Forgive
+    // a mismatch in the initial state's digest. Any other mismatch has already ended the replay.
     if (item.tag === 'ended' && item.why.endsWith('was refused') && onStateChanged === undefined) firstEdit = undefined;
     if (item.tag !== 'step') continue;
     const { record } = item;
@@ -335,7 +339,8 @@ const readCheckpoint = <T extends HostTypes>(
   if (version !== stateVersion) return E.left(`${path} ${otherVersion(version, stateVersion)}`);
   const problem = versionProblem(definition, protocolVersion);
   if (problem !== undefined) return E.left(`${path} ${problem}`);
-  // The build that wrote these files declared no rules for the WAL's version, so its checkpoint is newer.
+  // A checkpoint can be newer than its WAL only if the writing build declared no `rules` for the WAL's version. This
+  // build declares some, and they cannot run on the newer state.
   if (protocolVersion > replay.version)
     return E.left(
       `${path} has protocol version ${protocolVersion}, but this build would replay its WAL under version ${replay.version}: restore versions.earlier[${replay.version}] to what was released`,
