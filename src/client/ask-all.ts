@@ -42,7 +42,8 @@ export const askAll = async <M, A>(
       clearTimeout(timer);
       resolve();
     };
-    // One timer for the whole wait would fire after a stall of this process, before the replies have been read.
+    // Count the timeout down in rounds. If this process stalls, a single timer for the whole wait would fire before the
+    // replies that arrived meanwhile are read.
     const round = (leftMs: number): void => {
       timer = leftMs > askAgainMs ? setTimeout(round, askAgainMs, leftMs - askAgainMs) : setTimeout(finish, leftMs);
       ask();

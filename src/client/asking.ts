@@ -33,8 +33,8 @@ export interface ClientWords<M, Asked, Answer> {
    */
   readonly isPinned?: (asked: Asked) => boolean;
   /**
-   * For transformers: marks one transmission of a request. `transmission` starts at the first `seqno`, and grows with
-   * every packet that the client sends, retries included.
+   * For transformers that number packets: adds the number `transmission` to an outgoing message. It starts at the first
+   * `seqno`, and grows with every packet that the client sends, retries included.
    */
   readonly stamp?: (message: M, transmission: number) => M;
 }
@@ -49,7 +49,9 @@ interface Question<Asked> extends Request<Asked>, Retry {
 /** Chooses the node for a request's first transmission or for a timed retry; `undefined` leaves it to the client. */
 type Route = (transmission: 'first' | 'retry') => EndPoint | undefined;
 
-/** Whether a pinned request ends before its deadline, with an unknown outcome. */
+/**
+ * Whether to give up early on a request whose retries must stay with `node` (`isPinned`). Its outcome is then unknown.
+ */
 type GivesUp = (node: EndPoint, waitedMs: number) => boolean;
 
 /** The client as a deterministic state machine: a `SessionPort` drives it on a socket, `askingUsers` in simulation. */

@@ -100,7 +100,8 @@ export class CongestionControl {
 
   /**
    * The latency sample for a reply that took `ms`. An election, a partition or a range move delays all requests in
-   * flight once, so the sample is capped. It counts in full only if requests sent after the stall are slow too.
+   * flight once, which says nothing about load, so the sample is capped at `#waitMsMax`. It counts in full only if
+   * requests sent after the stall are slow too.
    */
   #telling(ms: number, nowMs: number): number {
     const askedAtMs = nowMs - ms;

@@ -79,7 +79,7 @@ export class GatewaySessions<M, A, O> {
     this.#stopTicks = eventLoop.setInterval(this.#tick, tickMs);
   }
 
-  /** Lends an idle session until its `close`. */
+  /** Takes an idle session from the pool, or creates one. The session's `close` gives it back. */
   session(): GatewaySession<A, O> {
     const lane = this.#spare.pop() ?? this.#newLane();
     const { core, waiting } = lane;

@@ -29,7 +29,7 @@ const probeMsDefault = 100;
 const slowLeaderFactor = 4;
 /** Probing ends this many periods after the client's last message. A waiting client retries well before that. */
 const probesMax = 30;
-/** After this many unanswered probes, another group is asked too, in case all known members were replaced. */
+/** After this many unanswered probes, another group is asked for this group's members, in case all were replaced. */
 const probesBeforeDetour = 3;
 /** A client that uses a group reads its members again after this many periods. */
 const refreshPeriods = 50;
@@ -74,7 +74,9 @@ export class GroupRouter<T> {
   readonly #effects: GroupRouterEffects<T>;
   readonly #probeMs: number;
   readonly #groups = new Map<EndPoint, Group<T>>();
-  /** Former members stay, because their late replies are still the group's. */
+  /**
+   * Maps each node to its group's address. Former members stay, because their late replies still count as the group's.
+   */
   readonly #groupOf = new Map<EndPoint, EndPoint>();
   readonly #keys = new Map<EndPoint, string>();
   #detours = 0;
@@ -111,7 +113,7 @@ export class GroupRouter<T> {
     }
     const bytes = this.#effects.bytesOf?.(message) ?? 0;
     const { length } = group.unanswered;
-    // The client's own retries cover what does not fit.
+    // Keep the message, within limits, to resend it to a new leader. The client's own retries cover the others.
     if (length === 0 || (length < unansweredMax && group.unansweredBytes + bytes <= unansweredBytesMax)) {
       group.unanswered.push(message);
       group.unansweredBytes += bytes;
@@ -171,7 +173,10 @@ export class GroupRouter<T> {
     }
   }
 
-  /** A large request stalls the leader before it can tell its followers, so they would elect another one. */
+  /**
+   * Sends `message`, and first warns the followers if it is large. Such a request stalls the leader before it can warn
+   * them itself, so they would start an election.
+   */
   #sendToLeader({ members }: Group<T>, leader: EndPoint, message: T): void {
     const bytes = this.#effects.bytesOf?.(message) ?? 0;
     if (isAnnouncedSize(bytes))

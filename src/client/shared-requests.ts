@@ -2,9 +2,9 @@
  * Lets the connections of a gateway share requests, because a request's overhead is several times the cost of a short
  * command.
  *
- * A connection borrows a session only while it has commands in flight. The lone commands that arrive in one event-loop
- * turn borrow one session together, as a batch. Nothing else enters that session meanwhile, so a command never waits
- * behind another connection's pipeline or slow command.
+ * A connection borrows a session only while it has commands in flight. Idle connections that each send a single command
+ * in the same event-loop turn borrow one session together, and their commands form a batch. Nothing else enters that
+ * session meanwhile, so a command never waits behind another connection's pipeline or slow command.
  */
 
 import { eventLoop } from '../network/event-loop.js';
@@ -21,9 +21,12 @@ export interface BatchMember<A, O> {
 /** Sends the commands of two or more connections through an idle session. They may execute in any order. */
 export type SendBatch<A, O> = (session: GatewaySession<A, O>, members: readonly BatchMember<A, O>[]) => void;
 
-/** For a service that may execute an abandoned request until the next request of the same session arrives. */
+/**
+ * Some services may still execute a request that timed out, until the next request of the same session arrives. For
+ * those, a connection sends a no-op in that session, called a fence, before it moves to another session.
+ */
 export interface Fence<A, O> {
-  /** A request without an effect. */
+  /** The no-op request. */
   readonly asked: A;
   isAbandoned(outcome: O): boolean;
 }
@@ -62,7 +65,9 @@ class Connection<A, O> implements SharingSession<A, O> {
   #loan: Loan<A, O> | undefined;
   /** Commands in flight in a session that no other connection uses. */
   #alone = 0;
-  /** A batch or a fence is in flight. A later command would use another session, and could overtake it. */
+  /**
+   * Set while a batch or a fence is in flight. Later commands must wait, or they could overtake it in another session.
+   */
   #isBlocked = false;
   #needsFence = false;
   #isClosed = false;
@@ -87,7 +92,7 @@ class Connection<A, O> implements SharingSession<A, O> {
     this.#leave();
   }
 
-  /** Hands the gathered command to a batch. */
+  /** Adds this connection's waiting command to the batch that uses `loan`. */
   join(loan: Loan<A, O>): BatchMember<A, O> {
     const command = this.#queue.pop() as Command<A, O>;
     this.#loan = loan;
@@ -105,7 +110,7 @@ class Connection<A, O> implements SharingSession<A, O> {
     };
   }
 
-  /** Sends the queue without sharing, unless it has to wait. */
+  /** Sends the queued commands outside any batch, unless they must wait for a batch or a fence. */
   advance(): void {
     this.batch = undefined;
     if (this.#isBlocked) return;
@@ -159,7 +164,7 @@ export const gatherTurn = <T>(flush: (items: readonly T[]) => void): ((item: T) 
   const items: T[] = [];
   const flushAll = (): void => flush(items.splice(0));
   return (item) => {
-    // `nextTick` would run after each socket's data, before the next socket is read.
+    // `nextTick` would flush before the next socket is read, so items from different connections would never meet.
     if (items.push(item) === 1) eventLoop.setImmediate(flushAll);
   };
 };

@@ -15,7 +15,7 @@ export interface Naming<M> {
   readonly newsOf?: (message: M) => string | undefined;
 }
 
-/** The callbacks of a client on a shared socket. Times come from `monotonicNowMs`. */
+/** The callbacks of a client on a shared socket. Times are whole milliseconds on the event loop's monotonic clock. */
 export interface Tenant<M> {
   onPacket(source: EndPoint, message: M, nowMs: number): void;
   /** Called at the end of a turn in which the client called `defer`. */
@@ -39,7 +39,7 @@ const namesMax = 16;
 
 interface Tenancy<M> {
   readonly tenant: Tenant<M>;
-  /** The oldest first. */
+  /** The routing keys that the client has claimed, oldest first. */
   readonly names: Set<number>;
   isDeferred: boolean;
 }

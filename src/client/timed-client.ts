@@ -1,4 +1,4 @@
-/** Adds a timer and per-request callbacks to a port. The application-facing clients are built on it. */
+/** Adds a timer and per-request callbacks to a `SessionPort`. The application-facing clients are built on it. */
 import { monotonicNowMs } from '../host/real-time.js';
 import { PendingRequests } from './pending-requests.js';
 

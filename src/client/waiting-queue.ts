@@ -8,7 +8,10 @@ export interface Expiring {
 /** How many vacated slots the array may keep before it is dropped or compacted. */
 const emptyPlacesMax = 1024;
 
-/** Limits the wake-ups for early expiry to this many per `earlyMs` of the first request. */
+/**
+ * Under overload, requests expire `earlyMs` before their deadlines. To batch those expiries, the client wakes up for
+ * them at most this many times per `earlyMs`.
+ */
 const looksPerEarly = 8;
 
 /** A queue in which each request waits until its deadline at most. */
