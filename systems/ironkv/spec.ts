@@ -44,11 +44,12 @@ export interface KvSpec {
 }
 
 /**
- * Key versions. Versions with the same remainder modulo `hostsMax` form a series. Each series is issued in ascending
- * order, so no version recurs.
+ * Key versions, which let a client detect that a key has changed, as with Redis's WATCH. Versions with the same
+ * remainder modulo `hostsMax` form a series, one per host. Each series is issued in ascending order, so no version
+ * recurs.
  */
 export interface SpecVersions {
-  /** The version of each key that has not changed since it got one. */
+  /** The current version of each key that has one. A key loses its version when it changes. */
   readonly current: PersistentMap<string, number>;
   /** The highest version of each series. */
   readonly highest: PersistentMap<number, number>;
@@ -61,7 +62,7 @@ export interface ExecuteRequest {
   readonly left?: ReadonlyMap<string, number>;
   /** For `together`: the keys have no common owner, so nothing changes. */
   readonly apart?: boolean;
-  /** The owner lacks memory, so that nothing is changed. Only a write that would grow the table may fail this way. */
+  /** The write fails on the owner's memory quota, and changes nothing. Ignored unless it would grow the table. */
   readonly full?: boolean;
   /** For `keys`: the exclusive end of the scan, or null for the end of the key space. */
   readonly next?: string | null;
@@ -111,7 +112,7 @@ const sameOutcome = eqOf(outcomeSchema);
 /** The entries of a command's keys after it executed, and its outcome. */
 export interface Executed {
   readonly held: ReadonlyMap<string, Held>;
-  /** The keys that it wrote, even if their values stayed the same. */
+  /** The keys that the command wrote, even if their values stayed the same. */
   readonly changed?: ReadonlySet<string>;
   readonly outcome: Outcome;
 }
@@ -144,7 +145,7 @@ export const executedOn = (
   return { held, changed, outcome: { tag: 'done', done: isSo } };
 };
 
-/** By how much an execution grows the table, in the bytes of the memory quota. */
+/** How many bytes an execution adds to the table, as the memory quota counts them. Negative if it frees some. */
 export const growthOf = ({ held }: Executed, valueAt: (key: string) => Uint8Array | undefined): number =>
   [...held].reduce((sum, [key, { value }]) => sum + entryBytes(key, value) - entryBytes(key, valueAt(key)), 0);
 

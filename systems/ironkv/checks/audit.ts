@@ -60,7 +60,7 @@ class Spoken {
   }
 }
 
-/** A body that was accepted and acked is never sent again. */
+/** Drops the bodies that are accepted, acknowledged and no longer held, because no host sends or uses them again. */
 const forgetBodies = (history: KvHistory, hosts: readonly HostState[]): void => {
   history.bodies = history.bodies.withMutations((draft) => {
     for (const key of history.bodies.keys()) {
@@ -95,9 +95,9 @@ const forgetOrders = (history: KvHistory, hosts: readonly HostState[], spoken: S
 };
 
 /**
- * The executions that can be dropped. Once no record of a write remains, its key's owner knows it by the session's
- * floor or expiry. Later owners will too, because floors and horizons arrive no later than the key, and the invariants
- * check that without the execution.
+ * The executions that can be dropped from the history. Once no record of a write remains, the session's floor or expiry
+ * keeps the key's owner from executing it again. The same holds for later owners, because floors and horizons arrive no
+ * later than the key, and the invariants check that without the execution.
  */
 const settledIn = (history: KvHistory, spoken: Spoken): readonly Execution[] => {
   const settled: Execution[] = [];
@@ -164,7 +164,7 @@ class Requests {
     return 1;
   }
 
-  /** Forgets reads that were first seen before the last call. */
+  /** Drops the reads that were first seen before the previous call of this method, to bound memory. */
   age(): void {
     this.#readsBefore = this.#reads;
     this.#reads = new Set();

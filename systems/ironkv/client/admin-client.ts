@@ -98,10 +98,10 @@ const ordered = async (
   for (;;) {
     const verdict = await by.member({ host, key, change });
     isTaken ||= verdict === 'changing';
-    // There is no keeper while the empty key is in transit.
+    // Retry on `NOT_KEEPER`: only the owner of the empty key accepts changes, and that key may be in transit.
     const isOpen = verdict === undefined || verdict === 'changing' || verdict === 'NOT_KEEPER';
     if ((verdict !== undefined && until.includes(verdict)) || !isOpen) return verdict;
-    // `NOT_KEEPER` does not reveal whether the keeper has accepted the change.
+    // Never return `NOT_KEEPER`, which reads as a refusal: the owner may have accepted the change and lost its reply.
     if (monotonicNowMs() >= deadlineMs) return isTaken ? 'changing' : undefined;
     await sleep(pollMs);
   }

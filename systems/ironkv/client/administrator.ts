@@ -51,7 +51,7 @@ export interface ShardOrder {
 }
 
 const answerTimeoutMs = 1000;
-/** Several elections fit into this time, so a group that is silent for longer has no quorum. */
+/** How long to wait for a recipient group. It covers several elections, so a longer silence suggests a lost quorum. */
 const quorumTimeoutMs = 5000;
 const pollMsMin = 10;
 const pollMsMax = 250;
@@ -197,8 +197,8 @@ export class Administrator {
   }
 
   /**
-   * Requests that a host join or leave. Returns the keeper's verdict, `NOT_KEEPER` if only other hosts reply, or
-   * `undefined` if no host does.
+   * Requests that a host join or leave. Only the keeper, the owner of the empty key, can accept the change. Returns its
+   * verdict, `NOT_KEEPER` if only other hosts reply, or `undefined` if no host does.
    */
   async member(order: Omit<Message<'member'>, 'tag'>): Promise<MemberVerdict | undefined> {
     const { host, change } = order;

@@ -22,11 +22,11 @@ export class Backlog {
     this.waiting = waiting;
   }
 
-  /** The remaining time below which a queued request fails without being sent. */
+  /** A queued request with less than this time left until its deadline fails without being sent. */
   readonly hopelessMs = ({ timeoutMs }: Request<Command>): number => this.pace.hopelessMs(timeoutMs);
 }
 
-/** Counts an in-flight request against the window of `backlog`, or against none, instead of its previous one. */
+/** Moves an in-flight request from its current congestion window to that of `backlog`, or to none. */
 export const charge = (request: { backlog: Backlog | undefined }, backlog: Backlog | undefined): void => {
   if (request.backlog !== undefined) request.backlog.underWay--;
   if (backlog !== undefined) backlog.underWay++;
@@ -47,7 +47,7 @@ export class Backlogs {
   readonly #options: RetryOptions;
   readonly #effects: BacklogEffects;
   readonly #byHost: Backlog[] = [];
-  /** The round-robin position, so that no host takes the whole session window. */
+  /** The round-robin position among hosts, so that the requests for one host cannot fill the session's window. */
   #turn = 0;
 
   constructor(options: RetryOptions, effects: BacklogEffects) {
@@ -75,7 +75,7 @@ export class Backlogs {
   /** Records any message from `host`, even a late reply. */
   heard(host: number, nowMs: number): void {
     const backlog = this.of(host);
-    // Start a new window. Requests that piled up during the outage say nothing about the host's speed now.
+    // The host was presumed down, so reset its congestion window. The outage says nothing about its speed now.
     if (nowMs >= this.#goneAtMs(backlog)) this.#byHost[host] = new Backlog(this.#options, backlog.waiting);
     backlog.silentSinceMs = Infinity;
   }

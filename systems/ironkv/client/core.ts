@@ -29,7 +29,7 @@ const replicatedBytesPerMs = 2048;
 
 /** The number of consecutive redirects to follow without backoff. */
 const redirectsAtOnce = 4;
-/** How long to wait when the reliable host's queue is full. */
+/** How long to wait before resending when the in-process queue to `reliableHost` is full. */
 const fullWaitMs = 5;
 
 /** A client and its session. */
@@ -50,7 +50,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   protected readonly failed = failed;
 
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
-    // An ordered client has a single queue, and a single congestion window cannot suit several hosts.
+    // An ordered client has one queue and one congestion window, so it uses congestion control only with a single host.
     super({ ...options, paced: options.paced === true && options.ordered && options.hosts.length === 1 }, effects);
     if (!(options.window >= 1)) throw new RangeError('the window must be at least 1');
     const { hosts, random, reliableHost } = options;
@@ -171,7 +171,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
 
   #onReply(window: Window, host: number, pending: Pending, outcome: Outcome, nowMs: number): void {
     if (!fits(pending.asked, outcome)) return;
-    // Trust the host that answered the probe. The previous owner may have left, and then sends no redirects.
+    // A host other than the presumed owner answered, so cache it. The old owner may have left, and cannot redirect.
     if (isAstray(pending) && host !== this.#ownerOf(pending.key)) this.#ranges.learnAround(pending.key, host);
     const { sentAtMs = nowMs, redirectedAtMs = sentAtMs } = pending;
     this.clock.answeredAfter(nowMs - sentAtMs, nowMs);
@@ -198,7 +198,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   #onRefused(window: Window, host: number, pending: Pending, message: Message<'refused'>, nowMs: number): void {
     switch (message.reason) {
       case 'SESSION_EXPIRED':
-        // If only the reliable host saw this request, it answered every copy and executed none, so a resend is safe.
+        // If the request only ever went to `reliableHost`, no reply was lost, so it has not executed. Mark it as
+        // unsent, so that it is retried in the next session.
         if (this.#options.survivesExpiry && window.size === 1 && !pending.maybeUnheard) pending.sentAtMs = undefined;
         this.#sessions.expired(window, nowMs);
         this.end(this.#abandon(window, nowMs, (lost) => (lost === pending ? sessionExpired : sessionGone)));
@@ -253,7 +254,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     pending.redirectedAtMs = nowMs;
     pending.silences = 0;
     const atOnce = pending.redirects <= redirectsAtOnce;
-    // After that many redirects, the range is probably in transit between two hosts.
+    // Back off after `redirectsAtOnce` redirects, because the range is probably in transit between two hosts.
     this.#hold(pending, atOnce ? 0 : this.#backedOffMs(pending, nowMs));
     const { ordered } = this.#options;
     if (atOnce && !ordered) this.#send(window, pending, host, nowMs);
@@ -321,7 +322,10 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     return true;
   }
 
-  /** A group logs every copy of a request, so an early retry of a large value would only delay the first copy. */
+  /**
+   * The time from which the retry timer runs. It is postponed while a group may still be replicating a large value: the
+   * group logs every copy of a request, so an early retry would only delay the first copy.
+   */
   #waitsFromMs(command: Command, host: number, nowMs: number): number {
     const { valueBytes } = longestIn(command);
     if (valueBytes >= largeValueBytes && groupNameOf(this.#directory.at(host)) !== undefined)

@@ -120,7 +120,10 @@ type Finding = 'unserved' | readonly number[] | undefined;
 
 const isContested = (finding: Finding): finding is readonly number[] => typeof finding === 'object';
 
-/** Reports a problem only if every round shows it. A range that moved during a round looks wrong only in that one. */
+/**
+ * Reports a problem only if every status round shows it, because a range that moves during a round can appear unowned
+ * or contested in that round.
+ */
 const findingOf = (spans: ReadonlySet<Span>, looks: number): Finding => {
   const said = Array.from({ length: looks }, () => new Set<number | null>());
   for (const { look, host } of spans) said[look]?.add(host);
@@ -134,7 +137,7 @@ const findingOf = (spans: ReadonlySet<Span>, looks: number): Finding => {
 const isSame = (a: Finding, b: Finding): boolean =>
   isContested(a) && isContested(b) ? a.join() === b.join() : a === b;
 
-/** The spans that begin and end at each bound, by the bound. */
+/** Every bound in ascending order, with the spans that begin and end there. */
 const boundsOf = (spans: readonly Span[]) => {
   const bounds = new Map<string, { readonly begin: Span[]; readonly end: Span[] }>();
   const at = (bound: string) => {

@@ -87,7 +87,7 @@ export const kvSessionsOn = (
   });
 };
 
-/** Opens such sessions on a new socket. `Left` explains a failure. */
+/** Opens a socket, and creates the sessions of `kvSessionsOn` on it. `Left` explains a failure. */
 export const openKvGateway = async (parts: GatewayParts, localOnly = new WeakSet<Command>()): Opened => {
   const transport = await openClientTransport(parts.cluster);
   return E.isLeft(transport) ? transport : E.right(kvSessionsOn(transport.right, parts, { localOnly }));

@@ -27,7 +27,7 @@ export const groupRespStore = async ({
 }: Pick<RespStoreParts<HostTypes>, 'config' | 'me' | 'timeoutMs'>): Promise<E.Either<string, RespStore>> => {
   const groups = groupsOf(config.nodes);
   const own = groups.filter(({ nodes }) => nodes.some(({ address }) => address === me));
-  // A group marked `joined` may never have been added. Added groups are discovered from the other groups' replies.
+  // Skip other groups marked `joined`, which may not have been added yet. Replies reveal those that were.
   const hosts = [...new Set([...own, ...groups.filter(({ joined }) => !joined)])].map(({ address }) => address);
   const cluster = { ...clientSocketFor(config), hosts, groups: groupMembersOf(config.nodes) };
   const { keyBytesMax, valueBytesMax, sessionWindowMax } = { ...defaultParameters, ...config.parameters };

@@ -20,7 +20,7 @@ export interface Addressing {
   readonly groups?: GroupMembers | undefined;
 }
 
-/** The options `O` for a cluster with groups, whose hosts follow from the groups' names. */
+/** The options `O` for a replicated cluster: `groups` is required, and `hosts` is derived from the group names. */
 export type WithGroups<O> = Omit<O, 'hosts' | 'groups'> & { readonly groups: GroupMembers };
 
 /** The addressing in `options`. A name that is not valid is left out here, and reported when the socket opens. */
@@ -37,7 +37,7 @@ export const addressingOf = ({ nodes }: Pick<ClusterConfig, 'nodes'>): Addressin
 
 let codec: Codec<KvMessage | GroupMessage> | undefined;
 
-/** Opens a socket on which each group is one host. `Left` explains a failure. */
+/** Opens a socket through which the client addresses each Raft group as a single host. `Left` explains a failure. */
 export const openGroupTransport = (
   options: ClientSocketOptions & { readonly groups: GroupMembers },
   me?: EndPoint,

@@ -2,8 +2,8 @@
 import { natMax } from '../../../src/spec/nat.js';
 
 /**
- * Estimates omit one millisecond per this period, plus one for rounding. Even a host with a slightly slow clock has
- * then reached the deadline when its client gives up.
+ * An estimate is lowered by 1 ms for every `lagPeriodMs` of elapsed time, and by 1 ms for rounding. A host whose clock
+ * is up to about 0.1% slow has then still reached a request's deadline when the client gives up.
  */
 const lagPeriodMs = 1024;
 

@@ -25,11 +25,17 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly renewMs: number;
   /** An unpredictable number of 53 bits. */
   readonly nonce: () => number;
-  /** The `directory` number of a host, if any, whose link neither loses nor reorders messages. */
+  /**
+   * The `directory` number of a host whose link neither loses nor reorders messages, if there is one. For a gateway,
+   * this is the host in its own process.
+   */
   readonly reliableHost?: number;
   /** Commands that go only to `reliableHost`. If it does not own their key, they fail with `KEYS_APART`. */
   readonly localOnly?: WeakSet<Command>;
-  /** Whether to resend a lone request in a new session if its session expired and only `reliableHost` has seen it. */
+  /**
+   * Whether a request that is refused with `SESSION_EXPIRED` is retried in a new session. This applies only if it was
+   * the session's only pending request and went only to `reliableHost`, so that it cannot have executed.
+   */
   readonly survivesExpiry?: boolean;
   /** The index of the host to ask first; by default `reliableHost`, or a random one. */
   readonly firstHost?: number;

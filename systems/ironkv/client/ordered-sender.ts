@@ -12,11 +12,9 @@ export interface OrderedSenderEffects {
 
 /**
  * Sends an ordered session's requests in sequence. It pipelines only requests to the same host, so that they arrive in
- * order.
- *
- * Nothing is sent behind an unanswered read that was ever sent over a lossy link: once a later request executes, the
- * read can no longer be retried. This holds even if the retry uses a lossless link, because that host may have learned
- * from the first one that the read executed.
+ * order. Nothing is sent behind an unanswered read that was ever sent over a lossy link: once a later request executes,
+ * a retry of the read is refused. This holds even if the retry goes to another host over a lossless link, because a
+ * move may have informed that host that the read executed, so that it accepts the later request.
  */
 export class OrderedSender {
   readonly #effects: OrderedSenderEffects;
@@ -53,7 +51,8 @@ export class OrderedSender {
       }
       const repeatable = !pending.maybeUnheard || !isRead(pending.asked);
       this.#lastHost = host;
-      // Send nothing behind a probe. It would probably not execute, and would be lost if the probe timed out.
+      // Pipeline nothing behind a probe (an attempt at a host other than the presumed owner). Later requests would
+      // probably not execute there, and would have unknown outcomes if the probe timed out.
       this.#lastFollowed = repeatable && !isAstray(pending) && (first || follows);
     }
   }

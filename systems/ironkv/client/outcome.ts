@@ -43,7 +43,10 @@ export const commandFailure = (error: CommandError): CommandFailure => ({
   message: `${error}: ${failureWords[error]}; nothing was changed`,
 });
 
-/** The session's window at the host is smaller than the client's. A later copy may have been within it. */
+/**
+ * The client's `window` exceeds the cluster's `sessionWindowMax`. The outcome is unknown, because another copy of the
+ * request, sent after earlier requests had finished, may have fit the window and executed.
+ */
 export const outOfWindow: ClientError = {
   tag: 'OutOfWindow',
   known: 'unknown',

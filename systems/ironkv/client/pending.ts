@@ -33,7 +33,7 @@ export interface Pending extends Retry, Request<Command> {
   backlog: Backlog | undefined;
 }
 
-/** After every this many unanswered attempts, the client probes another host. */
+/** A request probes another host each time this many attempts go unanswered, in case its key's owner has changed. */
 export const silencesPerHost = 3;
 
 /** Whether this attempt is a probe of a host other than the key's presumed owner. */
@@ -48,7 +48,7 @@ export const endOf = (window: Window, pending: Pending, ordered: boolean): numbe
 
 /** A request that was not sent yet. */
 export const pendingOf = (request: Request<Command>, window: Window, waitMs: number): Pending => ({
-  // Avoid a spread: followed by more fields, it would give each object its own hidden classes.
+  // List the fields, because a spread followed by more fields would give each object its own V8 hidden class.
   id: request.id,
   asked: request.asked,
   timeoutMs: request.timeoutMs,

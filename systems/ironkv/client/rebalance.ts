@@ -52,7 +52,10 @@ const cutPenalty = 0.1;
 const shiftMin = 0.02;
 /** How far a move may exceed the load to shift, as a fraction of the mean load. */
 const slack = 0.05;
-/** A still larger move must leave the recipient this fraction of the mean below the sender's previous load. */
+/**
+ * A move that exceeds `slack` is allowed only if the recipient's new load stays below the sender's old load by at least
+ * this fraction of the mean.
+ */
 const margin = 0.1;
 /** A load within this many standard deviations of the mean, assuming random arrivals, may be noise. */
 const noiseDeviations = 4;
@@ -96,7 +99,7 @@ const candidatesOf = (range: RangeLoad, to: number): readonly Candidate[] => {
   return candidates;
 };
 
-/** How many bounds the move adds to the map. None if the part goes to the owner of the adjacent range. */
+/** How many bounds the move adds to the map. Giving one end of a range to the neighbor's owner only shifts a bound. */
 const boundsAdded = ({ range, moved, kept }: Candidate, ranges: readonly RangeLoad[]): number => {
   if (kept.length !== 1) return kept.length;
   const lower = sameBound(moved.lo, range.lo);
@@ -118,9 +121,9 @@ interface Gap {
 }
 
 /**
- * Picks the best acceptable candidate. The ideal move brings one of the two hosts to the mean. If every part is larger,
- * as with hot keys, the smallest will do, up to half of the sender's load. A hotter key stays, and the keys around it
- * move.
+ * Picks the best acceptable candidate. The ideal move brings the sender or the recipient to the mean load. If every
+ * candidate moves more than that, as with hot keys, it picks the smallest, provided that is at most half of the
+ * sender's load. A key with more than half of the load therefore stays, and the keys around it move.
  */
 const bestOf = (
   candidates: readonly Candidate[],

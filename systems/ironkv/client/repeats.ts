@@ -88,7 +88,7 @@ const none: readonly (readonly [Pending, Repeater])[] = [];
 
 /** The retry budgets of clients that share a socket. Each round allows at least one retry per host. */
 export class Repeats {
-  /** By index. */
+  /** By the host's number in the client's `HostDirectory`. */
   readonly #hosts = new Map<number, HostRepeats>();
   /** The host at which each request is postponed. */
   readonly #postponedAt = new Map<Pending, HostRepeats>();

@@ -115,7 +115,7 @@ export const fitsMessages = (command: Command): boolean => {
   const watched = versions.reduce((sum, { key }) => sum + key.length, 0);
   const found = expected.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), watched);
   const bytes = commands.reduce((sum, one) => sum + one.key.length + valueBytesIn(one), found);
-  // There is room for two of the largest values.
+  // A message has room for two values of the maximum size, because `compareAndSet` needs that.
   return versions.length + expected.length + commands.length <= wireMax.together && bytes <= 2 * wireMax.valueBytes;
 };
 

@@ -67,14 +67,17 @@ const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { mes
 
 const strange = failed('the host sent an unexpected reply');
 
-/** The client accepts only outcomes of the command's kind (`fits`), so this is never one of `keys`. */
+/**
+ * Converts a client result for the gateway. The cast is safe: the client drops any outcome that does not match its
+ * command, so a single-key command never gets a `keys` outcome.
+ */
 const storeSettlement = (command: kv.Command, ended: Settlement): StoreSettlement =>
   ended.tag === 'outcome' && isOutOfMemory(command, ended.outcome) ? storeIsFull : (ended as StoreSettlement);
 
 /** The maximum number of attempts of a transaction that conflicts with other clients. */
 const triesMax = 1000;
 
-/** Limits the value bytes that a transaction reads, and those that it returns. It exceeds the request size limit. */
+/** The maximum total size of the values that a transaction reads, and separately of those that it returns. */
 const valuesBytesMax = 4 * wireMax.valueBytes;
 
 const tooMuch = failed(
@@ -96,7 +99,7 @@ export class KvRespSession implements StoreSession {
   #waiting: (() => void)[] | undefined;
   readonly #onHeldBytes: (bytes: number) => void;
 
-  /** `onHeldBytes` gets the size of the values that `all` holds, whenever it changes. */
+  /** `onHeldBytes` is called with the total size of the values that a transaction keeps in memory, on each change. */
   constructor(session: Runs, parts: SessionParts, onHeldBytes: (bytes: number) => void = () => undefined) {
     this.#onHeldBytes = onHeldBytes;
     this.#session = session;
@@ -215,7 +218,7 @@ export class KvRespSession implements StoreSession {
     // Fail before reading the values, which would take memory for a request that cannot be sent.
     if (keys.size > wireMax.together) return tooMuch;
     for (let tries = 0; tries < triesMax; tries++) {
-      // The session gets the versions before the values, so a write that the reads miss makes its key's version stale.
+      // Request the versions first. In the other order, a write between the two reads would go unnoticed at commit.
       const [found, held] = await Promise.all([this.#versionsOf([...keys.values()]), this.#held(read)]);
       if (found.tag === 'failed') return found;
       if (!(held instanceof Map)) return held;
@@ -238,7 +241,7 @@ export class KvRespSession implements StoreSession {
     return failed(`CONFLICT: other clients changed the keys during each of ${triesMax} attempts; nothing was executed`);
   }
 
-  /** Reads each key's value and remaining TTL, as an entry at time 0. */
+  /** Reads each key's value and remaining TTL. The TTL is returned as `endsAtMs`, on a clock that now reads 0. */
   async #held(keys: ReadonlyMap<string, Uint8Array>): Promise<Map<string, Held> | StoreFailure> {
     let bytes = 0;
     const asked = [...keys].map(async ([text, key]): Promise<readonly [string, Held] | StoreFailure> => {
@@ -267,7 +270,7 @@ const apart = failed(
   'KEYS_APART: the keys belong to different hosts, so they cannot be used atomically; nothing was executed',
 );
 
-/** The values that were read and those that the reply will contain. A value that is both counts once. */
+/** The total size of the values that a transaction read or will return. A value that is in both sets counts once. */
 const bytesHeldBy = ({ expected, outcomes }: Draft): number => {
   const values = new Set(expected.map(({ value }) => value));
   for (const outcome of outcomes) if (outcome.tag === 'value') values.add(outcome.value);
@@ -316,7 +319,8 @@ const draftOf = (
     answerPayloadBytes += outcome.tag === 'value' ? (outcome.value?.length ?? 0) : 0;
     if (answerPayloadBytes > valuesBytesMax) return undefined;
     const tookPlace = outcome.tag !== 'failed' && (outcome.tag !== 'done' || outcome.done);
-    // The condition of an `expire` was decided here. The host could decide differently a moment later.
+    // Send an `expire` without its condition. The reply is already computed, and by commit time the remaining TTL is
+    // shorter, so the host could evaluate the condition differently.
     if (!kv.isRead(command) && tookPlace)
       writes.push(command.tag === 'expire' ? { ...command, when: 'always' } : command);
     outcomes.push(outcome);

@@ -17,7 +17,7 @@ interface LocalHost extends Omit<SessionParts, 'cursors'>, Pick<RespStore, 'keyB
   readonly nearby: Nearby;
 }
 
-/** The store on a gateway's sessions, which must respect `localOnly`. */
+/** Builds the Redis store on a gateway's sessions, which must have been created with the same `localOnly` set. */
 export const kvStoreOn = (gateway: KvSessions, localOnly: WeakSet<Command>, local: LocalHost): RespStore => {
   const { keyBytesMax, valueBytesMax, nearby, sizeOf } = local;
   const parts = { ...local, cursors: new Cursors() };
@@ -42,9 +42,9 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
   if (E.isLeft(opened)) return opened;
   const { keyBytesMax, valueBytesMax } = constants.parameters;
   const counted = (): Promise<number | undefined> => countKeys(cluster, countKeysTimeoutMs);
-  // Once this host has switched, all hosts support versions, and those that have not switched yet soon will.
+  // A host switches to protocol version 2 only once all hosts support it, so the others soon serve key versions too.
   const hasVersions = (): boolean => (of.activeVersion?.() ?? 1) >= 2;
-  // While the understudy has taken over, the host code's state is stale.
+  // If the protocol has taken over from faulty host code (`hostActs` is false), the host code's state is stale.
   const nearby: Nearby = {
     owns: guard((key) => hostActs() && isOwnedBy(host, key), false),
     valueAt: guard((key) => host.table.get(key), undefined),

@@ -8,7 +8,7 @@ import type { Sessions } from './sessions.js';
 
 /** The callbacks that retries need from their client. */
 export interface RetryEffects extends OrderedSenderEffects {
-  /** The index of the presumed owner of the request's key. */
+  /** The `HostDirectory` number of the presumed owner of the request's key. */
   ownerOf(pending: Pending): number;
   /** Marks a request for resending in order. */
   hold(pending: Pending): void;

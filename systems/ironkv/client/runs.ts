@@ -19,16 +19,19 @@ export const runBytesMax = 64 * 1024;
 /** The longest value to guess. A longer one would cost more than a separate request. */
 export const guessBytesMax = 1024;
 
-/** The shortest run that other commands may wait for. The extra step costs about as much as this many requests. */
+/**
+ * The minimum length of a run that has other commands behind it. Those must wait for the run and so need an extra host
+ * step, which costs about as much as this many requests.
+ */
 export const followedRunMin = 8;
 
-/** After a failed run, this many GETs per command of the run are sent singly, which bounds the wasted work. */
+/** After a run of n commands fails, the next n times this many GETs are sent singly, which bounds the wasted work. */
 export const singlesPerMiss = 16;
 
-/** An unchecked view of the local host's state. A wrong answer only costs time. */
+/** A direct view of the local host's state, used only for guesses. A wrong answer costs a retry, not correctness. */
 export interface Nearby {
   owns(key: Uint8Array): boolean;
-  /** The host still owns the returned bytes. */
+  /** The stored value. It is not a copy, so the caller must not modify it. */
   valueAt(key: string): Uint8Array | undefined;
 }
 
@@ -99,7 +102,9 @@ export class Runs implements GatewaySession<Command, Settlement> {
    */
   #behind: Asked[] = [];
   #behindFrom = 0;
-  /** The number of unsettled single-command requests. No run starts behind them, because it could wait long. */
+  /**
+   * The number of pending single-command requests. No run starts until they end, since they may wait on a slow host.
+   */
   #singles = 0;
   /** How many more GETs are sent singly before the next guess. */
   #unguessed = 0;
@@ -119,7 +124,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
     if (this.#isInFlight || !this.#takes(asked)) this.#behind.push(asked);
   }
 
-  /** Resolves once nothing is unsettled; never after `close`. One call at a time. */
+  /** Resolves once every command has its result, and never after `close`. Calls must not overlap. */
   allSettled(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#unsettled === 0) resolve();
@@ -195,8 +200,8 @@ export class Runs implements GatewaySession<Command, Settlement> {
   }
 
   /**
-   * Sends the waiting commands up to the next run. After a lost run it sends them all singly, because successive runs
-   * would each wait for a full timeout.
+   * Sends the waiting commands, until one has to wait for a new run. If the last run got no outcome (`isLost`), it
+   * sends them all singly, because successive runs could each wait for a full timeout.
    */
   #goOn(isLost: boolean): void {
     const behind = this.#behind;

@@ -12,12 +12,12 @@ import { type Pending, silencesPerHost, type Window } from './pending.js';
 import { sameSession } from './requests.js';
 
 /**
- * The maximum number of retired sessions with requests in flight. Their hosts may be dead, and hosts keep only a
- * limited number of sessions.
+ * The maximum number of replaced sessions that still have requests in flight. Without a limit, requests to a dead host
+ * would make the client open ever more sessions, and hosts would expire those of other clients.
  */
 const leftOpenMax = 8;
 
-/** The hosts to ask for a session, starting with the one at index `anyHost`. */
+/** The hosts to ask for a session, starting with the one whose `directory` number is `anyHost`. */
 export interface Openers {
   readonly anyHost: number;
   readonly directory: HostDirectory;
@@ -73,7 +73,7 @@ export class Sessions {
     if (window.size === 0) this.#leftOpen.delete(window);
   }
 
-  /** The index of the host to try when a key's owner is unknown. */
+  /** The `HostDirectory` number of the host to try when a key's owner is unknown. */
   get anyHost(): number {
     return this.#anyHost;
   }
@@ -130,8 +130,9 @@ export class Sessions {
   }
 
   /**
-   * Stops opening a session, because all requests have timed out. The next attempt goes to another host, since a short
-   * timeout can end before a retry would switch hosts. Unpaced clients stay, so that runs saved up to 0.3.0 replay.
+   * Stops opening a session, because all requests have timed out. The next attempt goes to another host: with short
+   * timeouts, the client could otherwise keep asking a dead host. A client without congestion control (`paced`) does
+   * not switch hosts, so that simulation runs saved by releases up to 0.3.0 still replay.
    */
   endQuestion(): void {
     const { paced, reliableHost } = this.#options;

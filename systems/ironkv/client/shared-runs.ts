@@ -1,4 +1,7 @@
-/** Runs across connections: their lone GETs and SETs of local keys travel as one `together`. */
+/**
+ * Batches commands across gateway connections. If several connections each have a single GET or SET for a key of the
+ * local host, the commands are sent as one `together` request. `runs.ts` does the same within one connection.
+ */
 import type { GatewaySession } from '../../../src/client/gateway-sessions.js';
 import { type SendBatch, shareRequests } from '../../../src/client/shared-requests.js';
 import { type Command, textOfKey } from '../shared/commands.js';
@@ -13,11 +16,11 @@ const mayShare = (command: Command, nearby: Nearby): boolean => {
   return (value?.length ?? 0) <= guessBytesMax && nearby.owns(command.key);
 };
 
-/** Nothing executed, because a range has moved, a guess was wrong, or the store is full. */
+/** Whether the batch executed nothing, because a range has moved, a guessed value was wrong, or the store is full. */
 const isRefused = (settlement: Settlement): boolean =>
   settlement.tag === 'outcome' && (settlement.outcome.tag !== 'done' || !settlement.outcome.done);
 
-/** Returns a function that makes the session of a connection. The borrowed sessions must respect `localOnly`. */
+/** Returns a factory for per-connection sessions. The sessions from `borrow` must use the same `localOnly` set. */
 export const sharedRuns = (borrow: () => Session, nearby: Nearby, localOnly: WeakSet<Command>): (() => Session) => {
   const sendRun: SendBatch<Command, Settlement> = (session, members) => {
     const run = members.map(({ asked }) => ({ command: asked as RunCommand }));
@@ -28,7 +31,7 @@ export const sharedRuns = (borrow: () => Session, nearby: Nearby, localOnly: Wea
       return;
     }
     const together: Command = { tag: 'together', key, expected: plan.expected, commands: plan.commands };
-    // If the first key has just moved to a slow host, the other connections' commands must not follow it.
+    // Never follow a redirect: if the first key had moved to a slow host, every connection in the batch would wait.
     localOnly.add(together);
     session.request(together, (settlement) => {
       let gets = 0;

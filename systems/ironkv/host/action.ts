@@ -1,6 +1,7 @@
 /**
- * The host's ghost record of its actions. The judge uses these hints to choose protocol steps, so a wrong hint can only
- * cause a false alarm.
+ * The records with which the host reports the protocol actions that it takes. The judge (the runtime refinement
+ * checker) uses them only to choose which protocol steps to compare with, so a wrong record can only cause a false
+ * alarm.
  */
 import type { ActionRecord } from '../../../src/host/action-record.js';
 import type { KvMessage } from '../shared/messages.js';
@@ -9,8 +10,9 @@ import type { KvMessage } from '../shared/messages.js';
 const takers = ['request', 'open', 'shard', 'takeBack', 'member', 'deliver', 'ack', 'upgrade'] as const;
 
 /**
- * One recorded action. Its witness, if any, is the loads and counters for `answerStatus`, a position in `moves` for
- * `delegate` and `inform`, a key text for `bury`, a list of key texts for `dropVersions`, and otherwise a host's index.
+ * One recorded action. Its witness is the argument that the host chose for it, if any: the loads and counters for
+ * `answerStatus`, a position in `moves` for `delegate` and `inform`, a key for `bury`, a list of keys for
+ * `dropVersions`, and otherwise a peer's index.
  */
 export type KvAction = ActionRecord<
   | (typeof takers)[number]
@@ -33,10 +35,10 @@ export type KvAction = ActionRecord<
 /** The record of `expire`, which has no witness. */
 export const expireAction: KvAction = { action: 'expire' };
 
-/** The host has noted the time, for its TTLs. */
+/** The record of `tick`, in which the host saves its clock reading so that it can detect a later clock leap. */
 export const tickAction: KvAction = { action: 'tick' };
 
-/** The same, after a second or more without a step. */
+/** The record of `wake`, which replaces `tick` if at least `tickPeriodMs` has passed since the last tick. */
 export const wakeAction: KvAction = { action: 'wake' };
 
 /** Caches the records of packet actions without a witness, to avoid an allocation per packet. */

@@ -1,5 +1,6 @@
 /**
- * Announces this host's session bound to each peer, with its horizon for that peer's sessions (README.md, "announce").
+ * Sends each peer two session limits: the bound below which this host's sessions may be used, and the horizon below
+ * which the peer's sessions have expired here (README.md, "announce").
  */
 import type { Cluster } from './cluster.js';
 import type { Deliveries } from './deliveries.js';
@@ -20,7 +21,7 @@ export class Announcer {
     this.#deliveries = deliveries;
   }
 
-  /** Takes `announce` for each peer that needs it and has room. A silent peer does not delay the others. */
+  /** Sends `announce` to each peer that needs it, if flow control allows. A silent peer does not delay the others. */
   announce(): void {
     if (this.#cluster.myIndex < 0) return;
     const { bounds, horizons } = this.#sessions;

@@ -68,7 +68,7 @@ export class Custody {
     }
   }
 
-  /** Takes `settle` for each peer that has acked, unsettled pieces, and has room. */
+  /** Sends `settle` to each peer that has acknowledged pieces that it does not own yet, if flow control allows. */
   tellWhose(): void {
     for (const [index, peer] of this.#deliveries.peers) {
       const { acked } = peer;

@@ -5,7 +5,7 @@
  */
 import { floorPosition, lowerBound } from './ordered-table.js';
 
-/** The keys from `lo`, a key text, up to the next entry's belong to the host with index `host`. */
+/** The host with index `host` owns the keys from `lo` up to the next entry's `lo`. Keys are latin1 strings. */
 export interface MapEntry {
   readonly lo: string;
   readonly host: number;

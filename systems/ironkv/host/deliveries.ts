@@ -12,16 +12,16 @@ import type { StepScope } from './step-scope.js';
 
 /** Both streams between this host and another. */
 export interface Peer {
-  /** The last seqno accepted from it. */
+  /** The last seqno accepted from the peer. */
   received: number;
-  /** The last seqno of the stream to it. */
+  /** The last seqno sent to the peer. */
   sent: number;
   acked: number;
   /** The bodies with seqnos `acked + 1` to `sent`. */
   readonly unacked: Body[];
   /** The sum of their sizes. */
   unackedBytes: number;
-  /** The stamp up to which session updates were sent to it. */
+  /** The peer has been sent every session entry whose `stamp` is at most this. */
   told: number;
   /** The last bound on this host's sessions that was announced to it. */
   announced: number;
@@ -95,12 +95,12 @@ export class Deliveries {
     this.#scope.touchAt('peers', index);
   }
 
-  /** Flow control: whether the peer may be sent another body, however small. */
+  /** Flow control: whether the peer has fewer than `deliveriesMax` unacked bodies, so that another may be sent. */
   hasRoom(index: number): boolean {
     return this.peer(index).unacked.length < this.#cluster.parameters.deliveriesMax;
   }
 
-  /** Whether the peer may be sent another body, however large. */
+  /** Flow control for `delegate` and `inform`: `hasRoom`, and the unacked bytes are below `deliveryBytesMax`. */
   hasRoomForBytes(index: number): boolean {
     return this.hasRoom(index) && this.peer(index).unackedBytes < this.#cluster.parameters.deliveryBytesMax;
   }

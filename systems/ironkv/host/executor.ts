@@ -164,7 +164,7 @@ export class Executor {
     return when === 'longer' ? ttlMs > left : ttlMs < left;
   }
 
-  /** A new value has no TTL. */
+  /** Stores the value and clears the key's TTL, like a plain SET in Redis. */
   #replace(key: string, value: Uint8Array): WriteOutcome {
     this.#set(key, this.#values.copy(value));
     this.#ttls.give(key, null);

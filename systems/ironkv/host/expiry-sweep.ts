@@ -5,7 +5,10 @@ const sweepPeriodMs = 100;
 /** The most keys that a sweep inspects and finds, as multiples of `lookedAtMax`. */
 const sweepFactors = { inspected: 2048, found: 32 } as const;
 
-/** Cycles through the keys that have a TTL. It removes none: log entries do that, on every member. */
+/**
+ * Cycles through the keys that have a TTL. It only finds the expired ones: the leader proposes their removal in a log
+ * entry, so that every member removes the same keys.
+ */
 export class ExpirySweep {
   readonly #ends: ReadonlyMap<string, number>;
   readonly #lookedAtMax: number;

@@ -80,9 +80,9 @@ export class KvHost implements Host<KvMessage, KvAction> {
   readonly map: Pick<DelegationMap, 'entries' | 'positionOf' | 'hostAt'>;
   /** By `textOfSession`. */
   readonly sessions: ReadonlyMap<string, Readonly<SessionEntry>>;
-  /** By opener's index. */
+  /** By host index: the session number below which that host's sessions are expired. */
   readonly horizons: readonly number[];
-  /** By opener's index. */
+  /** By host index: the count (`number div 256`) below which that host's sessions are announced, and may be used. */
   readonly bounds: readonly number[];
   /** By index: every other host that has not left. */
   readonly peers: ReadonlyMap<number, Readonly<Peer>>;
@@ -182,12 +182,14 @@ export class KvHost implements Host<KvMessage, KvAction> {
     return this.#ttls.seenMs;
   }
 
-  /** How far the time in `ends` is behind the host's clock. */
+  /**
+   * The total time that has not counted toward TTLs. Subtract it from the host's clock before comparing with `ends`.
+   */
   get pausedMs(): number {
     return this.#ttls.pausedMs;
   }
 
-  /** `undefined` until the node sets one. */
+  /** The memory quota and its usage, or `undefined` until the node's runtime sets a quota. */
   get quota(): Quota | undefined {
     return this.#memory.quota;
   }
@@ -215,12 +217,12 @@ export class KvHost implements Host<KvMessage, KvAction> {
     return { requests: this.#loads.total, expired: this.#expiredAsked };
   }
 
-  /** The highest stamp given to a session. */
+  /** The number of changes to this host's session entries. Each entry is stamped with this value when it changes. */
   get stamp(): number {
     return this.#sessions.stamp;
   }
 
-  /** The lowest session count that this host has not yet issued or skipped. */
+  /** The lowest session count (`number div 256`) that this host has not yet issued or skipped. */
   get opened(): number {
     return this.#sessions.opened;
   }
@@ -319,7 +321,10 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#scope.touch('quota');
   }
 
-  /** A peer acknowledges its stream up to `upTo`, and has no memory for the pieces in it. */
+  /**
+   * Handles an ack from a peer that has no memory for the pieces sent to it. The pieces are taken back before the ack
+   * is applied, because an acknowledged piece can no longer be taken back.
+   */
   #onFullAck(source: EndPoint, upTo: number): void {
     const index = this.#cluster.indexOf.get(source) ?? -1;
     const peer = this.peers.get(index);
@@ -379,7 +384,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     }
   }
 
-  /** A write, or an ordered read. */
+  /** Handles a request that uses its session's state: a write, or an ordered read. */
   #onSessionRequest(client: EndPoint, request: Message<'request'>): void {
     const { session, seqno, floor, until, ordered, command } = request;
     const name = textOfSession(session);
@@ -395,7 +400,8 @@ export class KvHost implements Host<KvMessage, KvAction> {
     }
     const key = textOfKey(command.key);
     if (!this.#owns(client, request, key)) return;
-    // Only the key's owner may report expiry. If another host did, the owner could still execute the request.
+    // Check expiry only after ownership. `SESSION_EXPIRED` promises that the request will not execute later, and only
+    // the key's owner can promise that.
     if (this.#sessions.isExpired(session)) {
       this.#expiredAsked++;
       this.#refuse(client, request, 'SESSION_EXPIRED');
@@ -454,7 +460,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#scope.send(client, { tag: 'refused', session, seqno, time: this.#scope.now, reason });
   }
 
-  /** Not counted as a refusal, because clients routinely learn the host's time this way. */
+  /** Refuses with `TOO_LATE`. This is not counted, because clients routinely learn the host's time this way. */
   #replyLate(client: EndPoint, { session, seqno }: Message<'request'>): void {
     this.#scope.send(client, { tag: 'refused', session, seqno, time: this.#scope.now, reason: 'TOO_LATE' });
   }

@@ -1,11 +1,14 @@
-/** A replicated host's state, for a member that is far behind (ironkv-replicated/README.md, "State transfer"). */
+/**
+ * Captures and restores an image: the snapshot of a replicated host that a Raft leader sends to a lagging member
+ * (ironkv-replicated/README.md, "State transfer").
+ */
 import type { Image } from '../../raft/public/shared.js';
 import { textOfKey } from '../shared/commands.js';
 import { headOf, keysIn, pieceOf, type StoredKey, sorted, stateIn } from '../shared/image.js';
 import type { KvHost, PastState } from './host.js';
 import { lowerBound } from './ordered-table.js';
 
-/** The keys of a host at one moment. It shares the values, which the host replaces and never modifies. */
+/** A point-in-time copy of a host's table. It can share the values, because the host never modifies one in place. */
 export interface FrozenKeys {
   readonly keys: readonly string[];
   readonly values: readonly Uint8Array[];
@@ -42,7 +45,7 @@ function* keysFrom({ keys, values, ends }: FrozenKeys, lo: string): Iterable<Sto
     yield [keys[at] as string, values[at] as Uint8Array, ends.get(keys[at] as string)];
 }
 
-/** The piece of an image's `app` that starts at the key `from`. */
+/** Encodes the chunk of a captured table (`app`, a `FrozenKeys`) that starts at the key `from`. */
 export const pieceOfImage = (app: unknown, from: Uint8Array | null, bytesMax: number) =>
   pieceOf(keysFrom(app as FrozenKeys, from === null ? '' : textOfKey(from)), bytesMax);
 

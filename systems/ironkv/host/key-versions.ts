@@ -22,7 +22,7 @@ export class KeyVersions {
     this.#scope = scope;
   }
 
-  /** Continues after a restart. */
+  /** Restores saved versions, after a restart or a state transfer. */
   resume(versions: Iterable<readonly [string, number]>, issued: number): void {
     for (const [key, version] of [...versions].sort(([, a], [, b]) => a - b)) this.entries.set(key, version);
     this.#keys = [...this.entries.keys()].sort();
@@ -44,7 +44,7 @@ export class KeyVersions {
     return version;
   }
 
-  /** The key was written or removed. */
+  /** Drops the key's version, if it has one. Call this whenever the key is written or removed. */
   changed(key: string): void {
     if (this.entries.size === 0 || !this.entries.delete(key)) return;
     this.#keys.splice(this.#positionOf(key), 1);
@@ -63,7 +63,10 @@ export class KeyVersions {
     }
   }
 
-  /** How many of the oldest versions a full table drops. It drops several, because finding the first can be slow. */
+  /**
+   * How many of the oldest versions to drop to get back to `versionsKept`. It is 0 until that limit is exceeded by
+   * about 0.1%, so versions are dropped in batches: finding a Map's first entry can be slow after many deletions.
+   */
   get excess(): number {
     const { versionsKept } = this.#cluster.sizes;
     let weight = this.#weight - versionsKept;
@@ -77,7 +80,7 @@ export class KeyVersions {
     return count;
   }
 
-  /** Action: a full table drops its oldest versions. */
+  /** The `dropVersions` action: drops the oldest versions if there are too many. */
   dropOldest(): void {
     const { excess } = this;
     if (excess === 0) return;

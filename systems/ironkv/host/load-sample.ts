@@ -12,7 +12,7 @@ const partsWanted = 16;
 /** The smallest target size of a part, in sampled requests. Fewer would be statistically meaningless. */
 const partKeysMin = 8;
 
-/** A key text above a range's lowest key, and how many of the range's requests were for keys below it. */
+/** A split point above a range's lower bound, with the number of the range's requests for keys below it. */
 export interface TextCut {
   readonly key: string;
   readonly below: number;
@@ -25,7 +25,7 @@ export interface RangeLoad {
   readonly cuts: readonly TextCut[];
 }
 
-/** Counts over periods that begin at multiples of their length. */
+/** Counts and samples requests in fixed periods, each of which starts at a multiple of `periodMs`. */
 export class LoadSample {
   /** Requests since the host started. */
   total = 0;
@@ -35,7 +35,7 @@ export class LoadSample {
   #requests = 0;
   #keys: string[] = [];
   #lastRequests = 0;
-  /** Ascending once `#sorted`. */
+  /** The keys sampled in the last full period. They are sorted on first use, which sets `#sorted`. */
   #lastKeys: string[] = [];
   #sorted = true;
   // Seeded, because a host must be a deterministic function of its inputs.

@@ -27,7 +27,10 @@ const expiring = repeated('expire');
 const informingPeers = repeated('introduce', 'announce', 'settle');
 const finishing = repeated('farewell', 'resend');
 
-/** The plan of most entries. No action in it visits the peers, so its cost does not depend on their number. */
+/**
+ * The actions of a log entry that has only client requests, which is the usual case. None of them iterates over the
+ * peers, so the cost of such an entry does not grow with the cluster.
+ */
 const ofRequests: Plan = { before: ticking, after: [...expiring, ...ticking] };
 
 /** Reads count toward the size of a batch only once the table has held a value longer than this. */
@@ -58,7 +61,7 @@ const everything: readonly (WholeComponent | TableComponent)[] = [
 
 /** One member's copy of a host. */
 export class KvMachine implements HostMachine<KvMessage> {
-  /** A state transfer replaces it. Other code may read its state, but must not modify it. */
+  /** The host, which a state transfer replaces. Other code may read its state, but must not modify it. */
   host: KvHost;
   readonly piece = pieceOfImage;
   readonly #configuration: Configuration;
@@ -69,7 +72,10 @@ export class KvMachine implements HostMachine<KvMessage> {
   #witness: unknown;
   /** The latest time so far, which selects the load period. The times of reads and entries need not ascend. */
   #latestMs = 0;
-  /** Whether the applied state may have an action for a peer enabled, and whether a queued packet may enable one. */
+  /**
+   * `#mayOwePeers`: the applied state may require a message to a peer, such as `announce` or `settle`.
+   * `#expectsPeerWork`: a packet that is queued for the log may require one once it is applied.
+   */
   #mayOwePeers = true;
   #expectsPeerWork = false;
 
@@ -118,7 +124,7 @@ export class KvMachine implements HostMachine<KvMessage> {
       const { command } = message;
       const { ttls } = this.#parts;
       if (command.tag === 'version' || this.#hasLeaped) return undefined;
-      // A read removes the expired keys that it finds, and only a log entry may change the state.
+      // A read that finds an expired key removes it. Only log entries may change the state, so send it through the log.
       const key = ttls.ends.size === 0 ? undefined : textOfKey(command.key);
       if (key !== undefined && (command.tag === 'keys' ? this.#passesExpired(key, command.count) : ttls.isOver(key)))
         return undefined;
@@ -192,7 +198,10 @@ export class KvMachine implements HostMachine<KvMessage> {
     return false;
   }
 
-  /** The actions whose witnesses the leader takes from its applied state. */
+  /**
+   * The actions for which the leader must choose an argument, based on its applied state: which expired keys to remove,
+   * which key versions to drop, and which move to advance.
+   */
   #choices(timeMs: number): LoggedAction[] {
     const choices = this.#sweep.expired(timeMs, this.host.pausedMs).map((key) => chosen('bury', key));
     const excess = this.#excessVersions;
@@ -202,7 +211,7 @@ export class KvMachine implements HostMachine<KvMessage> {
       choices.push(chosen('dropVersions', oldest));
     }
     const move = this.#parts.mover.dueMove(timeMs);
-    // Which of the two is enabled depends on the requests that the log orders before them.
+    // Propose both: which is enabled depends on how many sessions the requests ahead of them in the log change.
     if (move !== undefined) choices.push(chosen('inform', move), chosen('delegate', move));
     return choices;
   }

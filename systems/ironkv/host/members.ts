@@ -49,7 +49,7 @@ export class Members {
     return true;
   }
 
-  /** Whether this host may open sessions. They outlive it, so it must still be able to announce them. */
+  /** Whether this host may open sessions. It stops at its first `farewell`, after which it cannot announce them. */
   get mayOpen(): boolean {
     const standing = this.#cluster.standingOf(this.#cluster.myIndex);
     if (standing !== 'leaving') return standing === 'member';
@@ -74,7 +74,7 @@ export class Members {
     return standing === 'member' ? this.#leave(index) : progress;
   }
 
-  /** Takes `introduce` for each peer that has not been sent the current roster, and has room. */
+  /** Sends `introduce` to each peer that has not been sent the current roster, if flow control allows. */
   introduce(): void {
     const { roster, myIndex } = this.#cluster;
     if (myIndex < 0) return;

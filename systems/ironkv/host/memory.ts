@@ -14,7 +14,7 @@ import { ValueStore } from './value-store.js';
 // Not simulated: a trial of writes sends and records nothing.
 const unobserved: ScopeIo = { send: () => undefined, record: () => undefined, touch: () => undefined };
 
-/** An upper bound that needs no lookup. */
+/** An upper bound on the bytes that a write adds to the quota usage, computed without a table lookup. */
 const growthBytesMax = (write: KeyWrite): number => {
   if (write.tag === 'delete' || write.tag === 'expire') return 0;
   if (write.tag === 'increment' || write.tag === 'add') return entryBytes(write.key, { length: numberBytesMax });
@@ -44,7 +44,7 @@ export class Memory {
     this.#scope.hasQuota = true;
   }
 
-  /** Whether `writes` fit together. It may remove their expired keys. */
+  /** Whether the combined effect of `writes` fits the quota. As a side effect, it may remove their expired keys. */
   allows(writes: readonly KeyWrite[]): boolean {
     let bound = 0;
     for (const write of writes) bound += growthBytesMax(write);
@@ -62,7 +62,7 @@ export class Memory {
     return growthBytes <= 0 || this.#contents.table.usedBytes + growthBytes <= this.#limitBytes;
   }
 
-  /** Executes the writes on a copy of their keys, because the host cannot undo a write. */
+  /** The exact growth that the writes cause. They are tried on a scratch table, because a write cannot be undone. */
   #growthOf(writes: readonly KeyWrite[]): number {
     const { sizes, parameters } = this.#cluster;
     const scope = new StepScope();

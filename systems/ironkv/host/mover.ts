@@ -150,7 +150,10 @@ export class Mover {
     });
   }
 
-  /** Makes the moves to a peer whose last piece is acked wait for the ack of the `settle` with `seqno`. */
+  /**
+   * Called when a `settle` with `seqno` is sent to a peer. Each move to that peer whose last piece is acknowledged now
+   * completes when this `settle` is acknowledged.
+   */
   awaitSettlement(index: number, acked: number, seqno: number): void {
     for (const move of this.moves) {
       if (move.recipient !== index || move.last === null || move.last > acked) continue;
@@ -258,8 +261,8 @@ export class Mover {
   }
 
   /**
-   * Whether the peer may get a piece. It needs the roster first: it must know the sessions' openers, and the empty key
-   * makes it the keeper.
+   * Whether a piece may be sent to the peer. The roster must be sent first, because the peer discards sessions opened
+   * by hosts that it does not know, and a piece with the empty key puts it in charge of membership changes.
    */
   #isReady(recipient: number): boolean {
     const { deliveries } = this.#holdings;

@@ -39,7 +39,7 @@ export class OwnedKeys {
     this.#executor = executor;
   }
 
-  /** `key` is the text of the command's key, which the host owns. */
+  /** Executes a read. `key` is the command's key as text, and the host must own it. */
   read(command: Read, key: string): Outcome {
     if (command.tag === 'version') {
       this.#keys.ttls.settle(key);

@@ -19,7 +19,7 @@ export interface SessionEntry {
   floor: number;
   next: number;
   readonly records: WriteRecord[];
-  /** The host's count of changes at the last change of this entry; 0 once it was dropped. */
+  /** The value of `SessionTable.stamp` at this entry's last change, or 0 once the entry has been dropped. */
   stamp: number;
 }
 
@@ -36,7 +36,7 @@ export interface KnownSessions {
 /** The index of the host that issued the session's number. */
 const openerOf = ({ number }: Session): number => number % hostsMax;
 
-/** The sessions, the horizons and the stamp of a host. */
+/** A host's session entries, with the limits that say which sessions are announced and which have expired. */
 export class SessionTable {
   /** By `textOfSession`. */
   readonly entries = new Map<string, SessionEntry>();
@@ -129,7 +129,10 @@ export class SessionTable {
     this.#dropExpired();
   }
 
-  /** Whether the session is below its opener's horizon, so that this host never executes its writes again. */
+  /**
+   * Whether the session has expired here, so that this host never executes its writes again. For each host that opens
+   * sessions, `horizons` has the session number below which they are expired.
+   */
   isExpired(session: Session): boolean {
     const horizon = this.horizons[openerOf(session)];
     return horizon !== undefined && session.number < horizon;
@@ -188,7 +191,10 @@ export class SessionTable {
     return found;
   }
 
-  /** The `expire` action: if there are too many sessions, expires the oldest eighth of the opener with the most. */
+  /**
+   * The `expire` action. If there are more than `sessionsMax` sessions, it picks the host that opened the most, and
+   * expires the oldest eighth of that host's sessions. Returns whether it did.
+   */
   expire(): boolean {
     if (this.entries.size <= this.#cluster.parameters.sessionsMax) return false;
     this.#scope.record(expireAction);

@@ -1,4 +1,7 @@
-/** The step in progress, as the parts of a host see it: its clock, its sends, and the ghost records. */
+/**
+ * The context of the current step, through which a host's components get the time, send messages, and report their
+ * actions and state changes to the judge (the runtime refinement checker).
+ */
 import type { StepIo } from '../../../src/host/step/step-io.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { KvMessage } from '../shared/messages.js';
@@ -10,7 +13,7 @@ export type KvIo = StepIo<KvMessage, KvAction>;
 /** The subset of the IO that a host's components use. */
 export type ScopeIo = Pick<KvIo, 'send' | 'record' | 'touch'>;
 
-/** The components that are compared as a whole. */
+/** The parts of the state that the judge compares with the protocol's as a whole. */
 export type WholeComponent =
   | 'roster'
   | 'map'
@@ -23,7 +26,7 @@ export type WholeComponent =
   | 'seenMs'
   | 'versionsIssued';
 
-/** The components that are compared by key. */
+/** The parts of the state that the judge compares entry by entry. */
 export type TableComponent = 'table' | 'ends' | 'sessions' | 'peers' | 'peers.unacked' | 'held' | 'shards' | 'versions';
 
 /** One instance lasts for a host's lifetime and is shared by its components. `begin` points it at the next step. */

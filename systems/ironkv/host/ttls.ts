@@ -16,7 +16,7 @@ const sweepPeriodMs = 100;
 
 /** The expiry times of a host's keys. */
 export class Ttls {
-  /** By key text, on the clock of `time`. */
+  /** The expiry time of each key that has a TTL, by `textOfKey`. Compare it with `time`, not with the host's clock. */
   readonly ends = new Map<string, number>();
   /** The clock reading of the last `tick`; `undefined` at version 1, and while no key has a TTL. */
   seenMs: number | undefined;
@@ -41,7 +41,7 @@ export class Ttls {
     this.#scope = scope;
   }
 
-  /** The time by which keys expire. */
+  /** The current time for TTL purposes: the host's clock, minus the time during which TTLs were paused. */
   get time(): number {
     return this.#scope.now - this.pausedMs;
   }
@@ -120,7 +120,10 @@ export class Ttls {
     return removed;
   }
 
-  /** Action, first in a step: after a leap of the clock, every key gets back the TTL that it had in the last step. */
+  /**
+   * Runs first in a step. After a reboot the clock leaps far ahead, which would expire live keys. This detects the
+   * leap, and gives every key back the TTL that it had at the last `tick`.
+   */
   skipLeap(version = 2): void {
     const gapMs = this.#scope.now - (this.seenMs ?? Infinity);
     if (gapMs < clockLeapMsMin) return;
@@ -137,14 +140,20 @@ export class Ttls {
     this.tick();
   }
 
-  /** The `tick` action after a change of clocks. At most `measuredMs` of the time since the last tick counts. */
+  /**
+   * The `tick` action after the clock may have jumped, as on a reboot or a leader change. At most `measuredMs` of the
+   * time since the last tick counts toward TTLs.
+   */
   countAtMost(measuredMs: number): void {
     const pauseMs = this.#scope.now - (this.seenMs ?? Infinity) - measuredMs;
     if (pauseMs > 0 && this.ends.size > 0) this.pausedMs = add(this.pausedMs, pauseMs);
     this.tick();
   }
 
-  /** Action, last in a step from version 2 on: notes the time while any key has a TTL. */
+  /**
+   * The `tick` action, which ends a step from protocol version 2 on. While any key has a TTL, it saves the clock
+   * reading, so that `skipLeap` can detect a leap.
+   */
   tick(): void {
     const seenMs = this.ends.size === 0 ? undefined : this.#scope.now;
     if (seenMs === this.seenMs) return;

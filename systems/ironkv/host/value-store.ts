@@ -18,7 +18,7 @@ export class ValueStore {
     this.#slab = new ArrayBuffer(sizes.slabBytes);
   }
 
-  /** Returns a copy of `value`, which must not be modified. */
+  /** Returns a copy of `value`. The caller must not modify the copy. */
   copy(value: Uint8Array): Uint8Array {
     const { length } = value;
     const { slabBytes, slabValueBytesMax } = this.#sizes;

@@ -57,7 +57,10 @@ class HandoverLink {
   readonly #module: ModuleRun;
   readonly #hosts: readonly EndPoint[];
   readonly #keys: readonly string[];
-  /** By `SENDER/RECIPIENT`. A host forgets this count once the sender has left, and then acknowledges anything. */
+  /**
+   * The last seqno received on each stream, by `SENDER/RECIPIENT`. It is tracked here because a host drops its own
+   * count once the sender has left, and then acknowledges any seqno.
+   */
   readonly #received = new Map<string, number>();
 
   constructor(run: LinkedRun<KvTypes>) {
@@ -150,7 +153,10 @@ class HandoverLink {
   }
 }
 
-/** A key has at most one owner, and a move neither loses nor changes its value. A moving key arrives. */
+/**
+ * The TLA+ proofs. Safety: a key has at most one owner, and a move neither loses nor changes its value. Liveness: a
+ * moving key arrives.
+ */
 export const proofs = [
   provedModule<KvTypes>(new URL('Handover.tla', import.meta.url), {
     invariant: 'Inv',

@@ -1,6 +1,7 @@
 /**
- * Which sessions may be used, and how they are opened (README.md, "open", "announce", "A session is announced before it
- * is used").
+ * Opens and announces sessions. Each host announces a bound on the session numbers that it issues, and hosts ignore
+ * sessions beyond that bound. Otherwise one forged high number could expire all of that host's future sessions
+ * (README.md, "open", "announce", "A session is announced before it is used").
  */
 import { add, successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
@@ -12,13 +13,13 @@ import { type Effect, type HostState, type Peer, packetTo } from './state.js';
 const withAt = (numbers: readonly number[], index: number, value: number): readonly number[] =>
   numbers.map((number, i) => (i === index ? value : number));
 
-/** Whether the session's opener has announced it here. */
+/** Whether this host has received an announcement that covers the session's number. */
 export const isAnnounced = ({ bounds }: HostState, session: Session): boolean => {
   const bound = bounds[openerOf(session)];
   return bound !== undefined && Math.floor(session.number / hostsMax) < bound;
 };
 
-/** The lowest session count that is neither issued nor expired. */
+/** The lowest session count (`number div 256`) that this host has not issued and that has not expired. */
 const nextCount = ({ counts, horizons, index }: HostState): number => {
   const horizon = horizons[index] ?? 0;
   return horizon <= index ? counts.opened : Math.max(counts.opened, Math.ceil((horizon - index) / hostsMax));

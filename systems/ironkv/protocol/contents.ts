@@ -28,7 +28,7 @@ const contentsOf = (table: Contents['table'], ends: Contents['ends'], quota: Quo
 
 /** The state and contents after a command, and its outcome. */
 export interface Result {
-  /** The state with its key versions updated, and its contents as they were. */
+  /** The state with only its key versions updated. The caller must merge `contents` into it. */
   readonly state: HostState;
   readonly contents: Contents;
   readonly outcome: Outcome;
@@ -53,12 +53,13 @@ export const withoutKeys = ({ table, ends, quota }: Contents, keys: readonly str
   }),
 });
 
-// Uses `Object.is` to avoid touching the old value, which is unlikely to be in the CPU cache.
+// The value to store: a copy of `made`, unless that is absent or already stored. `Object.is` compares without reading
+// the old value, which is unlikely to be in the CPU cache.
 const kept = (made: Uint8Array | undefined, before: Uint8Array | undefined): Uint8Array | undefined =>
   // A value from a message is a view, which would keep the whole message alive.
   made === undefined || Object.is(made, before) ? made : ownCopy(made);
 
-/** A mutable table: a draft, or an adapter with the same `update`. */
+/** A mutable table: the draft that `withMutations` provides, or an adapter with the same `update`. */
 type Table = Pick<OrderedDraft<Uint8Array>, 'update'>;
 
 /** Executes a sequence of single-key commands at one clock reading. */
@@ -110,7 +111,10 @@ const onKey = (s: HostState, command: KeyCommand, timeMs: number): Result => {
   return { state: afterChanges(s, moment.changed), contents: contentsOf(table, moment.ends, moment.quota), outcome };
 };
 
-/** An expired key is removed first. Otherwise its later removal, which no client can see, would count as a change. */
+/**
+ * Executes `version`. If the key has expired, it is removed before it gets a version. Removing it later would
+ * invalidate that version, although clients saw the key as absent all along.
+ */
 const versionAt = (s: HostState, key: Uint8Array, timeMs: number): Result => {
   const read = onKey(s, { tag: 'length', key }, timeMs);
   const { state, version } = withVersion(read.state, textOfKey(key));
@@ -168,7 +172,10 @@ const keysIn = (s: HostState, { lo, hi }: KeyRange, count: number, timeMs: numbe
   return { state: withoutVersions(s, over), contents: over.length === 0 ? s : withoutKeys(s, over), outcome };
 };
 
-/** `result`, unless the command would exceed the quota. Its expired keys are removed either way. */
+/**
+ * Returns `result`, or an out-of-memory failure if the command would exceed the quota. The command's expired keys are
+ * removed in both cases.
+ */
 const withinQuota = (s: HostState, command: Command, timeMs: number, result: Result): Result => {
   const { quota } = result.contents;
   if (quota === undefined || quota.usedBytes <= quota.limitBytes || result.outcome.tag === 'failed') return result;
@@ -202,8 +209,8 @@ export const buried = (s: HostState, now: number, key: string) =>
     : undefined;
 
 /**
- * The expired keys that a node without host code removes. The sample changes with each write, each removal and each
- * second, so removal continues as long as it finds expired keys.
+ * The candidates for `bury` on a node without host code: the expired keys in a small sample of those with a TTL. The
+ * sample changes with each write, each removal and each second, so removal continues as long as it finds expired keys.
  */
 export const perhapsOver = (s: HostState, _: unknown, nowMs: number): readonly string[] => {
   const { ends, counts } = s;

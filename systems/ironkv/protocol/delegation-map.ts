@@ -1,6 +1,7 @@
 /**
- * The finite form of the delegation map: sorted bounds and their owners (README.md, "A host's state"; IronFleet, SOSP
- * 2015, section 5.2.2). Keys are texts (`textOfKey`); a bound of null is beyond every key.
+ * The delegation map, which assigns every key to a host, as a sorted list of range bounds (README.md, "A host's state";
+ * IronFleet, SOSP 2015, section 5.2.2). Keys are latin1 strings (`textOfKey`), called key texts, which sort in byte
+ * order. A null upper bound is above every key.
  */
 
 /** From `lo` up to the next entry's `lo`, every key belongs to the host with index `host`. */
@@ -9,7 +10,7 @@ export interface MapEntry {
   readonly host: number;
 }
 
-/** A delegation map: the first `lo` is empty, they ascend, and no two neighbours name one host. */
+/** A delegation map. The first `lo` is empty, entries ascend by `lo`, and adjacent entries name different hosts. */
 export type DelegationMap = readonly MapEntry[];
 
 /** The keys from `lo` up to `hi`. */
@@ -45,7 +46,10 @@ export const rangeAt = (map: DelegationMap, position: number): KeyRange => ({
 /** Whether the upper bound `bound` is above `key`. */
 export const isAbove = (bound: string | null, key: string): boolean => bound === null || key < bound;
 
-/** Whether `host` owns all of a non-empty range. Adjacent entries name different hosts, so one must cover it. */
+/**
+ * Whether `host` owns all of a non-empty range. Adjacent entries name different hosts, so the range must lie within a
+ * single entry.
+ */
 export const ownsAll = (map: DelegationMap, { lo, hi }: KeyRange, host: number): boolean => {
   const position = positionOf(map, lo);
   if ((map[position] as MapEntry).host !== host) return false;

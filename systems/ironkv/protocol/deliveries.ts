@@ -33,7 +33,10 @@ const sizeOf = (body: Body): number => {
   return bytes;
 };
 
-/** A sender with an older roster may report fewer horizons than this host has. */
+/**
+ * Whether a body has the wrong number of session expiry horizons. It needs one per host, but may have fewer if the
+ * sender's roster is older.
+ */
 const hasWrongHorizons = (s: HostState, from: number, horizons: readonly number[]): boolean =>
   horizons.length > s.horizons.length ||
   (horizons.length < s.horizons.length && (s.peers.get(from)?.knows ?? 0) >= s.roster.version);
@@ -98,7 +101,8 @@ export const processDeliver = (
   const s = broughtIn(before, source, message);
   const sender = peerAt(s, source);
   const ack = (state: HostState, upTo: number): Effect => {
-    // Acks are cumulative. If a repeated one lacked the refusal, the sender would settle the pieces after all.
+    // Check the quota for duplicates too. Otherwise, if the first `takeBack` were lost, a retransmission would get a
+    // plain ack, and the sender would settle pieces for which this host has no memory.
     const isFull = sender !== undefined && lacksMemory(s, upTo > sender.peer.received ? body : undefined);
     const answer: KvMessage = isFull
       ? { tag: 'takeBack', seqno: upTo, recipient: s.constants.me, full: true }
@@ -139,7 +143,10 @@ export const processAck = (s: HostState, { source, message: { seqno } }: Packet<
   return { state: { ...s, peers, unacked, moves }, sends: [] };
 };
 
-/** The ack of a peer without memory for its pieces. They are taken back first, because an acked piece cannot be. */
+/**
+ * Handles a `takeBack` with `full`: an ack from a peer that has no memory for the pieces sent to it. This host takes
+ * the pieces back before it applies the ack, because an acknowledged piece can no longer be taken back.
+ */
 export const processFullAck = (s: HostState, packet: Packet<Message<'takeBack'>>, now: number): Effect => {
   const { seqno } = packet.message;
   const from = peerAt(s, packet.source);
@@ -166,7 +173,7 @@ export const send = (s: HostState, to: number, peer: Peer, body: Body, now: numb
   return { state, sends: [packetTo(s, addressOf(s, to), { tag: 'deliver', seqno, body })] };
 };
 
-/** Whether the peer may be sent another body, however small. */
+/** Flow control: whether the peer has fewer than `deliveriesMax` unacked bodies, so that another may be sent. */
 export const hasRoom = (s: HostState, { sent, acked }: Peer): boolean =>
   sent - acked < s.constants.configuration.parameters.deliveriesMax;
 

@@ -10,11 +10,11 @@ import { knowledgeOf, newsFor } from './sessions.js';
 import type { Effect, HostState, Move, Peer } from './state.js';
 import { withoutVersionsIn } from './versions.js';
 
-/** The transport drops large bodies if too many bytes are in flight. */
+/** Whether the peer's unacked bytes are below the limit. Without one, the transport's queue could overflow. */
 const hasRoomForBytes = (s: HostState, { unackedBytes }: Peer): boolean =>
   unackedBytes < s.constants.configuration.parameters.deliveryBytesMax;
 
-/** A move that has keys left to send, and whose recipient has room. */
+/** A move that has keys left to send, and for which flow control allows another body. */
 interface Sendable {
   readonly move: Move;
   readonly next: string;
@@ -28,7 +28,8 @@ const sendable = (s: HostState, position: number): Sendable | undefined => {
   if (peer === undefined || !hasRoom(s, peer) || !hasRoomForBytes(s, peer)) return undefined;
   // Settle acked pieces first, which limits how many pieces a recipient holds.
   if (peer.pieces.some(({ seqno }) => seqno <= peer.acked)) return undefined;
-  // The recipient needs the roster first: it must know the sessions' openers, and the empty key makes it the keeper.
+  // Send the roster first. The recipient discards sessions opened by hosts that it does not know. Also, a piece with
+  // the empty key puts it in charge of membership changes, for which it needs the current roster.
   if (peer.introduced < s.roster.version) return undefined;
   return { move, next: move.next, peer };
 };

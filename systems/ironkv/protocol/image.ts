@@ -1,4 +1,7 @@
-/** A replicated host's state, for a member that is far behind (ironkv-replicated/README.md, "State transfer"). */
+/**
+ * Captures and restores an image: the snapshot of a replicated host that a Raft leader sends to a lagging member
+ * (ironkv-replicated/README.md, "State transfer").
+ */
 
 import type { Quota } from '../../../src/key-value/quota.js';
 import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
@@ -88,7 +91,10 @@ const restore = ({ constants }: HostState, bytes: Uint8Array, pieces: readonly U
   };
 };
 
-/** The table is a persistent value, so capturing it costs nothing, and pieces are cut as they are requested. */
+/**
+ * The protocol's snapshot operations. The table is immutable, so `capture` does not copy it, and each piece is encoded
+ * only when it is requested.
+ */
 export const hostImage = {
   capture,
   piece: (app: unknown, from: Uint8Array | null, bytesMax: number) =>

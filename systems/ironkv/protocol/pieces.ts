@@ -116,7 +116,7 @@ const claimed = (s: HostState, piece: Delegate, now: number): HostState =>
 
 type Settlement = Extract<Body, { tag: 'settle' }>;
 
-/** The keys in `held` of the pieces that this `settle` covers, in the order sent. */
+/** The map keys, in `held`, of the pieces that this `settle` covers, in the order in which they were sent. */
 const settledBy = ({ held }: HostState, from: number, { upTo }: Settlement): readonly string[] =>
   [...held.keys()]
     .filter((key) => placeOf(key).peer === from && placeOf(key).seqno <= upTo)

@@ -66,7 +66,7 @@ export const ironkvProtocol = uncheckedProtocolOf('ironkv', initHost, {
   delegate: choosing(moves).at(anytime, (s, now, move) => (hasLeaped(s, now) ? undefined : delegated(s, now, move))),
   farewell: choosing(peers).at(anytime, tookLeave),
   resend: choosing(peers).at(firstResendMs, resent),
-  // The same as `tick`. Its due time also wakes a host that has no host code.
+  // Has the same effect as `tick`, but with a due time, so that an idle node without host code wakes up for it.
   wake: at(nextTickMs, ticked),
   // Last, so that `seenMs` is up to date when a step ends.
   tick: at(anytime, ticked),

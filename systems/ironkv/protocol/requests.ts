@@ -88,7 +88,7 @@ const withRecord = (
   return [...kept, record].sort((a, b) => a.seqno - b.seqno);
 };
 
-/** `time` is the host's clock reading. */
+/** Executes the request, updates its session, and replies. `time` is the host's clock reading. */
 const executed = (
   s: HostState,
   packet: Request,
@@ -107,7 +107,7 @@ const executed = (
 /** Handles a request when the host's clock reads `now`. */
 export const processRequest = (s: HostState, packet: Request, now: number): Effect => {
   const m = packet.message;
-  // Another host has switched versions first. The client retries until this host has switched too.
+  // The command needs a later protocol version than this host's. The client retries until this host has switched.
   if (protocolVersionOf(m.command) > versionOf(s)) return { state: s, sends: [] };
   const unfit = misfit(s, m);
   if (unfit !== undefined) return refused(s, packet, now, unfit);

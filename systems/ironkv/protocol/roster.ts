@@ -30,7 +30,10 @@ const withStanding = ({ version, hosts }: Roster, index: number, standing: Membe
   hosts: hosts.map((host, i) => (i === index ? { ...host, standing } : host)),
 });
 
-/** The owner of the empty key maintains the roster. There is thus at most one keeper, and it has the newest roster. */
+/**
+ * Whether this host is the keeper, the only host that accepts membership changes. The keeper is the owner of the empty
+ * key, so there is at most one.
+ */
 const isKeeper = ({ map, index }: HostState): boolean => (map[0] as MapEntry).host === index;
 
 /** Whether a change is in progress: a host is still leaving, or a peer has not confirmed the roster. */
@@ -147,7 +150,7 @@ export const introducedTo = (s: HostState, from: number, { roster, bounds }: Int
   const peer = s.peers.get(from) as Peer;
   const peers = s.peers.set(from, { ...peer, knows: Math.max(peer.knows, roster.version) });
   const next = goingBy({ ...s, peers }, from, roster);
-  // Bounds travel with the roster, because a host that has left can no longer announce its sessions.
+  // Session bounds travel with the roster, because a host that has left cannot announce its bound to a new host.
   return { ...next, bounds: next.bounds.map((bound, i) => Math.max(bound, bounds[i] ?? 0)) };
 };
 
@@ -188,7 +191,7 @@ export const hasLeft = (s: HostState): boolean =>
 
 /** The `farewell` for a peer, or `undefined` if it was already sent or is not yet allowed. */
 export const farewellTo = (s: HostState, { introduced, announced }: Peer): Body | undefined => {
-  // This host's sessions outlive it, so its final bound must be announced first.
+  // Clients may keep using the sessions that this host opened, so it must announce them all before it leaves.
   if (introduced > s.roster.version || announced < (s.bounds[s.index] ?? 0) || !isFree(s)) return undefined;
   return { tag: 'farewell', map: s.map.map(({ lo, host }): Claim => ({ lo: bytesOfKey(lo), host })) };
 };

@@ -6,7 +6,10 @@ import type { Effect, HostState, SessionEntry } from './state.js';
 /** The index of the host that issued the session's number. */
 export const openerOf = ({ number }: Session): number => number % hostsMax;
 
-/** Whether the session is below its opener's horizon, so that this host never executes its writes again. */
+/**
+ * Whether the session has expired here, so that this host never executes its writes again. For each host that opens
+ * sessions, `horizons` has the session number below which they are expired.
+ */
 export const isExpired = (horizons: readonly number[], session: Session): boolean => {
   const horizon = horizons[openerOf(session)];
   return horizon !== undefined && session.number < horizon;
@@ -55,7 +58,10 @@ export const withHorizons = (s: HostState, horizons: readonly number[]): HostSta
   }),
 });
 
-/** Merges the records from `floor` on, ascending. For equal seqnos, `mine` wins, then the first in `told`. */
+/**
+ * Merges local records (`mine`) with a peer's (`told`), sorted by seqno and without those below `floor`. For a
+ * duplicate seqno, the local record wins, or else the peer's first.
+ */
 const mergedRecords = (
   mine: readonly WriteRecord[],
   told: readonly WriteRecord[],
@@ -67,7 +73,7 @@ const mergedRecords = (
 };
 
 const learnedSession = (s: HostState, told: Knowledge): HostState => {
-  // A correct host introduces an opener before it sends any of that opener's sessions.
+  // A correct peer sends its roster before its sessions, so an unknown opener means that the peer is faulty.
   if (openerOf(told.session) >= s.horizons.length || isExpired(s.horizons, told.session)) return s;
   const mine = s.sessions.get(textOfSession(told.session));
   const floor = Math.max(mine?.floor ?? 0, told.floor);

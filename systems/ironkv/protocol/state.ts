@@ -17,7 +17,11 @@ export interface Constants {
   readonly me: EndPoint;
 }
 
-/** A host's data for one session. `records` ascend by seqno. */
+/**
+ * A host's deduplication state for one session. The client no longer waits for any seqno below `floor`. `next` is one
+ * more than the highest seqno executed as ordered, or 0. `records` has the outcomes of executed writes, ascending by
+ * seqno. `stamp` is the value of `Counts.stamp` at the entry's last change.
+ */
 export interface SessionEntry {
   readonly session: Session;
   readonly floor: number;
@@ -32,7 +36,10 @@ export interface Piece {
   readonly takenBack: boolean;
 }
 
-/** The streams to and from another host. The unacked bodies are in `HostState.unacked`. */
+/**
+ * The streams to and from another host. README.md, "A host's state", defines each field. The unacked bodies are in
+ * `HostState.unacked`.
+ */
 export interface Peer {
   readonly received: number;
   readonly sent: number;
@@ -51,7 +58,10 @@ export interface Peer {
   readonly ackedAtCheck: number;
 }
 
-/** An outgoing move. Bounds are key texts. `next` can be null only once `last` is set. */
+/**
+ * An outgoing move, of which `[next, hi)` has yet to be sent. `last` is null until the last piece is sent, then that
+ * piece's seqno, and finally the seqno of its `settle`. `next` can be null only once `last` is set.
+ */
 export interface Move {
   readonly administrator: EndPoint;
   readonly seqno: number;
@@ -67,7 +77,10 @@ export interface ShardEntry {
   readonly verdict: 'accepted' | ShardRefusal;
 }
 
-/** The highest session stamp, and the lowest session count not yet issued or skipped. */
+/**
+ * `stamp` counts the changes to this host's session entries, so that a peer can be sent only the newer ones. `opened`
+ * is the lowest session count (`number div 256`) that this host has not yet issued or skipped.
+ */
 export interface Counts {
   readonly stamp: number;
   readonly opened: number;
@@ -75,7 +88,7 @@ export interface Counts {
 
 /** The owned keys whose version a client has requested, and that have not changed since. */
 export interface Watched {
-  /** By key text. */
+  /** The version of each such key, by `textOfKey`. */
   readonly versions: OrderedMap<number>;
   /** How many versions this host has issued. */
   readonly issued: number;
@@ -87,21 +100,21 @@ export interface HostState {
   /** This host's index in the roster, or -1 until it has joined. */
   readonly index: number;
   readonly roster: Roster;
-  /** By key text. */
+  /** The stored values, by `textOfKey`. */
   readonly table: OrderedMap<Uint8Array>;
   /** The expiry time of each key with a TTL, by key text, in milliseconds of `ttlTime`. */
   readonly ends: PersistentMap<string, number>;
   readonly map: DelegationMap;
   /** By `textOfSession`. */
   readonly sessions: PersistentMap<string, SessionEntry>;
-  /** By opener's index. */
+  /** By host index: the session number below which that host's sessions are expired. */
   readonly horizons: readonly number[];
-  /** By opener's index. These are session counts, not session numbers. */
+  /** By host index: the count (`number div 256`) below which that host's sessions are announced, and may be used. */
   readonly bounds: readonly number[];
   readonly counts: Counts;
   /** By index: every other host that has not left. */
   readonly peers: PersistentMap<number, Peer>;
-  /** By `unackedKey`. */
+  /** The bodies that were sent to peers and are not yet acknowledged, by `unackedKey`. */
   readonly unacked: PersistentMap<string, Body>;
   /** Received pieces that are not yet settled, by `unackedKey` of their sender and seqno. */
   readonly held: PersistentMap<string, Delegate>;
@@ -111,18 +124,18 @@ export interface HostState {
   readonly protocolVersion?: number;
   /** The clock reading of the last `tick`. Absent at version 1, and while no key has a TTL. */
   readonly seenMs?: number;
-  /** From version 3 on: how far the time in `ends` is behind the host's clock. Absent while it is 0. */
+  /** The total time that has not counted toward TTLs, such as clock leaps. Absent while 0, and before version 3. */
   readonly pausedMs?: number;
   /** Absent until the host issues its first key version. */
   readonly watched?: Watched;
-  /** Absent until the node sets one, from version 3 on. */
+  /** The memory quota and its usage. Absent until the node's runtime sets a quota, which needs protocol version 3. */
   readonly quota?: Quota;
 }
 
 /** The protocol version whose semantics the host uses. */
 export const versionOf = ({ protocolVersion }: HostState): number => protocolVersion ?? 1;
 
-/** The time by which keys expire when the host's clock reads `nowMs`. */
+/** Converts the clock reading `nowMs` to the clock that `ends` uses, which excludes the time when TTLs were paused. */
 export const ttlTime = ({ pausedMs = 0 }: HostState, nowMs: number): number => nowMs - pausedMs;
 
 /** The map key for body `seqno` of a peer's stream. */

@@ -1,16 +1,23 @@
-/** Keeps unmeasured time from counting toward TTLs (README.md, "tick"). */
+/**
+ * Keeps clock leaps from expiring keys (README.md, "tick"). A rebooted node cannot measure its downtime, so its clock
+ * leaps ahead by at least `clockLeapMsMin`. That time must not count toward TTLs.
+ */
 import { clockLeapMsMin } from '../../../src/spec/clock-leap.js';
 import { add } from '../../../src/spec/nat.js';
 import { tickPeriodMs } from '../shared/configuration.js';
 import { type Effect, type HostState, versionOf } from './state.js';
 
-/** While this holds, every action that reads or sets expiry times is disabled, until the next `tick`. */
+/**
+ * Whether the clock has leaped since the last `tick`. Until the next `tick` compensates for the leap, every action that
+ * reads or sets expiry times is disabled, because it would treat live keys as expired.
+ */
 export const hasLeaped = ({ seenMs }: HostState, now: number): boolean =>
   seenMs !== undefined && now - seenMs >= clockLeapMsMin;
 
 /**
- * The `tick` action. Disabled before version 2, and if `seenMs` is up to date. A group passes `measuredMs` when another
- * clock has taken over; at most that much of the time since `seenMs` then counts toward TTLs.
+ * The `tick` action: records the clock reading in `seenMs`, and keeps a leap from counting toward TTLs. Disabled before
+ * version 2, and if `seenMs` is up to date. A replicated group passes `measuredMs` when its time may have jumped, as
+ * after a leader change. At most that much of the time since `seenMs` then counts toward TTLs.
  */
 export const ticked = (s: HostState, now: number, measuredMs?: number): Effect | undefined => {
   if (versionOf(s) < 2 || s.seenMs === (s.ends.size === 0 ? undefined : now)) return undefined;
@@ -30,5 +37,5 @@ export const ticked = (s: HostState, now: number, measuredMs?: number): Effect |
   return { state: { ...s, ends, seenMs: now }, sends: [] };
 };
 
-/** When a host without packets has to take a step, so that its WAL records how far its TTLs have run. */
+/** When an idle host must take its next step, so that its WAL records how much of each TTL has elapsed. */
 export const nextTickMs = ({ seenMs }: HostState): number => (seenMs ?? Infinity) + tickPeriodMs;

@@ -1,4 +1,6 @@
-/** Inputs of the host's own node: a later protocol version, and the memory quota (README.md, "upgrade"). */
+/**
+ * Handles `upgrade`, with which the node's runtime sets the protocol version or memory quota (README.md, "upgrade").
+ */
 
 import { quotaVersion, withLimit } from '../../../src/key-value/quota.js';
 import type { Packet } from '../../../src/spec/packet.js';
@@ -12,7 +14,7 @@ export const processUpgrade = (s: HostState, { source, message: { version } }: P
   sends: [],
 });
 
-/** Sets the memory quota. Returns `undefined` for an input without one. */
+/** Sets the memory quota. Returns `undefined` if the message has no `quotaBytes`, and thus is a version switch. */
 export const processQuota = (s: HostState, { source, message }: Packet<Message<'upgrade'>>): Effect | undefined => {
   if (message.quotaBytes === undefined) return undefined;
   // Not simulated: runs offer a quota only through the node itself, once its version is active.

@@ -14,7 +14,7 @@ const slabValueBytesMax = 512;
 let slab = new ArrayBuffer(slabBytes);
 let used = 0;
 
-/** Returns a copy of `value`, which must not be modified. */
+/** Returns a copy of `value`. The caller must not modify the copy. */
 export const ownCopy = (value: Uint8Array): Uint8Array => {
   const { length } = value;
   if (length > slabValueBytesMax) return new Uint8Array(value);

@@ -12,7 +12,8 @@ const nothingWatched: Watched = { versions: OrderedMap.empty(), issued: 0 };
 export const watchedIn = ({ watched }: HostState): Watched => watched ?? nothingWatched;
 
 /**
- * An owned key's version, and the state that has it. A version encodes the host's index, so no other host issues it.
+ * Returns an owned key's version and the resulting state, issuing a version if the key has none. A version encodes the
+ * host's index, so no other host issues the same number.
  */
 export const withVersion = (s: HostState, key: string): { readonly state: HostState; readonly version: number } => {
   const { versions, issued } = watchedIn(s);
@@ -22,7 +23,7 @@ export const withVersion = (s: HostState, key: string): { readonly state: HostSt
   return { state: { ...s, watched: { versions: versions.set(key, version), issued: successor(issued) } }, version };
 };
 
-/** The state after a change to these keys: the same object if none of them has a version. */
+/** Drops the versions of these keys. Returns `s` itself if none of them has a version. */
 export const withoutVersions = (s: HostState, keys: readonly string[]): HostState => {
   const { watched } = s;
   if (watched === undefined || watched.versions.size === 0) return s;
@@ -30,7 +31,10 @@ export const withoutVersions = (s: HostState, keys: readonly string[]): HostStat
   return versions.size === watched.versions.size ? s : { ...s, watched: { versions, issued: watched.issued } };
 };
 
-/** Drops the versions of a range that moves away, even of absent keys: the next owner may create and delete those. */
+/**
+ * Drops the versions of a range that moves away, including those of absent keys. Otherwise the next owner could write
+ * such a key and move the range back, and the old version would still look current.
+ */
 export const withoutVersionsIn = (s: HostState, { lo, hi }: KeyRange): HostState => {
   const keys: string[] = [];
   for (const key of watchedIn(s).versions.keysFrom(lo)) {
@@ -48,7 +52,10 @@ export const versionsDropped = (s: HostState, keys: readonly string[]): Effect |
 };
 
 // Not simulated: a run is too small to reach this limit.
-/** The versions that a node without host code drops. The table may overflow by an eighth, so scans are rare. */
+/**
+ * The keys whose versions a node without host code drops. Finding them takes a full scan, so none is dropped until the
+ * number of versions exceeds `versionsKept` by an eighth.
+ */
 export const oldVersions = (s: HostState): readonly (readonly string[])[] => {
   const { versions, issued } = watchedIn(s);
   if (versions.size <= versionsKept + versionsKept / 8) return [];

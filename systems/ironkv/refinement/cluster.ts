@@ -31,7 +31,7 @@ const mortalOf = (cluster: KvCluster): KvSpec['mortal'] =>
     }
   });
 
-/** The hosts' key versions. None travels between them. */
+/** The union of the hosts' key versions. Versions do not move with their keys, so none is in transit. */
 const watchedOf = (cluster: KvCluster): Pick<KvSpec, 'watched'> => {
   const tables = [...cluster.hosts.values()].flatMap(({ index, watched }) => (watched ? [{ index, ...watched }] : []));
   if (tables.length === 0) return {};

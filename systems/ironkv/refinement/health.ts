@@ -24,12 +24,12 @@ export interface HealthParts {
 export const healthFrom = ({ index, hosts, ranges, keys, sessions, moves, quota, asked }: HealthParts): NodeHealth => ({
   members: hosts.filter(({ standing }) => standing !== 'left').map(({ address }) => address),
   removed: hosts.filter(({ standing }) => standing === 'left').map(({ address }) => address),
-  // Hosts are only appended, and a host's standing only advances.
+  // This sum grows with every membership change, because hosts are only appended and their status only advances.
   configuration: hosts.reduce((sum, { standing }) => sum + 1 + standings.indexOf(standing), 0),
   role: hosts[index]?.standing === 'leaving' ? 'leaving' : 'host',
   size: { value: keys, unit: 'keys' },
   memory: quota ?? {},
-  // Each request is answered in the step that takes it.
+  // No reply is ever pending, because a host answers a request in the step that receives it.
   owed: 0,
   ...(asked && { sessionsMissed: asked.expired, requests: asked.requests }),
   figures: {

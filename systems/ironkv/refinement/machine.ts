@@ -1,4 +1,7 @@
-/** Ties the machine of a replicated host to IronKV's protocol, with the components of the unreplicated host. */
+/**
+ * Relates the state machine of a replicated host to IronKV's protocol, by reusing the abstraction function of the
+ * unreplicated host.
+ */
 import { projectedComponent } from '../../../src/compose/refinement.js';
 import type { HostedMachine } from '../../raft/public/transformer.js';
 import type { KvHost } from '../host/host.js';

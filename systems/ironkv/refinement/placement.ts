@@ -36,7 +36,10 @@ const loadsOf = (table: Table, map: readonly MapEntry[]): readonly number[] => {
   return loads;
 };
 
-/** Keys that shared a host still do, so transactions keep working. Surplus hosts merge into the emptiest ones. */
+/**
+ * The `keep` placement: keys that shared a host still do, so transactions keep working. If the new cluster is smaller,
+ * the keys of each surplus host go to the new host with the fewest bytes.
+ */
 const kept = (owners: readonly MapEntry[], oldLoads: readonly number[], hosts: number): DelegationMap => {
   const loads = oldLoads.slice(0, hosts);
   const heirs = oldLoads.map((bytes, old) => {
@@ -51,7 +54,7 @@ const kept = (owners: readonly MapEntry[], oldLoads: readonly number[], hosts: n
     .filter(({ host }, i, all) => host !== all[i - 1]?.host);
 };
 
-/** One range for each host, of about equal size. */
+/** The `spread` placement: at most one range per host, each with about the same number of bytes. */
 const spread = (table: Table, totalBytes: number, hosts: number): DelegationMap => {
   const map = [...initialMap];
   let before = 0;
@@ -63,7 +66,10 @@ const spread = (table: Table, totalBytes: number, hosts: number): DelegationMap 
   return map;
 };
 
-/** The first of the requested placements that fits, or else the last one. */
+/**
+ * Picks the first requested placement that fits the new hosts' expected quota. Failing that, it picks the first that
+ * fits `limitBytes`, or else the last.
+ */
 export const layoutOf = (
   { table, owners, quotaBytes }: OldShards,
   { hosts: { length: hosts }, parameters }: HostState['constants']['configuration'],
@@ -92,7 +98,7 @@ export const layoutOf = (
   });
   const within = (bytes: number): Layout | undefined => layouts.find(({ loads }) => Math.max(...loads) <= bytes);
   const limitBytes = limitFor(Math.max(quotaBytes ?? 0, ...oldLoads));
-  // The new nodes will probably run with the flags of the old ones.
+  // Unless the operator gave a quota, assume that the new nodes will have the same quota as the old ones.
   const likelyBytes = memoryBytesMax ?? Math.min(limitBytes, quotaBytes ?? Infinity);
   return { ...(within(likelyBytes) ?? within(limitBytes) ?? (layouts.at(-1) as Layout)), limitBytes };
 };

@@ -1,6 +1,6 @@
 /**
- * Finds the newest copy of each range in snapshots of different moments. A range that moved can be in its old owner's
- * table, in a piece at either end of the stream, and in its new owner's table.
+ * Finds the newest copy of each range in host snapshots that were taken at different times. A range that moved can
+ * appear in its old owner's table, in an unsettled piece at the sender or recipient, and in its new owner's table.
  */
 import { isAbove } from '../protocol/delegation-map.js';
 import { type HostState, type KeyRange, placeOf, rangeAt, unackedKey } from '../protocol/protocol.js';
@@ -11,7 +11,7 @@ import type { StoredKey } from '../shared/image.js';
 /** A host's state, whose `ends` are remaining TTLs. */
 export interface SavedHost {
   readonly state: HostState;
-  /** Whether it may lack writes that were acknowledged before the first save. */
+  /** Whether the state may lack acknowledged writes, because it was saved from a minority of a replicated group. */
   readonly incomplete?: boolean;
 }
 
@@ -19,23 +19,23 @@ export interface SavedHost {
 export interface Copy {
   readonly range: KeyRange;
   readonly host: SavedHost;
-  /** Absent for a range that the host owns. */
+  /** The piece in transit that holds the keys. Absent if they are in the host's table. */
   readonly piece?: Delegate;
   /** Whether its sender may have taken the piece back, and then accepted more writes. */
   readonly mayBeVoid?: boolean;
 }
 
-/** A range that no snapshot has a boundary inside. */
+/** A range between two adjacent bounds, among the range bounds of all snapshots. */
 export interface Segment extends KeyRange {
-  /** The copies that no other is known to supersede, the most trusted one last. */
+  /** The copies that are not known to be outdated. Tables come after pieces, and later copies take precedence. */
   readonly copies: readonly Copy[];
-  /** Whether the copies have every write that was acknowledged before the first save. */
+  /** Whether the copies have every write that was acknowledged before the earliest snapshot was taken. */
   readonly isComplete: boolean;
 }
 
 const rangeOf = ({ lo, hi }: Delegate): KeyRange => ({ lo: textOfKey(lo), hi: hi === null ? null : textOfKey(hi) });
 
-/** Whether the sender had taken a piece back by the first save; `undefined` if its snapshot does not show that. */
+/** Whether the sender had taken a piece back when it was saved, or `undefined` if its snapshot cannot tell. */
 const wasTakenBack = (sender: SavedHost | undefined, to: number, seqno: number): boolean | undefined => {
   const peer = sender?.state.peers.get(to);
   if (sender === undefined || peer === undefined) return undefined;
@@ -50,7 +50,10 @@ const wasTakenBack = (sender: SavedHost | undefined, to: number, seqno: number):
   return undefined;
 };
 
-/** Whether the sender still has every message that the recipient had not received, and so the piece's settlement. */
+/**
+ * Whether the piece was acknowledged, and the sender's snapshot still has every message that the recipient's had not
+ * received. If the piece had been taken back, the sender's snapshot would then show it.
+ */
 const keepsSettlement = (sender: HostState, recipient: HostState, seqno: number): boolean => {
   const acked = sender.peers.get(recipient.index)?.acked ?? Infinity;
   return seqno <= acked && acked <= (recipient.peers.get(sender.index)?.received ?? 0);
@@ -75,7 +78,7 @@ const copiesAt = (host: SavedHost, all: readonly SavedHost[]): readonly Copy[] =
   return [...owned, ...sent, ...received];
 };
 
-/** Whether `a` has a message that `b` had not sent yet. */
+/** Whether snapshot `a` is causally after snapshot `b`: it reflects a message that `b`'s host sent only later. */
 const knowsFutureOf = (a: HostState, b: HostState): boolean => {
   if (a.roster.hosts[b.index]?.standing === 'left') return b.roster.hosts[a.index]?.standing !== 'left';
   if (b.roster.hosts[a.index]?.standing === 'left') return false;

@@ -79,7 +79,8 @@ const oversize = (then: Carried, { constants }: HostState): string | undefined =
 
 /** Drops the expired keys, and replaces the expiry time of each other key with its remaining TTL. */
 const rebased = (s: HostState, { lastMs, elapsedMs }: ClockAtSave): HostState => {
-  // The last step may have read a leap without a `tick`, as the first entry of a group's leader does at version 2.
+  // If the clock has leaped and no `tick` has compensated yet, use the time before the leap, or live keys would be
+  // dropped as expired. At protocol version 2, this can happen with the first log entry of a group's leader.
   const nowMs = ttlTime(s, hasLeaped(s, lastMs) ? (s.seenMs ?? lastMs) : lastMs) + elapsedMs;
   const expired: string[] = [];
   const ends = s.ends.withMutations((draft) => {
@@ -105,7 +106,7 @@ const contentsOf = (segments: readonly Segment[]): Pick<Carried, 'table' | 'ends
   return { table, ends: PersistentMap.of(ends) };
 };
 
-/** A range that no snapshot has goes to the first host. */
+/** The old owner of each segment, and the highest old quota. A range that is in no snapshot goes to the first host. */
 const ownersOf = (segments: readonly Segment[], then: Then): Omit<OldShards, 'table'> => {
   const holders = segments.map(({ copies }) => copies.at(-1)?.host.state.index ?? -1);
   const indices = then
@@ -119,7 +120,7 @@ const ownersOf = (segments: readonly Segment[], then: Then): Omit<OldShards, 'ta
   };
 };
 
-/** The segments as ranges, with neighbors of one kind joined. */
+/** Converts segments to ranges, and merges adjacent ones if both are missing or both are present. */
 const joinedRanges = (segments: readonly Segment[]): readonly StaleRange[] => {
   const ranges: StaleRange[] = [];
   for (const { lo, hi, copies } of segments) {
@@ -131,7 +132,10 @@ const joinedRanges = (segments: readonly Segment[]): readonly StaleRange[] => {
   return ranges;
 };
 
-/** Describes the data that stale segments lack. Groups report the latest writes of incomplete hosts themselves. */
+/**
+ * Describes the data that the restore loses: missing ranges, and recent writes to ranges in transit. It omits writes
+ * that a group's minority may lack, because the restore code of groups reports those.
+ */
 const lacksOf = (stale: readonly Segment[], owners: readonly string[]): string => {
   const shown = (segments: readonly Segment[]): string => joinedRanges(segments).map(shownRange).join(', and ');
   const missing = shown(stale.filter(({ copies }) => copies.length === 0));
@@ -142,7 +146,10 @@ const lacksOf = (stale: readonly Segment[], owners: readonly string[]): string =
   ].join(', and ');
 };
 
-/** The keys that the snapshots hold. Fails if a range is missing that saving all hosts again would recover. */
+/**
+ * Merges the keys of all snapshots. Fails if a needed snapshot is missing, or if a range moved between two snapshots
+ * and is in neither.
+ */
 const exported = (
   saved: readonly NodeThen<HostState>[],
   was: WrittenCluster,
@@ -183,7 +190,7 @@ const exported = (
   return E.right({ state: { ...contentsOf(segments), ...ownersOf(segments, then) }, ...report });
 };
 
-/** Sessions, streams and moves were the old cluster's, so a host takes over only its keys. */
+/** A new host's state, with its share of the keys. The old cluster's sessions, streams and moves are not restored. */
 const imported = (initial: HostState, then: Carried): HostState => {
   const { index } = initial;
   // A host that joins later gets its map from the host that introduces it.
@@ -191,14 +198,14 @@ const imported = (initial: HostState, then: Carried): HostState => {
   const table = initial.table.withMutations((draft) => {
     for (const [key, value] of then.table) if (ownerOf(map, key) === index) draft.set(key, value);
   });
-  // A snapshot of release 0.1.0 was not rebased, so its TTLs are extended by the time that its host had run.
+  // A snapshot of release 0.1.0 has expiry times instead of remaining TTLs, so the old host's uptime extends its TTLs.
   const ends = initial.ends.withMutations((draft) => {
     for (const [key, endsAtMs] of then.ends) if (table.has(key)) draft.set(key, endsAtMs);
   });
   return { ...initial, map, table, ends };
 };
 
-/** Snapshots of replicated and unreplicated IronKV restore into each other. */
+/** The export and import that let a snapshot of replicated IronKV restore an unreplicated cluster, and vice versa. */
 const portable: PortableSnapshots<HostState> = {
   service: 'ironkv',
   exported: (_initial, saved, was, lost) => exported(saved, was, lost),

@@ -52,11 +52,12 @@ export const specStepsOf = (
   const packet = executedIn(change);
   const reply = replyIn(change);
   if (packet !== undefined && reply !== undefined) return ofRequest(change, packet, reply);
-  // A request without a new reply repeats a read at the same clock reading, which the spec already covers.
+  // Any other step that consumes a packet maps to no spec step. This includes a read that is repeated at the same clock
+  // reading: its reply equals the earlier one, so the spec already has its outcome.
   const { before, after, consumed } = change;
   if (before === undefined || after === undefined || consumed !== undefined) return { keys: [], steps: [] };
   const keys = before.map === after.map ? after.ends.diff(before.ends).filter((key) => !after.ends.has(key)) : [];
-  // A host that gives a range away, or has too many versions, drops some.
+  // A host drops key versions when it sends their range away, or when it has too many.
   const dropped = before.watched === undefined ? [] : (after.watched?.versions.diff(before.watched.versions) ?? []);
   return { keys, steps: [...keys.map((ended) => ({ ended })), ...dropped.map((unwatched) => ({ unwatched }))] };
 };

@@ -1,4 +1,4 @@
-/** The types of IronKV in one bundle. They name the host without loading it. */
+/** IronKV's types in one bundle. The imports are type-only, so this file does not load the host code. */
 import type { ActionRecord } from '../../../src/host/action-record.js';
 import type { SystemTypes } from '../../../src/refinement/system-types.js';
 import type { KvHost } from '../host/host.js';

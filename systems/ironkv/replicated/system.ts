@@ -9,7 +9,10 @@ import { kvSchemaOf } from '../shared/messages.js';
 import { ironkv } from '../system.js';
 import type { ReplicatedKvTypes } from './types.js';
 
-/** A group's members need equal constants, so these list no joined groups, and allow any group to have joined. */
+/**
+ * IronKV with `grouped` set in its constants, so that a joining group accepts its first roster from any group. The
+ * constants cannot list the groups that joined later, because they must be identical on all members of a group.
+ */
 const ofGroups = systemOf({
   ...ironkv.parts,
   constants: (cluster) => {
@@ -20,7 +23,8 @@ const ofGroups = systemOf({
 
 /** IronKV wrapped by `replicated`, without its tools. */
 export const replicatedKv = replicated(ofGroups, {
-  // An ordered read changes its session, and `version` may issue a version.
+  // Ordered reads and `version` go through the log: the former update their session, and the latter may issue a
+  // version.
   isRead: (m) =>
     m.tag === 'statusRequest' ||
     (m.tag === 'request' && !m.ordered && m.command.tag !== 'version' && isRead(m.command)),
@@ -32,7 +36,7 @@ export const replicatedKv = replicated(ofGroups, {
     draw: (random, options) => ({
       ...options,
       nodes: options.nodes ?? random.pick([2, 2, 2, 3]),
-      // A simulated gateway never repeats a request to its own host, and a group may lose one.
+      // No gateways: a simulated gateway never retries a request to its own host, but a Raft group may lose requests.
       systemOptions: {
         changingShare: 0.25,
         busyAdministrators: random.chance(0.5),

@@ -1,7 +1,7 @@
-/** The types of `ironkv-replicated` in one bundle. They name the host without loading it. */
+/** The types of `ironkv-replicated` in one bundle. The imports are type-only, so no host code is loaded. */
 import type { GroupHost, ReplicatedTypes } from '../../raft/public/transformer.js';
 import type { KvMachine } from '../host/machine.js';
 import type { KvTypes } from '../refinement/types.js';
 
-/** IronKV's types inside those of a group's member. */
+/** The types of a Raft group member that replicates an IronKV host. */
 export type ReplicatedKvTypes = ReplicatedTypes<KvTypes, GroupHost<KvMachine>>;

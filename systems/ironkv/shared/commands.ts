@@ -36,13 +36,16 @@ export type Read =
   | kv.Read
   /** Lists up to `count` keys, starting at `key`. */
   | { readonly tag: 'keys'; readonly key: Uint8Array; readonly count: number }
-  /** The key's version, as a `number`; the key gets one unless it has one. From protocol version 2 on. */
+  /** Returns the key's version as a `number` outcome, and issues one if the key has none. Needs protocol version 2. */
   | { readonly tag: 'version'; readonly key: Uint8Array };
 
 /** A command that may change the table. */
 export type Write =
   | kv.Write
-  /** Executes all commands atomically if every expectation holds, otherwise none. `key` is one of its keys. */
+  /**
+   * A transaction: executes all commands atomically if every expected value matches, and otherwise none. The request is
+   * routed by `key`, which must be one of the transaction's keys.
+   */
   | {
       readonly tag: 'together';
       readonly key: Uint8Array;

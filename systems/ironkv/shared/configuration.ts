@@ -30,7 +30,8 @@ export const parameterTable = {
     'bytes of the pairs of one delegate; a larger single pair travels alone',
     'own',
   ],
-  // Groups keep 24: their members must agree on the value, also with members that run an earlier release.
+  // An unreplicated node without an audit journal defaults to 128. Replicated groups keep the older default of 24,
+  // because all members of a group must use the same value, and some may still run an earlier release.
   delegateKeysMax: withServedDefault(128, [24, 1, 65_536, 'pairs of one delegate', 'own']),
   delegateRestMs: [4, 0, 60_000, 'how long a host that has sent a delegate waits before the next', 'own'],
   deliveriesMax: [8, 1, 1024, 'messages to another host without an ack: the flow control of moves', 'own'],
@@ -68,9 +69,12 @@ export const defaultParameters: Parameters = defaultsIn(parameterTable);
 export interface Configuration {
   /** The initial hosts, by index. The first owns every key at the start. */
   readonly hosts: readonly EndPoint[];
-  /** The other configured hosts. They too may introduce a joining host, because all of `hosts` may have left. */
+  /**
+   * The configured hosts that are not among the initial ones. A joining host accepts its first roster (the list of
+   * hosts) from these too, because all of `hosts` may have left.
+   */
   readonly joined?: readonly EndPoint[];
-  /** Whether hosts are replicated groups. Any group may then introduce a joining host. */
+  /** Whether each host is a Raft group. A joining host then accepts its first roster from any group. */
   readonly grouped?: true;
   /** The addresses that may send admin commands. Hosts may move ranges too. */
   readonly administrators: readonly EndPoint[];
@@ -100,7 +104,7 @@ const mistakesInParameters = (chosen: Readonly<Record<string, number>>): readonl
   return mistakes;
 };
 
-/** Records in one message between hosts, at up to 14 bytes each. */
+/** The maximum number of write records in one message between hosts. Each takes up to 14 bytes. */
 const recordsPerMessageMax = 1 << 19;
 
 /** The maximum bytes of keys in one status. It equals the largest value size. */
@@ -121,5 +125,8 @@ export const kvConfiguration = (
   return E.right({ hosts, administrators, parameters: { ...defaultParameters, ...parameters } });
 };
 
-/** A host with TTLs takes a step at least this often, so that its WAL records how far they have run. */
+/**
+ * A host that has keys with a TTL takes a step at least this often. Each step logs its clock reading in the WAL, so
+ * after a reboot the host knows, to within this period, how much of each TTL had elapsed.
+ */
 export const tickPeriodMs = 1000;

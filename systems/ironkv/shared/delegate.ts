@@ -2,7 +2,7 @@
 import { everyTurn, valueDigest } from '../../../src/protocol/maps/value-digest.js';
 import type { Body } from './messages.js';
 
-/** A piece of a move. */
+/** A piece of a move: one part of the range that is moving to another host, with its keys and values. */
 export type Delegate = Extract<Body, { tag: 'delegate' }>;
 
 /** The digest of a range with its pairs and TTLs. Sender and recipient both compute it (README.md, "Messages"). */

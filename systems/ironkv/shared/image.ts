@@ -1,11 +1,14 @@
-/** The form in which a host's state travels to a member of its group: a head, and pieces of the table. */
+/**
+ * Encodes an image: the snapshot of a replicated host that a Raft leader sends to a lagging member. An image consists
+ * of a head (all state except the stored keys) and pieces (consecutive chunks of the table).
+ */
 import { codecOf } from '../../../src/network/codec/message-codec.js';
 import { schema } from '../../../src/network/codec/schema.js';
 import { E } from '../../../src/spec/prelude.js';
 import { bytesOfKey, textOfKey } from './commands.js';
 import { wireMax } from './messages.js';
 
-/** A key's text, its value, and when it expires. */
+/** A key as a latin1 string, its value, and its expiry time if it has a TTL. */
 export type StoredKey = readonly [key: string, value: Uint8Array, endsAtMs: number | undefined];
 
 interface WireKey {
@@ -55,7 +58,7 @@ export const keysIn = (pieces: readonly Uint8Array[]): readonly StoredKey[] | un
 
 const bytesTag = '#bytes';
 
-/** Equal values give equal JSON, whatever the order of their fields. */
+/** Sorts object fields and encodes byte arrays as base64, so that equal values serialize to the same JSON. */
 const canonical = (value: unknown): unknown => {
   if (typeof value !== 'object' || value === null) return value;
   if (value instanceof Uint8Array) return { [bytesTag]: Buffer.from(value).toString('base64') };
@@ -68,7 +71,7 @@ const canonical = (value: unknown): unknown => {
 export const sorted = <K extends string | number, V>(entries: Iterable<readonly [K, V]>): (readonly [K, V])[] =>
   [...entries].sort(([a], [b]) => (a < b ? -1 : 1));
 
-/** The head of an image: all of a host's state but its keys, with each table as a `sorted` list. */
+/** Encodes the head of an image: all of a host's state except its keys. Pass each map as a `sorted` list. */
 export const headOf = (state: object): Uint8Array => new TextEncoder().encode(JSON.stringify(canonical(state)));
 
 const revived = (_: string, value: unknown): unknown =>

@@ -1,4 +1,4 @@
-/** The messages of IronKV (README.md has the table), from one schema: codec, guard, equality and generator. */
+/** IronKV's messages (README.md, "Messages"). Their codec, guard, equality and generator derive from one schema. */
 import { codecOf } from '../../../src/network/codec/message-codec.js';
 import { type IronSchemable, type Schema, schema, withOptional } from '../../../src/network/codec/schema.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
@@ -23,7 +23,10 @@ export const sessionOfText = (text: string): Session => {
   return { number, nonce };
 };
 
-/** The maximum number of hosts, which is how many openers a session number can encode. */
+/**
+ * The maximum number of hosts, including those that have left. A session number modulo this value is the index of the
+ * session's opener, the host that issued it.
+ */
 export const hostsMax = 256;
 
 /** How many sessions a host can open. A session's count, `number div 256`, is below this. */
@@ -65,7 +68,7 @@ export type MembershipStatus = (typeof standings)[number];
 /** A host in the roster. Its position there is its permanent index, and its address is unique. */
 export interface HostEntry {
   readonly address: EndPoint;
-  /** The public key with which it joined. Empty for an initial host, and in a cluster without keys. */
+  /** The public key with which the host joined. Empty for an initial host, and in an unencrypted cluster. */
   readonly key: string;
   readonly standing: MembershipStatus;
 }
@@ -102,7 +105,11 @@ export interface WriteRecord {
   readonly outcome: commands.WriteOutcome;
 }
 
-/** A session's data, as sent from one host to another. */
+/**
+ * A session's deduplication state, as sent from one host to another. The client no longer waits for any seqno below
+ * `floor`. `next` is one more than the highest seqno executed as ordered, or 0. `records` has the outcomes of the
+ * executed writes from `floor` on.
+ */
 export interface Knowledge {
   readonly session: Session;
   readonly floor: number;
@@ -143,11 +150,11 @@ export type Body =
   /** Session data that does not fit in the next delegate. */
   | { readonly tag: 'inform'; readonly horizons: readonly number[]; readonly sessions: readonly Knowledge[] }
   /**
-   * The sender's sessions with a count below `bound` may be used. The receiver's sessions with a number below `horizon`
-   * are expired.
+   * Sessions that the sender opens may be used if their count (`number div 256`) is below `bound`. Sessions that the
+   * receiver opened have expired at the sender if their number is below `horizon`.
    */
   | { readonly tag: 'announce'; readonly bound: number; readonly horizon: number }
-  /** The roster, and for each host the count below which its sessions may be used. */
+  /** The sender's list of hosts. `bounds` has, for each host, the latest `announce` bound that the sender knows. */
   | { readonly tag: 'introduce'; readonly roster: Roster; readonly bounds: readonly number[] }
   /** The sender has left. Its map says where its keys went. */
   | { readonly tag: 'farewell'; readonly map: readonly Claim[] };
@@ -184,10 +191,13 @@ export interface KvCounters {
   readonly delegatesRefused: number;
   /** Unauthorized and refused `shard` commands. Retries of a refused command do not count. */
   readonly shardsRefused: number;
-  /** Excludes `TOO_LATE`, which clients use to learn the host's time. */
+  /** Refused requests, except those refused with `TOO_LATE`, which clients routinely use to learn the host's time. */
   readonly requestsRefused: number;
   readonly requestsRedirected: number;
-  /** Requests ignored because their session is not announced. They are early (the client retries) or forged. */
+  /**
+   * Requests ignored because no host has announced their session number here. Either the announcement is still in
+   * flight and the client will retry, or the number is forged.
+   */
   readonly requestsUnannounced: number;
 }
 
@@ -260,7 +270,10 @@ export type KvMessage =
       readonly hi: Uint8Array | null;
       readonly recipient: EndPoint;
     }
-  /** With `full`, it is not an admin command: a recipient that lacks memory sends it in place of `ack(seqno)`. */
+  /**
+   * An admin command that cancels the moves to `recipient`. With `full`, it comes from the recipient instead: it
+   * acknowledges the stream up to `seqno`, and asks the sender to take back its pieces, which exceed the memory quota.
+   */
   | { readonly tag: 'takeBack'; readonly seqno: number; readonly recipient: EndPoint; readonly full?: true }
   | { readonly tag: 'shardReply'; readonly seqno: number; readonly verdict: ShardVerdict }
   | { readonly tag: 'member'; readonly host: EndPoint; readonly key: string; readonly change: MemberChange }
@@ -286,7 +299,7 @@ export type KvMessage =
   | { readonly tag: 'ack'; readonly seqno: number }
   | { readonly tag: 'upgrade'; readonly version: number; readonly quotaBytes?: number };
 
-/** One message of a kind. */
+/** The message type with the tag `T`. */
 export type Message<T extends KvMessage['tag']> = Extract<KvMessage, { tag: T }>;
 
 /** The kinds that clients and administrators send. Any other kind from a sender that is not a host is forged. */
@@ -302,7 +315,7 @@ export const clientKinds: readonly KvMessage['tag'][] = [
 /** Upper bounds of the wire form; a cluster's parameters set lower ones. */
 export const wireMax = {
   ...commands.wireMax,
-  /** The largest nonce. A shorter nonce could be guessed by sending datagrams for a day. */
+  /** The largest nonce. Nonces have 53 bits, so that guessing another client's session ID is impractical. */
   nonce: natMax,
   pairs: 65_536,
   sessions: 65_536,
@@ -310,7 +323,7 @@ export const wireMax = {
   ranges: 4096,
   cuts: 32,
   moves: 1024,
-  /** Delegates that may be unacked to one host. */
+  /** The maximum number of unacknowledged delegates to one host. */
   pieces: 1024,
   /** Characters of a public key. */
   publicKey: 64,

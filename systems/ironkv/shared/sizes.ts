@@ -11,7 +11,7 @@ export const defaultSizes = {
   chunkKeysMax: 256,
   /** Adjacent chunks with at most this many keys in total are merged, so that deletions leave no tiny chunks. */
   chunkKeysMin: 64,
-  /** The session log is compacted once it has this many entries more than two per session. */
+  /** The log of session updates is compacted once its length exceeds twice the number of sessions plus this slack. */
   logSlack: 1024,
   /** The number of keys sampled per period for load reports. */
   sampleMax: 2048,

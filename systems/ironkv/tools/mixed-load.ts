@@ -1,4 +1,7 @@
-/** A recorded workload: IronKV clients increment counters and modify shared note keys until they are stopped. */
+/**
+ * A workload with a recorded history. Until they are stopped, IronKV clients increment counters and run mixed commands
+ * on a few contended keys, called notes.
+ */
 
 import { opened, RecordedLoad } from '../../../src/harness/recorded-load.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -12,7 +15,7 @@ const lanes = 8;
 /** The number of counter keys. */
 export const keysCount = 2000;
 const timeoutMs = 5000;
-/** Longer, because all keys are read at once and the reads queue up. */
+/** The timeout of the final reads. It is longer, because all keys are read at once and the reads queue up. */
 const readTimeoutMs = 30_000;
 
 /** The `n`th counter key, in key order. */
@@ -61,7 +64,7 @@ export class KvLoad extends RecordedLoad {
     });
   }
 
-  /** The number under each key of the ledger. Throws if the service does not answer. */
+  /** Reads the final value of each counter in the ledger. Throws if the service does not answer. */
   async readBack(options: kv.ClientOptions): Promise<ReadonlyMap<string, number>> {
     const client = await opened(kv.KvStoreClient.open(options));
     return this.readNumbers({

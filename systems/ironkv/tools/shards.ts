@@ -23,7 +23,7 @@ const withGaps = (owned: readonly ShownRange[]): readonly RangeView[] => {
   return covered === null ? ranges : [...ranges, unowned(covered, null)];
 };
 
-/** Keeps one socket, so that a cluster with keys needs no new handshake for each poll. */
+/** Polls the ranges and moves. It keeps one socket open, so that an encrypted cluster needs no handshake per poll. */
 export const shards: ShardsTool = async ({ config }) => {
   const options = clientOptionsFor(config);
   const opened = await openClientTransport(options);

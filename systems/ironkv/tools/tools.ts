@@ -14,7 +14,7 @@ export const status: StatusTool = ({ config }, timeoutMs) => kvStatus(config, ti
 /** IronKV's subcommands. */
 export const commands = { rebalance };
 
-/** One host, because the first host owns every key until a range is moved. */
+/** The benchmark runs one host. Further hosts would be idle, because the first owns every key until a range moves. */
 export const bench: BenchTool = {
   nodes: 1,
   flags: ['--op', '--workload', '--records', '--value-bytes', '--sockets'],

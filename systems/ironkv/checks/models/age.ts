@@ -5,7 +5,7 @@
  */
 import { type ActionModel, always, sometimes } from '../../../../src/checks/explorer/index.js';
 
-/** Lists have an entry for each host. */
+/** The model's state. Each array has one entry per host. */
 export interface AgeState {
   /** The client's clock. */
   readonly now: number;

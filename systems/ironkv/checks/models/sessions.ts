@@ -23,7 +23,7 @@ type SessionsState = ExploredCluster<HostState, KvMessage, KvHistory>;
 const [first, second] = modelHosts;
 const client = endPoint('10.0.2.1:9000');
 
-/** The two numbers that are opened: the first is announced by the configuration, the second by a message. */
+/** The model's two sessions. The initial bound covers the first, and the second needs an `announce` message. */
 const [older, younger]: readonly [Session, Session] = [
   { number: 0, nonce: 0 },
   { number: 256, nonce: 0 },
@@ -36,7 +36,8 @@ const cluster: Configuration = {
 
 /**
  * The older session's requests, in order: on a key that stays, then on keys that move. The key that is read is never
- * written. The spec lists a read's different outcomes in the order sent, which a set of packets cannot show.
+ * written, so the read has only one outcome. The spec would list several outcomes in the order sent, and the model's
+ * network, a set of packets, does not record that order.
  */
 const commands: readonly Command[] = [
   { tag: 'increment', key: bytesOfKey('a'), by: 1 },

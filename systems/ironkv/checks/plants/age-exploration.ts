@@ -9,7 +9,7 @@ const patch = (find: string, replace: string): Patch => ({
 
 const bounds = { size: 1, bound: 3 };
 
-/** In the order of their numbers. */
+/** The plants (injected bugs), ordered by ID. */
 export const ironkvAgePlants: readonly ExplorationPlant[] = [
   {
     id: 'KA1',

@@ -5,7 +5,7 @@ import { control, hostFile, hunt, type KvHunt, type KvPlant, protocol } from './
 const lateHunt: KvHunt = {
   ...hunt,
   nodes: 2,
-  // A history can only tell that a request is too old if all clocks run at the same rate.
+  // No clock faults: the linearizability check enforces deadlines only if all clocks run at the same rate.
   faults: ['delay'],
   strengthFactors: { delay: 3 },
   // Session expiry would refuse the late requests and hide the bug.
@@ -15,12 +15,12 @@ const lateHunt: KvHunt = {
     gatewayShare: 0,
     keys: ['a', 'b', 'c'],
     habits: { timeoutMs: 20, unknownMax: 40, ordered: false, users: 1 },
-    // A session's next request raises its floor above the late one, so requests must be infrequent.
+    // Keep requests infrequent: a session's next request raises its floor, after which hosts ignore the late one.
     thinkMsMax: { oneOf: [150] },
   },
 };
 
-/** In the order of their numbers. */
+/** The plants (injected bugs), ordered by ID. */
 export const agePlants: readonly KvPlant[] = [
   {
     id: 'K21',

@@ -2,7 +2,7 @@
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, hostFile, protocol } from './places.js';
 
-/** In the order of their numbers. */
+/** The plants (injected bugs), ordered by ID. */
 export const answerPlants: readonly Plant[] = [
   {
     id: 'K26',

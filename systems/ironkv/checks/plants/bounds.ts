@@ -2,7 +2,7 @@
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { defaults, host, protocol } from './places.js';
 
-/** In the order of their numbers. */
+/** The plants (injected bugs), ordered by ID. */
 export const boundPlants: readonly Plant[] = [
   {
     id: 'K28',
@@ -15,7 +15,8 @@ export const boundPlants: readonly Plant[] = [
       {
         file: 'src/key-value/commands.js',
         find: 'shortTexts[length]',
-        // Only text that starts with a letter: numbers use this code too, and host and protocol would diverge.
+        // Truncate only text that starts with a letter. Numbers are decoded here too, and truncating them would make
+        // host and protocol disagree.
         replace: 'shortTexts[bytes[from] >= 65 ? Math.min(length, 2) : length]',
       },
     ],

@@ -32,7 +32,7 @@ const inOrder = {
   systemOptions: { thinkMsMax: 5, habits: { ordered: true, window: 16, users: 4 } },
 } satisfies Partial<KvHunt>;
 
-/** In the order of their numbers. */
+/** The plants (injected bugs), ordered by ID. */
 export const clientPlants: readonly KvPlant[] = [
   {
     id: 'KL1',

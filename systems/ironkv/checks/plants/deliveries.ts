@@ -3,7 +3,7 @@ import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { crashes, leavesEarly } from '../../../../src/checks/plants/storage.js';
 import { amongHosts, defaults, host, hostFile, hunt, live, protocol } from './places.js';
 
-/** In the order of their numbers. */
+/** The plants (injected bugs), ordered by ID. */
 export const deliveryPlants: readonly Plant[] = [
   {
     id: 'K1',
@@ -126,7 +126,7 @@ export const deliveryPlants: readonly Plant[] = [
           (message.tag === 'deliver' ? (this.#cluster.myIndex === 0 ? 1 : 0) : undefined);`,
       },
     ],
-    // These two checks often report it first, as RC: for an uncounted refusal, or after the run.
+    // These two checks would often fire first, and report a host refinement violation (RC) instead of SEC.
     hunt: { ...hunt, withoutChecks: ['conduct', 'detours'] },
   },
   {

@@ -32,7 +32,7 @@ const misused = {
   systemOptions: { misuser: { ordered: true, requestsMax: 300 } },
 } satisfies Partial<KvHunt>;
 
-/** In the order of their numbers. */
+/** The plants (injected bugs), ordered by ID. */
 export const orderPlants: readonly KvPlant[] = [
   {
     id: 'K19',

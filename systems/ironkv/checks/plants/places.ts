@@ -3,9 +3,9 @@ import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
 import type { Parameters } from '../../shared/configuration.js';
 import type { KvSteering } from '../simulation/steering.js';
 
-/** A hunt whose parameters and options are IronKV's. */
+/** The simulation settings with which to search for a plant (an injected bug), with IronKV's parameters and options. */
 export type KvHunt = Hunt<Parameters, KvSteering>;
-/** A plant with such a hunt. */
+/** A plant whose search settings are a `KvHunt`. */
 export type KvPlant = Plant<KvHunt>;
 
 /** The path of a host module. */
@@ -37,7 +37,7 @@ const lastingFaults: readonly string[] = [
 export const defaults: KvHunt = { runs: 2000, steps: 1000, mixed: true };
 /** Full runs with network faults, clock faults, pauses and unauthorized senders, but no crashes. */
 export const hunt: KvHunt = { runs: 150, steps: 800, faults: lastingFaults };
-/** For bugs in handling other hosts' packets. It omits unauthorized senders, which would be blamed wrongly. */
+/** For bugs in handling other hosts' packets. It omits unauthorized senders, so that the bug is not reported as SEC. */
 export const amongHosts: KvHunt = { ...hunt, faults: lastingFaults.filter((name) => name !== 'stranger') };
 /** For liveness bugs. The fault phase is short, because these show after the faults heal. */
 export const live: KvHunt = { ...hunt, steps: 400 };

@@ -1,7 +1,8 @@
 /**
- * IronKV's plants: known bugs of sharded stores, controls, and faults in the checks. RC and SEC bugs are only in the
- * host code, and the judge must catch them. INV, REF, LIN and LIVE bugs are mostly in both protocol and host, or in the
- * client, so that host refinement cannot detect them.
+ * IronKV's plants (injected bugs): known bugs of sharded stores, faults in the checks, and controls, which are harmless
+ * changes. Bugs for the checks of host refinement (RC) and unauthorized input (SEC) are only in the host code. Bugs for
+ * the checks of invariants (INV), spec refinement (REF), linearizability (LIN) and liveness (LIVE) are mostly in both
+ * protocol and host, or in the client, so that host refinement cannot detect them.
  */
 import type { ExplorationPlant, Plant } from '../../../../src/checks/plants/plant.js';
 import { ageControls, agePlants } from './age.js';

@@ -3,7 +3,7 @@ import type { ExplorationPlant } from '../../../../src/checks/plants/plant.js';
 import { looseOrder } from './order.js';
 import { protocol } from './places.js';
 
-/** In the order of their numbers. */
+/** The plants (injected bugs), ordered by ID. */
 export const ironkvSessionPlants: readonly ExplorationPlant[] = [
   {
     id: 'K15',

@@ -11,7 +11,7 @@ const attacked = {
   systemOptions: { attackedShare: 1, inventsHighest: true, workload: 'valid writes' },
 } satisfies Partial<KvHunt>;
 
-/** In the order of their numbers. */
+/** The plants (injected bugs), ordered by ID. */
 export const sessionPlants: readonly KvPlant[] = [
   {
     id: 'K15',

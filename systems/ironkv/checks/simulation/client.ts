@@ -49,7 +49,7 @@ export const usersOf = (
       client: (effects, random, before, paced = false) => {
         before?.close();
         const drawn = { random: () => random.next(), nonce: () => random.int(0, wireMax.nonce) };
-        // The clients of replicated groups have this option, and the others do not.
+        // In production, only clients of replicated groups set `unorderedReads`, so simulate both settings.
         const unorderedReads = paced && random.chance(0.5);
         return new ClientCore({ ...one, ...shared, ...reliable, ...drawn, paced, unorderedReads }, effects);
       },
@@ -60,6 +60,6 @@ export const usersOf = (
   });
 };
 
-/** A machine with those users. */
+/** A simulated client machine with one session for each of `habits`. */
 export const clientMachine = (parts: MachineParts, habits: readonly SessionHabits[]) =>
   new SimulatedUsers(usersOf(parts, habits), parts.beside);

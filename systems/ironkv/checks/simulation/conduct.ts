@@ -66,7 +66,10 @@ const loadedKeys = ({ command }: Message<'request'>, answer?: KvMessage): readon
   return [command, ...further].map(({ key }) => textOfKey(key));
 };
 
-/** Checks a range's reported load against the keys `asked` in the last period. `isExact`: all were sampled. */
+/**
+ * Checks a range's reported load against `asked`, the keys requested in the last period. `isExact` means that the
+ * host's sample had room for every request, so the counts must match exactly.
+ */
 const loadDefect = ({ lo, hi, load }: RangeStatus, asked: readonly string[], isExact: boolean): string | undefined => {
   if (load === null) return undefined;
   const ends = [...load.cuts, { key: hi, below: load.requests }];

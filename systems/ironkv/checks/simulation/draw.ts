@@ -76,7 +76,10 @@ export const drawHabits = (
   changeShare: habits.changeShare ?? random.pick([0, 0, 0.05]),
 });
 
-/** The behavior of a gateway connection: ordered and pipelined. One in three keeps its timeout. */
+/**
+ * The behavior of a gateway connection: ordered and pipelined. One in three uses the timeout in `habits`, unless
+ * `patientGateways` is set. The others never time out.
+ */
 export const ofConnection = (
   habits: SessionHabits,
   { sessionWindowMax }: Parameters,
@@ -125,7 +128,7 @@ const drawValue = (random: Random, valueBytesMax: number, mayBeTooLong: boolean)
   return Buffer.from(String(random.int(0, 9)));
 };
 
-/** Some expire immediately, and some outlast the run. */
+/** The TTLs that commands use. The shortest expires immediately, and the longest outlasts the run. */
 const ttlsMs = [0, 1, 10, 60, 400, 60_000];
 
 const summands = [
@@ -147,13 +150,13 @@ const together = (
   return { tag: 'together', key, expected, commands: [set(key), set(other)] };
 };
 
-/** The case of `commandsOn` for the next command. */
+/** Picks the kind of the next command, as a case number of the `switch` in `commandsOn`. */
 const drawCase = (random: Random, workload: KvSteering['workload']): number => {
   if (workload === 'gets and sets') return random.pick([0, 8]);
   return workload === 'valid writes' ? random.int(4, 11) : random.int(0, 17);
 };
 
-/** `next`, with scans and with every option of the single-key commands. */
+/** Extends the command generator `next` with scans, and with every option of the single-key commands. */
 export const withAnyCommand =
   (next: (random: Random) => Command, keys: readonly string[]) =>
   (random: Random): Command => {

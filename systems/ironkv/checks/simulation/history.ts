@@ -32,7 +32,10 @@ interface AskedWith {
   readonly sequence?: Sequence | undefined;
 }
 
-/** The parts of a command that the table's model knows. It has no key versions: the spec judges those. */
+/**
+ * The single-key parts of a command that the linearizability model checks. That model has no key versions, so those are
+ * left to the spec.
+ */
 const judgedPartsOf = (command: Command): readonly KeyCommand[] => {
   if (command.tag === 'version') return [];
   return partsOf(command).slice(isTogether(command) ? versionsIn(command).length : 0);
@@ -53,7 +56,10 @@ const resultsOf = (command: Command, outcome: Outcome): readonly (Result | undef
   return tookPlace(outcome) ? [...found, ...made] : judgedPartsOf(command).map(() => undefined);
 };
 
-/** One part of a command. A read inside a write executes only once, unlike a plain read. */
+/**
+ * Describes one single-key part of a command. Only a plain read is marked as repeatable (`looks`), because a read
+ * inside a transaction executes at most once.
+ */
 const seen = (source: EndPoint, command: Command, part: KeyCommand): SeenOperation => ({
   ...{ source, call: callOf(part), looks: !isWrite(command) },
 });
@@ -91,10 +97,10 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
   }
 
   /**
-   * Records that the idle `lane` first sends `command` from `source`. Returns a function that records the result.
-   *
-   * In a `sequence`, a request may take effect only after the earlier ones. The search checks each key separately, so
-   * it cannot express an order across keys. Instead, a reply marks all earlier requests as having taken effect by then.
+   * Records that a client at `source` issues `command`, and returns a function that records the result. `lane` names
+   * the caller in the history, and must have no other call in flight. In a `sequence`, a request may take effect only
+   * after the earlier ones. The linearizability search checks each key separately, so it cannot express an order across
+   * keys. Instead, a reply marks all earlier requests as having taken effect by then.
    */
   asked(
     source: EndPoint,
@@ -142,7 +148,7 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
     }
     this.#recorder.failed(id);
     this.#effects.refused(id);
-    // A command above the limits is never executed, and that is its answer.
+    // An oversized command can never execute, so its refusal counts as an answer.
     return tag === 'KeyTooLong' || tag === 'ValueTooLarge' ? 'answered' : 'not executed';
   }
 

@@ -11,7 +11,7 @@ import { bytesOfKey, type Command, protocolVersionOf } from '../../shared/comman
 /** The share of commands that use versions. */
 const versionShare = 0.3;
 
-/** Versions that clients remember: few, so that some are still current. */
+/** How many issued versions the clients remember. Keeping only the latest few makes it likely that some are current. */
 const rememberedMax = 3;
 
 /** The versions of one run, and the goals that a campaign must reach with them. */
@@ -27,8 +27,8 @@ export class KeyVersions {
   readonly #switched = new Set<EndPoint>();
 
   /**
-   * Mixes version commands into `next` once any host has switched. A gateway waits until the host that it is `beside`
-   * has switched: it never resends to that host, so an ignored request would wait forever.
+   * Mixes version commands into `next` once any host has switched to protocol version 2. A gateway waits until its own
+   * host (`beside`) has switched: it never resends to that host, so an ignored request would wait forever.
    */
   mixedInto(
     next: (random: Random) => Command,

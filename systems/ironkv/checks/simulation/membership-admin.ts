@@ -75,7 +75,7 @@ export class SimulatedMembershipAdmin implements ClientProgram<KvMessage> {
   }
 
   get rests(): boolean {
-    // This stays true: a delayed old command may start another removal, which the liveness check need not wait for.
+    // Latch the result. A delayed command may start another removal, and the liveness check need not wait for that.
     this.#rested ||= this.#resting && this.#change === undefined && this.#leaver === undefined;
     return this.#rested;
   }

@@ -21,7 +21,9 @@ export const redisSizes = { versionsKept: 128 };
 
 const isSwitched = (state: HostState | undefined): boolean => state !== undefined && versionOf(state) >= 2;
 
-/** A gateway on each of `hosts`. It guesses from its host's durable state, which may lag. */
+/**
+ * A gateway on each of `hosts`. It guesses the results of batched GETs from its host's durable state, which may lag.
+ */
 export const redisBackend = (configuration: Configuration, hosts: readonly EndPoint[]): RedisBackend<KvTypes> => ({
   codec: kvCodec,
   hosts,

@@ -24,7 +24,10 @@ import type { KvClientHistory } from './history.js';
 
 const commandCodec = codecOf(commandSchema);
 
-/** The spec checks what depends on the host: quotas, ownership, the numbers of versions, and where a page ends. */
+/**
+ * The outcome that the key-value model expects. Whatever depends on the host is taken from the actual outcome, `found`,
+ * and left to the spec: quota failures, ownership, version numbers, and where a scan's page ends.
+ */
 const expectedOf = (table: TableModel, command: Command, found: Outcome, { watched, ends }: HostState): Outcome => {
   if (command.tag === 'version' || isOutOfMemory(command, found)) return found;
   if (command.tag === 'keys') {
@@ -42,7 +45,10 @@ const expectedOf = (table: TableModel, command: Command, found: Outcome, { watch
   return { tag: 'done', done };
 };
 
-/** The protocol, the spec and the gateway share one implementation of the commands. The model has its own. */
+/**
+ * Compares each executed command with an independent key-value model. The protocol, the spec and the gateway share one
+ * implementation of the commands, so comparing them with each other would miss a bug in it.
+ */
 class ExecutionCheck implements ReplyCheck<HostState, KvMessage> {
   readonly ledger = new OutcomeLedger();
   #violation: Violation | undefined;
@@ -87,7 +93,7 @@ class ExecutionCheck implements ReplyCheck<HostState, KvMessage> {
   }
 }
 
-/** `cluster`, whose history is `history`, with these checks. */
+/** Adds these checks to `cluster`. `history` must be the history that its clients record to. */
 export const withReplyChecks = (cluster: SimulatedCluster<KvTypes>, history: KvClientHistory): typeof cluster => {
   const check = new ExecutionCheck();
   history.onWrite = (client, command) => check.ledger.asked(client, commandCodec.encode(command));

@@ -239,7 +239,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   const { keys, bounds } = hasRedis ? { keys: [], bounds: redisSplitPoints } : drawKeys(random, steering);
   const { parameters } = constants;
   const history = new KvClientHistory(parameters.valueBytesMax);
-  // With enough spares, all initial hosts may leave before another joins. Clients then need a spare that stays.
+  // With enough spare hosts, all initial hosts may leave. Clients are then also given a spare that is never removed.
   const heirs = spares.length >= size ? spares.slice(0, 1) : [];
   const versions = options.holdVersion === 1 || steering.workload !== undefined ? undefined : new KeyVersions();
   const usual = commandsOn(keys, parameters, steering);
@@ -272,7 +272,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
     : [];
   const resting = [...clients, ...orderers, ...inventors, ...registrars];
   const progress = (healed: Healed<HostState>): Progress => answersAndDeliveries(resting, healed);
-  // Drawn after the rest of the cluster, so that they do not change its draws.
+  // Generate the sizes last, so that they do not shift the random numbers that the choices above get from a seed.
   const sized = { ...constants, sizes: { ...drawSizes(random), ...(hasRedis && redisSizes) } };
   const plain = {
     constants: sized,

@@ -18,13 +18,13 @@ export type KvSteering = {
   readonly keys?: readonly string[];
   /** `valid writes`: only writes, with keys and values within the limits. By default all commands are drawn. */
   readonly workload?: 'gets and sets' | 'valid writes';
-  /** Administrators move ranges almost without a pause, and do not give up. */
+  /** Administrators move ranges almost without a pause, and try each command up to 1,000 times. */
   readonly busyAdministrators?: boolean;
   /** The share of runs in which hosts join and leave; 0.6 by default. */
   readonly changingShare?: number;
   /** The share of runs in which a client invents sessions; 0.3 by default. */
   readonly attackedShare?: number;
-  /** That client forges only the highest possible session numbers, or the highest of the first announced block. */
+  /** The session forger uses only the highest possible session numbers, or the highest of the first announced block. */
   readonly inventsHighest?: boolean;
   /** Every run has a client that misuses its sessions in this way. */
   readonly misuser?: FaultyClientOptions;

@@ -1,4 +1,7 @@
-/** The TTL probe as a client of IronKV. Its keys lie among those of the other clients, so they move between hosts. */
+/**
+ * Adapts the TTL probe, a client that checks TTLs against simulated time, to IronKV. Its keys lie among those of the
+ * other clients, so they move between hosts.
+ */
 import { withTtlProbe } from '../../../../src/checks/simulator/checkers/probed-cluster.js';
 import {
   type ProbeReply,
@@ -30,7 +33,7 @@ const replyOf = (settlement: Settlement): ProbeReply => {
 
 const leftMsIn = (exported: unknown, key: string): number | undefined => (exported as Carried).ends.get(key);
 
-/** `cluster` with the probe. */
+/** Adds the TTL probe to `cluster`. */
 export const probed = (
   cluster: SimulatedCluster<KvTypes>,
   parts: MachineParts,

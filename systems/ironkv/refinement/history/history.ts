@@ -38,7 +38,7 @@ export interface KvHistory {
   rosters: PersistentMap<number, Roster>;
   /** Executed writes by session and seqno. Each list has one element, unless a faulty client reused the seqno. */
   executions: PersistentMap<string, PersistentMap<number, readonly Execution[]>>;
-  /** The same by key and `executionName`. */
+  /** The same writes, indexed by key and then by `executionName`. */
   executionsOf: PersistentMap<string, PersistentMap<string, Execution>>;
   /** The ordered executions, by session. */
   orders: PersistentMap<string, Order>;

@@ -24,7 +24,10 @@ const isApart = (range: Range, others: readonly Range[]): boolean => {
 
 const keyMost = ({ constants }: HostState): number => constants.configuration.parameters.keyBytesMax;
 
-/** Whether each verdict is true of a new, authorized command. Verdicts that only a retry can get are never true. */
+/**
+ * For each verdict, whether it is a correct reply to a new, authorized `shard` in the state `s`. Only a retry can get
+ * `done` or `TAKEN_BACK`, so those are never correct here.
+ */
 const orders: Readonly<Record<ShardVerdict, (m: Message<'shard'>, s: HostState) => boolean>> = {
   moving: () => true,
   done: () => false,
@@ -76,7 +79,7 @@ const isChanging = ({ roster: { hosts, version }, peers }: HostState): boolean =
 
 const membersIn = ({ roster }: HostState): number => roster.hosts.filter((host) => host.standing === 'member').length;
 
-/** Whether each verdict is true of a membership command, for the host in the state `s`. */
+/** For each verdict, whether it is a correct reply to an authorized membership command in the state `s`. */
 const changes: Readonly<Record<MemberVerdict, (m: Message<'member'>, s: HostState, after: HostState) => boolean>> = {
   changing: (_, __, after) => isChanging(after),
   done: ({ host, change }, s) => !isChanging(s) && (entryOf(s, host)?.standing === 'member') === (change === 'join'),
@@ -114,7 +117,7 @@ export const ordersAreAnsweredTruly: Invariant = invariant(
   },
 );
 
-/** A node without host code reports all zeros. */
+/** Whether the load is all zeros, as from a node without host code. Such a report is not checked. */
 const isUncounted = ({ requests, keys, bytes, cuts }: Load): boolean => requests + keys + bytes + cuts.length === 0;
 
 const wrongLoad = ({ table }: HostState, range: Range, { requests, keys, bytes, cuts }: Load): Evidence => {

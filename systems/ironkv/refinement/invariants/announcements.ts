@@ -32,7 +32,7 @@ const numberDefect = (cluster: KvCluster, place: string, number: number): Eviden
   return Math.floor(number / hostsMax) < bound ? undefined : { place, number, bound };
 };
 
-/** A horizon is one more than the number of a session that was stored. */
+/** Checks that a horizon expires only announced sessions: it is at most one above the highest announced number. */
 const horizonDefect = (cluster: KvCluster, place: string, opener: number, horizon: number): Evidence => {
   const bound = ownBound(cluster, opener);
   const highest = (bound - 1) * hostsMax + opener;

@@ -18,7 +18,7 @@ const longest = (part: unknown, name = ''): { readonly key: number; readonly val
   return { key: Math.max(0, ...within.map(({ key }) => key)), value: Math.max(0, ...within.map(({ value }) => value)) };
 };
 
-/** Whether each reason is true of a request, for the host in the state `s` whose clock read `time`. */
+/** For each refusal reason, whether it applies to the request, given the host's state `s` and clock reading `time`. */
 const reasons: Readonly<Record<Refusal, (m: Request, s: HostState, time: number) => boolean>> = {
   KEY_TOO_LONG: ({ command }, { constants }) => longest(command).key > constants.configuration.parameters.keyBytesMax,
   VALUE_TOO_LARGE: ({ command }, { constants }) =>

@@ -25,7 +25,7 @@ import {
   statesOf,
 } from './form.js';
 
-/** Whether the session data covers this write, by its floor or by a record. */
+/** Whether the session data prevents this write from executing again: it is below the floor, or has a record. */
 const tells = ({ floor, records }: Omit<Knowledge, 'session' | 'next'>, seqno: number): boolean =>
   floor > seqno || records.some((r) => r.seqno === seqno);
 
@@ -82,7 +82,7 @@ const tellsAll = (is: SessionEntry, was: SessionEntry): boolean => {
   return is.floor >= was.floor && was.records.every(({ seqno }) => seqno < is.floor || isReported(seqno));
 };
 
-/** The executed writes that the host may have stopped knowing in this step. */
+/** The executed writes whose deduplication data the host may have dropped in this step. */
 function* perhapsForgotten(cluster: KvCluster, { before, after }: HostChange): Iterable<Execution> {
   for (const session of after.sessions.diff(before.sessions)) {
     const [was, is] = [before.sessions.get(session), after.sessions.get(session)];

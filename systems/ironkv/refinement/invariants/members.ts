@@ -17,7 +17,7 @@ const leaverDefect = (cluster: KvCluster, leaver: HostState): Evidence => {
   if (gone === undefined) return undefined;
   const [own] = ownRanges(leaver);
   if (own !== undefined) return { left: index, for: gone.index, owns: own };
-  // Its pieces may still be unsettled at hosts that have not received its `farewell`.
+  // Pieces that the removed host sent may still be unsettled at hosts that have not received its `farewell`.
   const hasCome = (to: number): boolean => isGoneFor(statesOf(cluster)[to] as HostState, index);
   for (const { from, to, seqno } of inTransit(cluster))
     if (to === index || (from === index && hasCome(to))) return { left: index, from, to, seqno };

@@ -48,7 +48,7 @@ export const unackedIsSequential: Invariant = invariant(
   },
 );
 
-/** As README.md, "Messages", defines it. */
+/** A body's size for flow control, as defined in README.md, "Messages". */
 const sizeOf = (body: Body): number => {
   const told = knowledgeIn(body).map(({ records }) => 16 * (records.length + 1));
   const pairs = body.tag === 'delegate' ? body.pairs.map(({ key, value }) => 16 + key.length + value.length) : [];
