@@ -85,7 +85,7 @@ const digestAtBootstrap = (header: JournalHeader): string =>
     parameters: Object.fromEntries(
       Object.entries(header.parameters).filter(([name]) => !queueParameters.includes(name)),
     ),
-    // Journals of earlier releases lack the aliases.
+    // Journals of earlier releases do not list administrator aliases, so the aliases must not affect the digest.
     administrators: (header.administrators ?? []).filter((address) => !isAdministratorAlias(address)).sort(),
   });
 

@@ -30,7 +30,7 @@ export interface Head<W> extends ReadStep<W> {
   met: number;
 }
 
-/** A lane's input and callbacks. */
+/** The input and callbacks of a `NodeSteps`. */
 export interface NodeStepsParts<M extends Tagged> {
   readonly journal: NodeJournal;
   readonly me: EndPoint;
@@ -46,8 +46,10 @@ export interface NodeStepsParts<M extends Tagged> {
 }
 
 /**
- * A step takes place when it is released (docs/reduction.md, "Merging journals"): until then it waits here. If the node
- * restarts meanwhile, the step took place only if it was recovered.
+ * Supplies one node's steps to the merge. The audit calls each such source a lane.
+ *
+ * A step takes effect when the node releases its packets to the network (docs/reduction.md, "Merging journals"), and
+ * stays queued here until then. If the node restarts first, the step counts only if the node recovered it from its WAL.
  */
 export class NodeSteps<M extends Tagged, W> {
   readonly id: string;
@@ -84,7 +86,10 @@ export class NodeSteps<M extends Tagged, W> {
     return this.#current.end;
   }
 
-  /** Whether every packet that the node sent is in its journals. A process that lost its state may have left none. */
+  /**
+   * Whether every packet that the node sent is in its journals. This is false after the node lost its state, because a
+   * journal from before the loss may be missing or incomplete.
+   */
   get isComplete(): boolean {
     return this.end === 'complete' && !this.#hasLostState;
   }
@@ -257,8 +262,8 @@ export class NodeSteps<M extends Tagged, W> {
   }
 
   /**
-   * Joins the current incarnation to the earlier ones, and returns whether that worked. This waits for its first step,
-   * because a process that took none did no harm, whichever data directory it was given.
+   * Joins the current incarnation to the earlier ones, and returns whether that worked. It is called only at the
+   * incarnation's first step: a process that took no step did no harm, even if it opened the wrong data directory.
    */
   #start(): boolean {
     const restart = restartOf(this.incarnations);

@@ -71,7 +71,7 @@ export interface DigestPair {
 
 /** The first eight bytes of a sha256. */
 const digestPair = (bytes: Uint8Array): DigestPair => {
-  // As text, which costs less than a buffer.
+  // A string result is cheaper to create than a buffer.
   const digest = hash('sha256', bytes, 'binary');
   return { high: word(digest, 0), low: word(digest, 4) };
 };
@@ -168,18 +168,18 @@ export class DigestedPackets<M extends Tagged> extends SentPackets<M> {
     for (const { bytes, digest } of known) this.#ofBytes.set(bytes, digest);
   }
 
-  /** `message` was decoded from bytes with this digest, and its canonical encoding is the same bytes. */
+  /** Caches the digest of the bytes from which `message` was decoded. Encoding it again would give the same bytes. */
   decoded(message: M, digest: DigestPair): void {
     this.#ofMessages.set(message, digest);
   }
 
-  /** `message` equals `other`, which was decoded before. */
+  /** Reuses the cached digest of `other` for `message`. The caller has checked that the two are equal. */
   same(message: M, other: M): void {
     const digest = this.#ofMessages.get(other);
     if (digest !== undefined) this.#ofMessages.set(message, digest);
   }
 
-  /** True if it was not kept already. */
+  /** Stores a client's packet. Returns false if it was already stored. */
   #keep(packet: Packet<M>, isNew: boolean): boolean {
     const { source, target, message } = packet;
     const isSame = (p: Packet<M>): boolean => p.target === target && equalValues(p.message, message);

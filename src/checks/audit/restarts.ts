@@ -37,7 +37,7 @@ export type Start =
   /** The state after this step of the previous incarnation that took steps. */
   | { readonly tag: 'recovered'; readonly step: number };
 
-/** A start, or why there is none that the audit could follow. */
+/** How an incarnation started, or why the audit cannot continue past the restart. */
 export type Restart =
   | Start
   | { readonly tag: 'unknown'; readonly why: string }
@@ -84,7 +84,8 @@ const fromWal = (earlier: readonly Incarnation[], current: Incarnation, { wal, s
   const previous = earlier.findLast(({ lastStep }) => lastStep > 0);
   if (previous !== undefined) {
     const { header, lastStep } = previous;
-    // An earlier release marked no releases, so nothing tells whether a step that was not recovered had been seen.
+    // Journals from before version 0.2.0 do not record when a step's packets were released. Other nodes may have seen
+    // any of their steps, so the audit continues only if the node recovered all of them.
     const continues = tracksWal(header)
       ? header.life === life && header.recovery?.wal === wal && step <= lastStep
       : previous === earlier[0] && wal === 1 && step === lastStep;

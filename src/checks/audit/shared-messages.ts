@@ -39,5 +39,5 @@ export class SharedMessages<M> {
   }
 }
 
-/** As much of the digest as a safe integer holds; the rest is compared. */
+/** The first 52 bits of the digest, which fit in a safe integer. `get` compares the remaining bits. */
 const keyOf = (high: number, low: number): number => high * 2 ** 20 + (low >>> 12);

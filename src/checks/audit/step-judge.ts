@@ -112,12 +112,16 @@ export class StepJudge<T extends SystemTypes> {
     return this.#requests;
   }
 
-  /** A process of the node at `me` starts with these constants. `isRestart`: an earlier one took steps. */
+  /**
+   * Sets the protocol state of node `me` when its process starts. `isRestart` is true if an earlier process of the node
+   * took steps.
+   */
   start(me: EndPoint, constants: T['constants'], start: Start, isRestart: boolean): void {
     const { refinement, returning } = this.#parts.system.definition;
     const { protocol, trace } = refinement;
     let state = protocol.init(constants, me);
-    // As on the node: the configuration may have gained members since the state was stored.
+    // Combine the stored state with the current constants, as a real node does. The configuration may have gained
+    // members since the state was stored.
     if (start.tag === 'recovered') state = trace.restore(state, trace.strip(this.#states.get(me) as T['state']));
     if (start.tag === 'returned') state = returning?.from(state, start.life) ?? state;
     this.#states.set(me, state);

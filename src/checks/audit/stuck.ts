@@ -9,7 +9,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { Head, Need, NodeSteps } from './node-steps.js';
 import type { DigestedPackets, DigestPair } from './packet-digests.js';
 
-/** A violation, and the step that shows it; without a lane it is the whole cluster's. */
+/** A violation, and the step that shows it. `lane` is `undefined` if no single node is responsible. */
 export interface LaneViolation<M extends Tagged, W> {
   readonly lane: NodeSteps<M, W> | undefined;
   readonly record: StepRecord<W> | undefined;

@@ -47,7 +47,10 @@ import type { SystemTypes } from '../../refinement/system-types.js';
 export interface Counterexamples {
   /** Runs a seed again and makes a counterexample of its violation. `Left`: one sentence on why there is none. */
   make(run: RunOptions, options: MakeOptions): Promise<E.Either<string, Made>>;
-  /** `Left`: why the file does not fit the system. */
+  /**
+   * Executes the file twice, and compares the outcome with the recorded one. `Left` explains why the file does not fit
+   * the system.
+   */
   replay(file: Counterexample): Promise<E.Either<string, ReplayedCounterexample>>;
   /** Executes the file for display. `Left` explains a failure. */
   show(file: Counterexample): Promise<E.Either<string, ShownExecution>>;
@@ -85,7 +88,8 @@ class Maker<T extends SystemTypes> implements Counterexamples {
   }
 
   async make(asked: RunOptions, options: MakeOptions): Promise<E.Either<string, Made>> {
-    // A replay makes every check, so the file must hold what those report.
+    // A replay runs every check rather than a random selection. Do the same here, so that the file records the
+    // violation that a replay will report.
     const run = { ...asked, drawChecks: false };
     const recorder = new Recorder<T>();
     const { found } = await simulate(recorder.watch(this.#system), run);
@@ -165,7 +169,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     return E.right({ ...shownIn(this.#system, cluster, steps), window: undefined, found });
   }
 
-  /** The system, with its proved modules or its decision rules if the violation is theirs. */
+  /** Returns the system, with the check of its proved modules or decision rules enabled if `code` needs that check. */
   async #systemFor(code: string): Promise<ScheduledSystem<T>> {
     if (decisionCodes.includes(code)) return { ...this.#system, checksDecisions: true };
     const loadedProofs = code === moduleStepRefused ? await this.#system.proofs?.() : undefined;

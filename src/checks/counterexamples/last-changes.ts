@@ -6,7 +6,7 @@ import type { ExecutedStep } from './scheduled-run.js';
 
 const changesMax = 12;
 
-/** A retry sets its timer again, and may draw a random delay. */
+/** Fields that change on every retry: timers, and the seed of the random backoff. */
 const isTimerField = (name: string): boolean => name.endsWith('Ms') || name === 'seed';
 
 /** A value that cannot be compared, such as a native `Map`, counts as changed once it is replaced. */

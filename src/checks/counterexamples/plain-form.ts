@@ -37,7 +37,7 @@ export const headOf = (
     ...(simulatorVersion > 1 && { simulatorVersion }),
   };
   const hasOthers = Object.keys(others).length > 0;
-  // The digest is computed over what JSON keeps of the values.
+  // Round-trip the options through JSON, so that the digest covers the same values that a reader will parse.
   const added = {
     ...(run.tier === 'light' && { tier: run.tier }),
     ...(hasOthers && { systemOptions: JSON.parse(JSON.stringify(others)) as Record<string, unknown> }),

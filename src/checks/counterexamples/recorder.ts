@@ -7,7 +7,7 @@ import type { Received, Schedule, ScheduledStep } from './schedule.js';
 import { ScheduleHash } from './schedule-hash.js';
 import { clientStep, type WatchedStep, watched } from './watched-host.js';
 
-/** A cluster that a run drew. */
+/** The cluster that a run generated from its seed. */
 export interface DrawnCluster<C> {
   readonly constants: C;
   readonly hosts: readonly EndPoint[];
@@ -72,7 +72,7 @@ export class Recorder<T extends SystemTypes> {
     return this.#earlierHash.digest();
   }
 
-  /** By the ID of the node's first step after the restart. */
+  /** The restarts, keyed by the ID of the node's first step after each. */
   get restarts(): ReadonlyMap<number, Restart<T['state']>> {
     return this.#restarts;
   }
@@ -87,13 +87,13 @@ export class Recorder<T extends SystemTypes> {
     return this.#hashWithClients.digest();
   }
 
-  /** The cluster that the run drew; throws before a run. */
+  /** The cluster that the run generated. Throws if no run was recorded. */
   get cluster(): DrawnCluster<T['constants']> {
     if (this.#cluster === undefined) throw new Error('no run was recorded');
     return this.#cluster;
   }
 
-  /** How many clients the run drew. */
+  /** The number of clients in the run. */
   get clients(): number {
     return this.#clients;
   }
@@ -103,7 +103,7 @@ export class Recorder<T extends SystemTypes> {
     return this.#isFromDisk;
   }
 
-  /** `system` with hosts and clients that this recorder watches: run it once. */
+  /** Wraps `system` so that this recorder observes its hosts and clients. Use the result for one run only. */
   watch(system: SimulatedSystem<T>): SimulatedSystem<T> {
     const { definition } = system;
     const { returning, refinement, understudy, restore } = definition;
@@ -122,7 +122,7 @@ export class Recorder<T extends SystemTypes> {
       };
       return watched(host, me, codec, onStep, keepsSettled);
     };
-    // The host of a new incarnation is created right after its first state.
+    // Carries the new incarnation ID from `returning.from` to `createHost`, which a rejoining node calls next.
     let returned: number | undefined;
     const from: NonNullable<typeof returning>['from'] = (initial, life) => {
       returned = life;

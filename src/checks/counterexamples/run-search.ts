@@ -96,7 +96,8 @@ class RunSearch {
     const faults = selectedFaults(this.#best);
     const tryWith = (names: readonly AnyFaultName[]): Promise<boolean> =>
       this.#try({ ...this.#best, reboots: undefined, ...selectFaults(names) });
-    // Trying no faults again would count as progress, and the search would go on until its time limit.
+    // With no faults left, the attempt without faults would repeat the best run and count as progress, so the search
+    // would loop until its time limit.
     if (faults.length === 0) return;
     for (const alone of faults.length > 1 ? [[], ...faults.map((fault) => [fault])] : [[]])
       if (await tryWith(alone)) return;

@@ -80,7 +80,10 @@ export class ScheduledNode<T extends HostTypes> {
     return this.#judge.state;
   }
 
-  /** The host's state beside the protocol's. After a refused step, the latter is where the host's actions lead. */
+  /**
+   * Snapshots of the host's state and the protocol's. After a refused step, the protocol's state includes the host's
+   * recorded actions, as far as the protocol allows them.
+   */
   get sides(): Sides {
     const { refinement } = this.#parts.definition;
     const taken: Transition<T>[] = [];

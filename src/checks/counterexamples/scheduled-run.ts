@@ -35,7 +35,7 @@ export interface FoundInSchedule extends Violation {
    * for other violations outside a host step, and -1 for the initial state.
    */
   readonly at: number;
-  /** For a violation that stops a node: whether nothing of the refused step left it. */
+  /** For a violation that stops a node: whether the node stopped before it sent any packet of the refused step. */
   readonly stoppedBeforeRelease: boolean | undefined;
 }
 

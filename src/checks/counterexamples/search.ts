@@ -11,7 +11,7 @@ export type Judged = NonNullable<ExecutionOptions<SystemTypes>['judged']>;
 
 /** A type-erased system for the shrinker. `K` is its cluster type. */
 export interface Subject<K> {
-  /** `clients`: whether their history is judged. */
+  /** Executes a schedule. With `clients`, the client history is also checked for linearizability. */
   readonly run: (cluster: K, schedule: Schedule, judged: Judged, clients: boolean) => Execution;
   readonly hostsOf: (cluster: K) => readonly EndPoint[];
   /** The cluster without `host`, or `undefined` if the system does not allow that. */

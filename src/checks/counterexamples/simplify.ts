@@ -29,7 +29,7 @@ const joinAt = <K>(search: Search<K>, i: number): boolean => {
   );
 };
 
-/** What step `from` sent is now sent by step `to`. */
+/** Attributes the packets that step `from` sent to step `to`, after the two steps were merged. */
 const redirected = (schedule: Schedule, from: number, to: number): Schedule =>
   changedReceives(schedule, (received) =>
     received.origin?.step === from ? { ...received, origin: { ...received.origin, step: to } } : received,
@@ -38,7 +38,7 @@ const redirected = (schedule: Schedule, from: number, to: number): Schedule =>
 const changedReceives = (schedule: Schedule, change: (received: Received, step: ScheduledStep) => Received): Schedule =>
   schedule.map((step) => ({ ...step, receives: step.receives.map((received) => change(received, step)) }));
 
-/** Removes losses of state. */
+/** Tries to remove each restart in which a host loses its state. */
 export const fewerIncarnations = <K>(search: Search<K>): void => {
   for (const { id, life } of search.best.schedule) {
     if (life === undefined) continue;

@@ -10,7 +10,7 @@ import type { DrawnCluster } from './recorder.js';
 import { execute } from './scheduled-run.js';
 import type { Subject } from './search.js';
 
-/** Hides a system's types. Without `plain` a cluster keeps its hosts. */
+/** Hides a system's types. Without `plain`, the shrinker cannot remove hosts from a cluster. */
 export const subjectOf = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   plain: PlainConstants<T['constants']> | undefined,

@@ -66,7 +66,8 @@ export class WholeRuns<T extends SystemTypes> {
       highestVersion(this.#system.definition, small),
       this.#system.workloadVersion,
     );
-    // Only a disk can hold a send back, and a file that does not need the field stays readable by earlier releases.
+    // `settledSends` matters only if sends can wait for a disk. Other runs omit it, so that it does not raise the
+    // file's version beyond what earlier releases read.
     const hasDisks = again.checks?.crashPoints !== undefined;
     return {
       counterexample: {
@@ -95,7 +96,7 @@ export class WholeRuns<T extends SystemTypes> {
     return E.isRight(E.tryCatch(() => this.#system.draw(new Random(run.seed).fork(), run), String));
   }
 
-  /** Runs it twice. `Left`: why the file does not fit. */
+  /** Repeats the file's run twice, to detect nondeterminism. `Left` explains why its options are invalid. */
   async replay(file: Counterexample): Promise<E.Either<string, ReplayedCounterexample>> {
     const options = runOptionsOf(file.run);
     if (E.isLeft(options)) return options;
@@ -140,7 +141,9 @@ export class WholeRuns<T extends SystemTypes> {
       const expected = withClients ? recorder.traceHashWithClients : recorder.traceHash;
       return execution.traceHash === expected ? { window, last, execution } : undefined;
     };
-    // The run has just judged every step in full. Only the first kind of replay yields the spec's states.
+    // The simulation above has judged every step in full, so cheaper checks suffice. Try the cluster-wide checks first,
+    // because only they compute the spec's states. If the steps differ from the run's, replay with the recorded
+    // restarts instead, which the cluster's judge cannot follow.
     const shown =
       replayed({ judged: 'changes' }) ?? replayed({ judged: 'changes of hosts', restarts: recorder.restarts });
     if (shown === undefined)

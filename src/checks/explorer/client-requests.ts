@@ -1,7 +1,8 @@
 /**
  * The clients of an explored protocol. A request is called when a node first acts on it, and returns when a reply is
- * sent. A real client can have this timing, and it leaves the fewest orders. States hold only which replies precede
- * which calls, so that interleavings with the same history stay one state.
+ * sent. A real client can have this timing, and it is the strictest for the check: the shorter the operations, the
+ * fewer linearization orders they allow. States hold only which replies precede which calls, so that interleavings with
+ * the same history stay one state.
  */
 
 import { outOfBudget } from '../../refinement/check-kind.js';
@@ -35,9 +36,9 @@ export interface ExploredClients<M> {
 interface Called {
   /** For each request, the number of its replies that had been sent before this call. */
   readonly after: readonly number[];
-  /** Its different replies, of which the client may receive any. */
+  /** The distinct replies to this request. The client may receive any of them. */
   readonly replies: readonly Result[];
-  /** With `oneNodeAtATime`: the node that has it. */
+  /** With `oneNodeAtATime`: the node that is handling the request. */
   readonly node: EndPoint | null;
 }
 
@@ -72,7 +73,7 @@ const requestOf = <M extends Tagged>(
   for (const { asked, seqno = 1 } of candidates)
     if (equalValues(words.request(asked, seqno), packet.message))
       return { packet, call, label: asked, sentAs: { asked, seqno } };
-  // A model's own packet may have other arguments than any example.
+  // The model may supply a request whose arguments match no entry of `asks`. Use an entry with the same operation.
   const { asked, seqno } =
     candidates.find((one) => words.call({ ...packet, message: words.request(one.asked, 1) })?.op === call.op) ?? {};
   const sentAs = asked === undefined || seqno === undefined ? undefined : { asked, seqno };
@@ -139,7 +140,10 @@ export class ClientRequests<M extends Tagged> {
     return (states[this.#positionOf(packet)]?.node ?? packet.target) === packet.target;
   }
 
-  /** Whether the packet only offers a request to a further node. Losing such copies would just multiply the states. */
+  /**
+   * Whether the packet is a copy of a request that is addressed to an additional node. Modeling the loss of such copies
+   * would only multiply the states.
+   */
   isAlternative(packet: Packet<M>): boolean {
     const first = this.#requests[this.#positionOf(packet)]?.packet;
     return this.#clients.oneNodeAtATime === true && first !== undefined && first.target !== packet.target;

@@ -73,7 +73,8 @@ export class Expander<S, A extends ActionValue> {
   expand(id: number, state: S, from = 0): number {
     this.at = id;
     const isRepeated = from === 0 && this.#dueTwice();
-    // A monitored model sees the progress of the search, so its first expansion must be the one that counts.
+    // A model with a `monitor` can observe the search's progress, so the real expansion must run before the repeated
+    // ones that test for nondeterminism.
     const repeatsFirst = this.#model.monitor === undefined;
     if (isRepeated && repeatsFirst) this.#expandTwice(id, state);
     this.#state = state;

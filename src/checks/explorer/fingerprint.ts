@@ -17,7 +17,7 @@ const mixB = (h: number): number => {
   return x ^ (x >>> 15);
 };
 
-/** The finalizer of a table's index, from both words of a key. */
+/** Mixes both words of a key into a hash table index. */
 export const spread = (hi: number, lo: number): number => mixA(lo ^ Math.imul(hi, 0x9e3779b1));
 
 interface Words {

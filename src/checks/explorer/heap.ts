@@ -5,13 +5,13 @@ import { runInNewContext } from 'node:vm';
 /** The part of the heap's limit that only young objects can use. */
 const youngBytes = 48 * 2 ** 20;
 
-/** The room for long-lived objects. */
+/** The heap bytes available to long-lived objects. */
 export const heapBytesMax = (): number => {
   const limit = getHeapStatistics().heap_size_limit;
   return Math.max(limit - youngBytes, limit / 2);
 };
 
-/** The share of that room that is in use, including garbage. */
+/** The fraction of `heapBytesMax` that is in use, including garbage. */
 export const heapShare = (): number => getHeapStatistics().used_heap_size / heapBytesMax();
 
 let collectGarbage: (() => void) | undefined;

@@ -43,7 +43,7 @@ export class Lasso {
 
   readonly avoids = (node: number): boolean => (this.#cost[node] as number) > 0;
 
-  /** The cost of the nearest state of `nodes` that must recur; infinite where none must. */
+  /** The lowest cost among the `nodes` that satisfy the property's `recurring` predicate, or infinity if none does. */
   costOf(nodes: readonly number[]): number {
     let least = Number.POSITIVE_INFINITY;
     for (const node of nodes) if (this.#recurs(node)) least = Math.min(least, this.#cost[node] as number);

@@ -19,7 +19,7 @@ export type LeadsToVerdict =
   | { readonly tag: 'holds' }
   | { readonly tag: 'vacuous' }
   | { readonly tag: 'refuted'; readonly starvation: Starvation }
-  /** The bounds leave it open. */
+  /** Undecided, because fairness forces a step out of the model's bounds. */
   | { readonly tag: 'open'; readonly escape: Escape };
 
 /** Judges the leads-to property whose marks are `marks`, over a graph that is complete within the bounds. */
@@ -44,7 +44,7 @@ class Nearest {
   readonly #counts: (target: number) => boolean;
   #cost = Number.POSITIVE_INFINITY;
 
-  /** `counts`: whether a step to a node outside a component counts as one within it. */
+  /** `counts` says whether a step to `target`, outside the component, still counts as taken for fairness. */
   constructor(lasso: Lasso, graph: FairGraph, counts: (target: number) => boolean) {
     this.#lasso = lasso;
     this.#graph = graph;

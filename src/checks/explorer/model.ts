@@ -22,7 +22,7 @@ export type StateProperty<S> =
       readonly name: string;
       readonly premise: (state: S) => boolean;
       readonly goal: (state: S) => boolean;
-      /** Only a behavior in which this recurs for ever refutes the property. */
+      /** A behavior refutes the property only if this predicate holds infinitely often in it. */
       readonly recurring: (state: S) => boolean;
     };
 
@@ -94,9 +94,9 @@ export type Fairness = boolean | 'weak' | 'strong';
 
 /** Observes a single-threaded search or random walks. A parallel search does not call it. */
 interface SearchMonitor<S> {
-  /** The search or one walk starts. `counts` stays up to date. */
+  /** Called when the search or a walk starts. The checker keeps updating `counts`. */
   start(counts: { readonly generated: number; readonly distinct: number }): void;
-  /** The search has entered the successors of `state`, or a walk has left it. False interrupts the check. */
+  /** Called after the search has added the successors of `state`, or a walk has left it. Return false to stop. */
   expanded(state: S): boolean;
 }
 
@@ -143,8 +143,9 @@ interface ModelParts<S, A> {
    */
   readonly key?: (state: S) => number | bigint | string | Uint8Array | Int32Array;
   /**
-   * Replaces `key` for states beyond the bounds, and must differ from the key of every state within them. By default
-   * the model checker keeps the two apart. Pass `key` itself if it does that already, which saves calls of `within`.
+   * Replaces `key` for states beyond the bounds. Its result must differ from the key of every state within the bounds.
+   * By default the model checker ensures this by calling `within`. If `key` already distinguishes the two kinds of
+   * state, pass `key` here to save those calls.
    */
   readonly keyBeyondBounds?: (state: S) => number | bigint | string | Uint8Array | Int32Array;
   /** Maps a state to the representative of its symmetry class. Used only with the `symmetry` option. */
@@ -180,8 +181,8 @@ export interface ActionModel<S, A> extends ModelParts<S, A> {
 }
 
 /**
- * A model by its successors, for speed: calls `emit` for each enabled action, in an order that depends on the state
- * only.
+ * A model defined by a successor function, which is faster than an `ActionModel`. The function calls `emit` for each
+ * enabled action, in an order that must depend only on the state.
  */
 export interface SuccessorModel<S, A> extends ModelParts<S, A> {
   readonly successors: (state: S, emit: (action: A, next: S) => void) => void;

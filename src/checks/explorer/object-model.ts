@@ -1,7 +1,7 @@
 /**
- * Models a protocol that uses an object, with the object replaced by its spec. A pending call takes effect in any way
- * that the spec allows, and its return waits until the node consumes it. Unlike packets, completed calls and their
- * returns are removed from the state.
+ * Models a protocol that calls an atomic object, such as a register that a lower layer provides. The object's spec
+ * replaces its implementation. A pending call takes effect in any way that the spec allows, and its return waits until
+ * the node consumes it. Unlike packets, completed calls and their returns are removed from the state.
  */
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { AtomicObject } from '../../refinement/objects/object.js';
@@ -24,21 +24,22 @@ import { type ExploredCluster, type HostStep, type ProtocolModelParts, protocolM
 /** Additional options for a model that runs on an object's spec. */
 export interface ObjectModelParts<S> {
   /**
-   * Gives a node's open calls the smallest IDs, and says what became of each old ID; `undefined` for a call that the
-   * node has forgotten. Without it every retry leads to a new state, and `within` must bound the number of calls.
+   * Renumbers a node's open calls with the smallest IDs. Returns the new state and a mapping from old to new IDs, which
+   * gives `undefined` for a call that the node has abandoned. Without this function every retry leads to a new state,
+   * and `within` must bound the number of calls.
    */
   readonly renumberCalls?: (state: S) => readonly [S, (id: number) => number | undefined];
   /**
-   * A call returns in the step in which it takes effect, and a forgotten call ends once it cannot change the object.
-   * The model is much smaller. It lacks the behaviors in which a node hears of its call's effect from another node
-   * before the call returns.
+   * Makes a call return in the step in which it takes effect, and drops an abandoned call once it cannot change the
+   * object. The model is then much smaller, but omits the behaviors in which a node learns of its call's effect from
+   * another node before the call returns.
    */
   readonly promptReturns?: boolean;
 }
 
 interface Pending {
   readonly host: EndPoint;
-  /** -1 once the caller has forgotten the call. It can still take effect. */
+  /** -1 once the caller has abandoned the call, which can still take effect. */
   readonly id: number;
   readonly open: OpenCall;
 }
@@ -185,7 +186,7 @@ class ObjectExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecS
     return this.#last;
   }
 
-  /** Drops the forgotten calls that no longer matter, and sorts the rest, so that equal states are equal values. */
+  /** Drops the abandoned calls that no longer matter, and sorts the rest, so that equal states are equal values. */
   #tidied(state: State<S, M, G> | undefined): State<S, M, G> | undefined {
     const matters = ({ id, open }: Pending): boolean => {
       if (id >= 0) return true;

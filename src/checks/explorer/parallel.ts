@@ -302,7 +302,7 @@ class ParallelSearch {
   }
 
   #conclude(): Promise<Exploration> {
-    // States are numbered as they are found, so that the first has the shortest trace.
+    // State IDs follow breadth-first order, so the violation with the lowest ID has the shortest trace.
     const all = [...this.#earlier.found, ...this.#rests.flatMap(({ found }) => found)].sort((a, b) => a.id - b.id);
     const found = all.filter(({ property }, i) => all.findIndex((other) => other.property === property) === i);
     return conclude({

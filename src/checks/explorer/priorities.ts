@@ -17,8 +17,9 @@ interface HostAction {
 }
 
 /**
- * The styles of walks, in turn. With `one kind`, one kind of message is slow and all others are fast. The others say
- * what shares a priority: a kind of message, a kind on one link, or nothing.
+ * Successive walks cycle through these styles. With `one kind`, one kind of message is slow and all others are fast.
+ * With `kind`, all packets of a message kind share a priority, and with `link`, those of a kind on the same link do.
+ * With `packet`, each packet has its own priority.
  */
 const styles = ['packet', 'one kind', 'kind', 'one kind', 'link', 'one kind', 'one kind'] as const;
 
@@ -40,7 +41,7 @@ export class Priorities<A extends ActionValue> {
   readonly #isNode: (address: string) => boolean;
   readonly #ofGroups = new Map<string, number>();
   readonly #ofActions = new Map<unknown, number>();
-  /** The kinds of messages between nodes that any walk has seen. The last one had the latest turn to be slow. */
+  /** The kinds of messages between nodes that any walk has seen. They take turns as the slow kind, in this order. */
   readonly #kinds = new Set<string>();
   #walks = 0;
   #style: (typeof styles)[number] = 'packet';

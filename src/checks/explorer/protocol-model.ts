@@ -33,7 +33,7 @@ import { answeredClass } from './scope.js';
 /** A state of the model: hosts, packets, and the ghost history, which is part of it. */
 export interface ExploredCluster<S, M, G> extends SystemState<S, M> {
   readonly history: G;
-  /** Only under a network in which a packet can leave the network. */
+  /** The packets in flight. Present only if the network removes packets, by loss or on delivery. */
   readonly inFlight?: InFlight;
   /** Only under a network with crashes: the hosts that have stopped, sorted. */
   readonly crashed?: readonly EndPoint[];
@@ -65,8 +65,9 @@ export interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged,
   readonly enabledSteps: EnabledSteps<S, M, Step>;
   readonly timeMs?: number;
   /**
-   * The network. Without one, every packet stays deliverable forever: that covers `busy` for safety, and is `repeating`
-   * for liveness. With one that drops, a packet that is sent again and again eventually arrives.
+   * The network's semantics. By default every sent packet stays deliverable forever, which covers the `busy` network
+   * for safety, and equals the `repeating` network for liveness. If the network drops packets, a packet that is
+   * retransmitted forever eventually arrives.
    */
   readonly network?: NetworkSemantics;
   /**
@@ -188,7 +189,8 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
     const { protocol, constants, hosts, clientPackets = [], cluster, network, rebootsMax = 1 } = this.#parts;
     const system = systemInit(protocol, constants, hosts);
     const history = cluster.history(new Map(system.hosts));
-    // As in the simulator: a restart loses the packets that wait, and may repeat some.
+    // A restart loses queued packets and may repeat others. As in the simulator, nodes therefore reboot only if the
+    // network may both drop and duplicate.
     const rebootsLeft = network === undefined || (network.drops && network.duplicates) ? rebootsMax : 0;
     return {
       ...withSent(system, clientPackets, this.#keyOf),
@@ -343,7 +345,10 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
     );
   }
 
-  /** The service's steps lead from the abstraction of `before` to that of `after`, and take only what was sent. */
+  /**
+   * Checks that the service's steps lead from the abstraction of `before` to that of `after`, and execute only requests
+   * that were sent.
+   */
   #refines(before: ExploredCluster<S, M, G>, action: HostStep<Step>, after: ExploredCluster<S, M, G>): Check {
     const { service, steps } = this.#parts.cluster.refinement;
     const { cluster, spec: expected } = this.#viewOf(after);

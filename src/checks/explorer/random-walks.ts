@@ -39,7 +39,7 @@ export interface WalkOptions {
 
 /** The result of random walks. */
 export interface Walked<S = unknown, A = unknown> extends SearchScope {
-  /** Behaviors that were begun, and the steps of all. */
+  /** The number of walks that were started, and their total number of steps. */
   readonly walks: number;
   readonly steps: number;
   /** States in which each `sometimes` property held, counted each time. */
@@ -182,7 +182,7 @@ class Walks<S, A extends ActionValue> {
 
   /** As `#next`, for the first action in the order of `priorities` that changes the state. */
   #nextBy(priorities: Priorities<A>, random: Random, state: S): Emission<S, A> | undefined {
-    // In such a model, an action does not identify a step.
+    // In a `SuccessorModel`, one action may lead to several states, so priorities of actions cannot order the steps.
     if ('successors' in this.#model) return this.#next(random, state);
     for (const emission of orderedSteps(this.#model, state, (actions) => priorities.order(actions)))
       if (emission.next !== state && this.#takes(state, emission)) return emission;

@@ -25,14 +25,17 @@ export interface Resumed<S, A extends ActionValue> {
   readonly table: StateTable;
   readonly symmetry: boolean;
   readonly key: StateKey<S, A>;
-  /** States below it were explored. */
+  /** States with lower IDs were expanded before the checkpoint was saved. */
   readonly head: number;
   readonly judge: Judge<S, A>;
   /** Whether to go on after a violation. */
   readonly all: boolean;
 }
 
-/** Whether `ids` are exactly the table's initial states. A state stored as a successor would start no behavior. */
+/**
+ * Whether `ids` are exactly the table's initial states. Finding them in the table is not enough: the temporal check
+ * starts behaviors only from states that are stored without a parent.
+ */
 const areInitial = (table: StateTable, ids: ReadonlySet<number>): boolean => {
   let count = 0;
   while (count < table.size && table.parentOf(count) === noParent) count++;

@@ -56,7 +56,10 @@ export class Share {
     });
   }
 
-  /** Exploration yields with `needed` once `performance.now()` reaches `untilMs`. */
+  /**
+   * Executes a command. Once `performance.now()` reaches `untilMs`, exploration pauses with the reason `needed`, so
+   * that the caller can yield to the event loop.
+   */
   obey(command: Command, untilMs = Number.POSITIVE_INFINITY): Reply {
     switch (command.tag) {
       case 'restore':

@@ -30,7 +30,10 @@ export interface FairGraph extends Graph {
 export interface StateGraph<A> extends FairGraph {
   /** The edge label of an action instance. */
   readonly labelOf: (action: A) => number;
-  /** For each property and state: 1 if the premise holds, plus 2 if the goal does, plus 4 if it must recur. */
+  /**
+   * For each leads-to property and state, a bit set of the predicates that hold: 1 for `premise`, 2 for `goal` and 4
+   * for `recurring`.
+   */
   readonly marks: readonly Uint8Array[];
 }
 
@@ -125,7 +128,7 @@ export const enabledIn = ({ starts, labels }: Graph, node: number): ReadonlySet<
   return enabled;
 };
 
-/** A promise would count as true. */
+/** Converts a predicate's result to a boolean. Rejects a promise, which would otherwise always count as true. */
 const isSo = (answer: unknown): boolean => {
   if (answer instanceof Promise) throw new Error('it returned a promise; remove async');
   return Boolean(answer);

@@ -71,7 +71,10 @@ export class StateKey<S, A extends ActionValue> {
     return canonical === undefined ? state : guarded('computing its canonical form', () => canonical(state));
   }
 
-  /** A state beyond the bounds is not explored. If it took the key of a state within them, that one would be lost. */
+  /**
+   * Computes a key that separates states beyond the bounds from those within. A state beyond the bounds is not
+   * expanded, so a later state within the bounds that had the same key would be skipped as already seen.
+   */
   #bounded(state: S, representative: S): void {
     const { keyBeyondBounds } = this.#model;
     const isBeyond = this.#mayHideBounds && !isWithin(this.#model, state);

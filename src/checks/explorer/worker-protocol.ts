@@ -72,7 +72,10 @@ export interface Rest {
   /** All that this thread counted so far. */
   readonly totals: Totals;
   readonly exact: boolean;
-  /** States explored in this level, those that it holds for the next, and those that are left of this one. */
+  /**
+   * The number of states that this thread has `explored` in this level, has `held` for the next level, and has `left`
+   * to explore in this level.
+   */
   readonly explored: number;
   readonly held: number;
   readonly left: number;

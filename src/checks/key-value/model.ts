@@ -40,7 +40,7 @@ const sumOfIntegers = (value: string, by: string): ReturnType<typeof sumOfDecima
   return isInt64(sum) ? String(sum) : { error: 'OUT_OF_RANGE' };
 };
 
-/** A table while its clock stands still. */
+/** A key-value table at one fixed time. */
 export class TableModel {
   entries: Map<string, Entry>;
   /** The keys that were written, even with the same value. */

@@ -6,7 +6,7 @@ import type { SimulatedCluster } from '../simulator/simulated-system.js';
 
 /** A check that sees more than the linearizability checker, which takes each key alone and has no clock. */
 export interface ReplyCheck<S = unknown, M = unknown> {
-  /** Each gives the check the wrong observation that its key describes. */
+  /** Self-tests, keyed by description. Each feeds the check a wrong observation, which the check must then report. */
   readonly selfTests: Readonly<Record<string, () => void>>;
   handled?(change: Change<S, M>): void;
   /** Returns the first violation. It is skipped if the history itself is not linearizable. */
@@ -19,7 +19,10 @@ export interface ReplyCheck<S = unknown, M = unknown> {
 const nonzero = (counts: Readonly<Record<string, number>> = {}): Readonly<Record<string, number>> =>
   Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
 
-/** The history's own violation takes precedence, because it shrinks to a smaller counterexample. */
+/**
+ * Adds `check` to the cluster's history check. A linearizability violation takes precedence over a violation of
+ * `check`, because it shrinks to a smaller counterexample.
+ */
 export const withReplyCheck = <T extends HostTypes>(
   cluster: SimulatedCluster<T>,
   check: ReplyCheck<T['state'], T['message']>,

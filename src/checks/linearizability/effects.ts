@@ -10,7 +10,7 @@ interface Asked {
   readonly id: CallId;
   readonly from: number;
   until: number;
-  /** When the client gave up. With `inTime`, it cannot take effect later. */
+  /** When the client gave up. If `guesses` is called with `inTime`, the request cannot take effect after this time. */
   gaveUp: number;
   /** The reply as JSON, or `undefined` before it arrives. */
   result: string | undefined;
@@ -115,7 +115,8 @@ export class EffectGuesses {
   }
 }
 
-// Uses `since`, not the execution time: a host may reply before its step is durable and observed (`StepIo.send`).
+// Whether an execution could belong to a request, given their times and results. It uses `since` rather than the time
+// when the execution was observed, because a host may reply before its step is durable and observed (`StepIo.send`).
 const fits = ({ from, until, gaveUp, result }: Asked, { since, result: was }: Executed): boolean =>
   from < since && since < Math.min(gaveUp, until) && (result === undefined || was === undefined || result === was);
 

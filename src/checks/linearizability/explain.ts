@@ -48,7 +48,7 @@ export const explain = <S, Op, Out>(
   const { length, smallest } = prefixes.smallestFailing(failed.deepest);
   const line = prefixes.timeline(length);
   const again = search(model, line, budget);
-  // An interrupted search has not seen the longest ones.
+  // If a limit interrupted the search, it may have missed the longest partial linearizations, so none are reported.
   const partials = again.answer === 'not' ? search(model, line, budget, again.placedMax).partials : [];
   const originOf = (n: number): number => line.origin[n] as number;
   const answered = Array.from({ length: line.answered }, (_, n) => n);
@@ -75,7 +75,7 @@ export const explain = <S, Op, Out>(
   };
 };
 
-/** The prefixes of a part that end with a return: number r ends with the return of that rank. */
+/** The prefixes of a partition that end with a return. Prefix r ends with the r-th return, counted from 0. */
 class Prefixes<S, Op, Out> {
   readonly #model: Model<S, Op, Out>;
   readonly #history: readonly Operation<Op, Out>[];

@@ -11,7 +11,9 @@ export class OpenOperations {
   readonly #alikeOf: Int32Array;
   readonly #answered: number;
 
-  /** Numbers from `answered` to below `total`, each in one list of `alike`. */
+  /**
+   * The pending operations are numbered from `answered` to `total - 1`. `alike` groups them into equivalence classes.
+   */
   constructor(answered: number, total: number, alike: readonly (readonly number[])[]) {
     this.#answered = answered;
     this.#alike = alike;

@@ -86,8 +86,8 @@ export class HistoryRecorder<Op, Out> {
   }
 
   /**
-   * Records that the operation, if it ever returns, took effect by the latest event. Use it when an operation that is
-   * guaranteed to follow it has returned. Only the first call counts.
+   * Records that the operation, if it ever returns, took effect no later than the last recorded event. Use this method
+   * when another operation has returned that is guaranteed to execute after it. Repeated calls for an ID are ignored.
    */
   tookEffectByNow(id: CallId): void {
     const recorded = this.#recorded[id];

@@ -4,8 +4,9 @@
  *
  * It adds four optimizations. A matching read-only operation is placed at once, since moving it earlier preserves any
  * linearization; that is not true of a write that merely changes nothing now. A pending operation is placed only if it
- * changes the state. Equivalent pending operations are placed in call order. Configurations are stored relative to the
- * first unplaced return, which keeps them small in long histories.
+ * changes the state. Equivalent pending operations are placed in call order. Configurations (the set of placed
+ * operations and the resulting state) are stored relative to the first unplaced return, which keeps them small in long
+ * histories.
  */
 
 import { setBit } from './bits.js';
@@ -240,7 +241,8 @@ class Search<S, Op, Out> {
       if ((call[n] as number) >= before) continue;
       const next = this.#states.step(this.#state, n);
       if (next === refused || next === this.#state) continue;
-      // Skip it if it masks the pending operation just placed: the branch without that operation covers this case.
+      // Skip `n` if it gives the same state with or without the pending operation that was just placed. The branch
+      // without that operation covers this case.
       if (beforeOpen !== refused && this.#states.step(beforeOpen, n) === next) continue;
       this.#choices.push(n, next);
     }

@@ -3,14 +3,14 @@ import type { Patch } from './plant.js';
 
 const file = 'src/storage/node-clock.js';
 
-/** Within one boot, the downtime is taken from the date. */
+/** Bug: without a reboot, the node measures its downtime by the wall clock instead of the machine's uptime. */
 export const dateInsteadOfUptime: Patch = {
   file,
   find: 'return machine.uptimeMs - anchor.zeroUptimeMs;',
   replace: 'return machine.dateMs - anchor.zeroDateMs;',
 };
 
-/** After a reboot, the downtime is taken from the date. */
+/** Bug: after a reboot, the node measures its downtime by the wall clock instead of making its clock jump forward. */
 export const dateInsteadOfLeap: Patch = { file, find: 'mayLeap ? lastMs + leapMs(lastMs, random) :', replace: '' };
 
 /** After a reboot, the clock continues where it stopped. */

@@ -1,6 +1,7 @@
 /**
  * Planted bugs: patches to the built code that a loader applies in memory, so that hosts and protocols carry no hook
- * for them (docs/adr/0004-plants-are-source-patches.md). A check that none of them trips is not trusted.
+ * for them (docs/adr/0004-plants-are-source-patches.md). A check is trusted only if it reports at least one of these
+ * bugs.
  */
 import type { CheckKind } from '../../spec/check.js';
 import type { Steering } from '../simulator/steering.js';

@@ -122,8 +122,9 @@ export class RedisClient implements Peer {
   }
 
   /**
-   * After a timeout, the keys are read twice: the write must not take effect once a later command has been answered.
-   * A reply from the gateway alone would prove nothing, so such a connection does not send RESET.
+   * Reads all keys, and closes the connection on a later call. After an unknown outcome the keys are read twice, to
+   * check that the write does not take effect once the store has answered a later command. Such a connection skips
+   * RESET: the gateway answers RESET without the store, so that reply would not show that the write has ended.
    */
   #finish(): void {
     const isFirst = this.#finalReads++ === 0;

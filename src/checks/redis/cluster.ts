@@ -17,8 +17,8 @@ import { SimulatedLoop } from './simulated-loop.js';
 import { RedisWorkload } from './workload.js';
 
 /**
- * Whether a store's run has Redis clients in place of its own. The seed's remainders by 3, 5 and 8 select checks and
- * tiers, so this uses 7. Runs with wrong dates need the TTL probe instead.
+ * Whether a store's run uses Redis clients in place of its native clients. One seed in 7 does, which is independent of
+ * the choice of checks and tiers by the seed modulo 3, 5 and 8. Runs with wrong dates need the TTL probe instead.
  */
 export const hasRedisClients = (options: DrawOptions): boolean =>
   hasProductionSettings(options) &&
@@ -33,7 +33,7 @@ export interface GatewayIo<M> {
   readonly openDoor: OpenDoor<M>;
   readonly timeoutMs: number;
   readonly random: Random;
-  /** Production's retry times exceed a whole light run. */
+  /** Short retry intervals, because the production defaults are longer than a whole light run. */
   readonly retries: { readonly retryMs: number; readonly retryMsMax: number; readonly random: () => number };
 }
 
@@ -88,7 +88,7 @@ const gatewayIoOf = <M>(socket: GatewaySocket<M>, me: EndPoint): GatewayIo<M> =>
   };
 };
 
-/** The verdict and counts of workloads. */
+/** A reply check that reports the first violation among `workloads`, and sums their counts. */
 export const redisCheck = (name: string, workloads: RedisWorkload[]): ReplyCheck => {
   const sum = (field: keyof RedisWorkload['counts']): number =>
     workloads.reduce((n, { counts }) => n + counts[field], 0);
@@ -99,7 +99,7 @@ export const redisCheck = (name: string, workloads: RedisWorkload[]): ReplyCheck
   };
 };
 
-/** `cluster` with gateways. After the heal, every connection must get its replies. */
+/** Adds Redis gateways and their clients to `cluster`. After the faults heal, every connection must get its replies. */
 export const withRedisClients = <T extends HostTypes>(
   cluster: SimulatedCluster<T>,
   { codec, hosts, isInProcess, hasVersions, open }: RedisBackend<T>,

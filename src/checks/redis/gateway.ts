@@ -12,7 +12,7 @@ import type { Random } from '../simulator/random.js';
 import type { RedisClient } from './client.js';
 import { passwords } from './model/connection.js';
 
-/** Runs can share it, because it resets its memory before each script. */
+/** All runs share one interpreter. That is safe because it resets its memory before each script. */
 let interpreter: Interpreter | undefined;
 
 const runnerOn = (loop: EventLoop): ScriptRunner => ({
@@ -31,7 +31,7 @@ const users = new Map(Object.entries(passwords).map(([name, password]) => [name,
 
 /** A gateway whose limits are often small, so that even short pipelines meet backpressure. */
 export class SimulatedGateway {
-  /** It never listens. */
+  /** This server never listens on a port: `accept` emits its connections directly. */
   readonly #server = new Server();
   readonly #port: RespPort;
   readonly #clients: RedisClient[] = [];

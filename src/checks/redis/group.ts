@@ -30,7 +30,7 @@ export class Group {
     return this.clients.some(({ isInDoubt, isClosed, pending }) => isInDoubt || (isClosed && pending !== undefined));
   }
 
-  /** Whether such a command could remove the keys of later groups. */
+  /** Whether a FLUSHALL or FLUSHDB has an unknown outcome, and could therefore remove the keys of later groups. */
   get mayStillFlush(): boolean {
     const flushes = this.clients
       .flatMap(({ operations }) => operations)

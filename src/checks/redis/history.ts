@@ -2,7 +2,7 @@
 import { nameOf } from './model/dispatch.js';
 import type { Resp, Words } from './wire.js';
 
-/** A command. `sent` and `answered` count the events of its group of connections. */
+/** A command and its reply. `sent` and `answered` are logical times, shared by a group of connections. */
 export interface Operation {
   readonly words: Words;
   readonly dateMs: number;
@@ -32,9 +32,11 @@ const isLocal = ({ reply }: Operation): boolean => typeof reply === 'string' && 
 const unknownMax = 4;
 
 /**
- * The first command that may take effect out of order, after which the model cannot follow the keys. A command that
- * timed out is ordered only before those that its client sends after the error, and only within one log. Scripts commit
- * in sessions of their own.
+ * The first command with an unknown outcome that may take effect out of order. From then on the model cannot predict
+ * the keys' values.
+ *
+ * A command that timed out is ordered only before the commands that its client sends after the error. Even that does
+ * not hold for a sharded store, which has no single log, or for scripts, which commit in sessions of their own.
  */
 export const firstUnordered = (operations: readonly Operation[], isSharded: boolean): Operation | undefined => {
   const failed = operations.filter((one) => one.reply !== undefined && outcomeOf(one, isSharded) === 'unknown');

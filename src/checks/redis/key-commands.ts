@@ -3,7 +3,7 @@ import type { Random } from '../simulator/random.js';
 import type { Setting } from './model/state.js';
 import type { Words } from './wire.js';
 
-/** What the commands of a group of connections may use. */
+/** The keys and features that a group of connections may use. */
 export interface Scope extends Setting {
   readonly prefix: string;
   readonly keys: readonly string[];

@@ -117,7 +117,8 @@ export class MemorySocket extends EventEmitter {
       return;
     }
     const { readableLength } = this;
-    // The gateway accounts for whole buffers, so a chunk from Node's shared pool would depend on earlier runs.
+    // The gateway counts the size of a chunk's whole underlying buffer. With a slice of Node's shared pool, that count
+    // would depend on earlier runs, so allocate a separate buffer.
     const chunk = Buffer.alloc(this.#random.chance(0.5) ? readableLength : this.#random.int(1, readableLength));
     this.#input = this.#input.slice(chunk.write(this.#input, 'latin1'));
     this.bytesRead += chunk.length;

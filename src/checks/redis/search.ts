@@ -7,7 +7,7 @@ import { execute, skip } from './model/dispatch.js';
 import { type Expected, matches } from './model/expected.js';
 import { Context, initialState, type Setting, type State } from './model/state.js';
 
-/** `compared` counts the replies that the model has given. */
+/** The verdict of a search. `compared` counts the replies that matched the model's. */
 export type SearchResult =
   | { readonly tag: 'explained' | 'out of budget'; readonly compared: number }
   | { readonly tag: 'wrong'; readonly evidence: Readonly<Record<string, unknown>> };
@@ -15,7 +15,7 @@ export type SearchResult =
 interface Step extends Operation {
   readonly connection: number;
   readonly outcome: Outcome | 'unordered';
-  /** It must be ordered before every command that was sent after this event. */
+  /** A logical time. This command must be ordered before every command that was sent later than that. */
   readonly due: number;
 }
 
@@ -48,7 +48,7 @@ class Search {
   readonly #setting: Setting;
   readonly #positions: number[];
   readonly #order: Step[] = [];
-  /** By positions, the states from which no order exists. */
+  /** Memoizes the states from which the search failed, keyed by each connection's position in its commands. */
   readonly #deadEnds = new Map<string, Set<string>>();
   #deepest: { order: readonly Step[]; step: Step; state: State; expected: Expected } | undefined;
   #attempts = 0;
@@ -103,7 +103,10 @@ class Search {
     }
   }
 
-  /** Appends the further choices that the model asks for to `choices`. */
+  /**
+   * Applies `step`, and returns the next state, or `undefined` if the reply does not match. The model's
+   * nondeterministic choices come from `choices`, which is extended with `false` as needed.
+   */
   #attempt(state: State, step: Step, choices: boolean[]): State | undefined {
     this.#attempts++;
     let used = 0;

@@ -68,7 +68,10 @@ const tooMuchOutput = `the output exceeds ${sizeText(fileKinds.scenario.bytesMax
 
 const violation = 'VIOLATION';
 
-/** A scenario of an earlier release has the check's code and perhaps a former rule. It must still match its output. */
+/**
+ * Returns the scenario's own violation line if it is equivalent to `line`, and otherwise `line`. Earlier releases
+ * printed the check's code and worded some rules differently, and their scenarios must still pass.
+ */
 const asWritten = (line: string, scenario: string): string => {
   const [written = '', check = '', rest = ''] = /^[ \t]*VIOLATION ([A-Z]+) (.*\S)/m.exec(scenario) ?? [];
   return isSameRule(`${violation} (${checkName(check)}) ${rest}`, line) ? written.trim() : line;

@@ -143,7 +143,7 @@ const lineIn = (raw: string, line: number): Line | undefined => {
   }
   const order = orderIn(command);
   if (sign === '' && order === undefined) return undefined;
-  // An update replaces all output, so it would delete a command that was taken for output.
+  // Reject a command that lacks its prefix. It would be treated as output, and updating the scenario would delete it.
   if (sign === '') throw new ScenarioFault(`line ${line}: found the command ${excerpt(command)} without "> "; add it`);
   if (order === undefined)
     throw new ScenarioFault(`line ${line}: unknown command: ${command}; the commands are ${commands.join('; ')}`);

@@ -101,7 +101,10 @@ export class ClusterLifecycle<T extends SystemTypes> {
     }
   }
 
-  /** In a full start, no state is lost before the bootstrap is complete: an operator would start it over. */
+  /**
+   * Whether a run with the full startup is still bootstrapping. No fault may destroy a node's state during that time,
+   * because an operator would then restart the bootstrap from scratch.
+   */
   get #isBootstrapping(): boolean {
     return this.#setup.start === 'full' && !this.births.isComplete;
   }

@@ -1,6 +1,6 @@
 /**
- * The expensive checks, of which a run may make only some. None of them changes the run, so a seed has the same trace
- * whichever it draws.
+ * The expensive checks. A run may make only a subset, which its seed selects. No check affects the run, so a seed has
+ * the same trace with any subset.
  */
 
 import { type Mutation, ownSeedOf } from './guidance/mutation.js';
@@ -16,7 +16,10 @@ export const expensiveChecks = ['fullComparison', 'crashPoints', 'differentialTe
 /** One of `expensiveChecks`. */
 export type ExpensiveCheck = (typeof expensiveChecks)[number];
 
-/** Any this many consecutive seeds make every check. As a prime, it spreads them over most shard counts. */
+/**
+ * Each check runs in one of this many consecutive seeds. The period is prime, so that for most shard counts every shard
+ * makes every check.
+ */
 export const drawPeriod = 5;
 
 /** What decides the checks of a run. */

@@ -11,13 +11,16 @@ import type { DrawOptions } from './simulated-system.js';
 /** The `workloadVersion` from which the stores' runs have quotas. */
 export const quotaWorkload = 2;
 
-/** Whether a run has quotas, which its protocol has from the version `since` on. Call it after all other draws. */
+/**
+ * Decides whether a run has quotas. `since` is the first protocol version that supports them. Call this after all other
+ * random choices, so that it does not change them for saved seeds.
+ */
 export const drawsQuotas = (random: Random, options: DrawOptions, since: number): boolean => {
   const { holdVersion = Infinity, workloadVersion = quotaWorkload } = options;
   return holdVersion >= since && workloadVersion >= quotaWorkload && random.chance(0.25);
 };
 
-/** The chance that a protocol step is followed by an offer to its node. */
+/** The probability that a node is given a new quota after a protocol step. */
 const offerChance = 0.01;
 
 /** The quotas of one run. */
@@ -31,7 +34,10 @@ export class QuotaOffers<T extends HostTypes> {
     this.#random = random;
   }
 
-  /** Later offers set no limit. A host could otherwise never leave, because no other would take its keys. */
+  /**
+   * Makes all later quotas unlimited. Otherwise a host might never be able to leave the cluster, because no other host
+   * would have room for its keys.
+   */
   lift(): void {
     this.#isLifted = true;
   }

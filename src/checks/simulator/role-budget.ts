@@ -2,7 +2,10 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { RoleGroup } from '../../spec/roles.js';
 
-/** Without it, a cluster of three acceptors and two other nodes could lose two acceptors, a minority of five. */
+/**
+ * Limits the permanent losses in each role. A cluster-wide limit is not enough: with three acceptors and two other
+ * nodes, two lost acceptors are a minority of the cluster, but a majority of the acceptors.
+ */
 export class RoleBudget {
   readonly #groups: readonly RoleGroup[];
   readonly #lost = new Set<EndPoint>();

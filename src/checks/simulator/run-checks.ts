@@ -74,7 +74,8 @@ export class RunChecks<T extends SystemTypes> {
     this.#nodes = nodes;
     this.#faults = faults;
     const allowed = selectedFaults(options);
-    // A proof assumes the network that the system claims, so any other fault would be refused even if harmless.
+    // A proof assumes the network under which the system claims safety. With any other fault, the proved module could
+    // refuse a harmless step, so such runs are not checked against it by default.
     const isCovered = safeFaults(system.claims, allowed).length === allowed.length;
     if (system.proofs && (setup.steering.provedModules ?? (isCovered && checksProvedModules(options))))
       this.#record = new RunRecord();
@@ -158,18 +159,23 @@ export class RunChecks<T extends SystemTypes> {
   *atEnd(watchdog: Watchdog): Generator<Pace, void> {
     this.#compareHosts();
     this.judgeAll();
-    // Saved runs of earlier protocol versions, which have no `store`, must report the same violation as before.
+    // Runs without `store` check timing before the history. Saved runs of earlier protocol versions depend on this
+    // order to report their original violation.
     if (this.store === undefined) this.#judgeTiming();
     yield 'a long end';
     this.#judgeHistory();
-    // A lost write also looks like a TTL that ended early, but its history shrinks to a better counterexample.
+    // Runs with `store` check timing after the history. A lost write also looks like a TTL that ended early, but a
+    // linearizability violation shrinks to a better counterexample.
     if (this.store !== undefined) this.#judgeTiming();
     yield 'steps';
     if (this.#found === undefined) yield* this.#takeDetours(watchdog);
     if (this.#brokenObligation !== undefined) this.onViolation(wholeCluster, this.#brokenObligation, undefined);
   }
 
-  /** A refusal only says that the proof does not cover the run, so any other violation takes precedence. */
+  /**
+   * Checks the recorded steps against the system's proved TLA+ modules. A refused step only shows that the proof does
+   * not cover the run, so any other violation takes precedence, unless the steering sets `provedModules`.
+   */
   async checkProvedModules(): Promise<void> {
     if (this.#found !== undefined && this.#setup.steering.provedModules !== true) this.#record = undefined;
     const proofs = (this.#record && (await this.#setup.system.proofs?.())) ?? [];

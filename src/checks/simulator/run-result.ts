@@ -90,7 +90,7 @@ export interface RunResult {
   readonly crashPoints: number;
   /** For each expensive check that applies to the system, whether the run made it. */
   readonly checks?: Readonly<Partial<Record<ExpensiveCheck | 'provedModules', boolean>>>;
-  /** If the run was checked against proved modules, the protocol steps that the link of each covered. */
+  /** For each proved TLA+ module that the run was checked against: how many of the protocol steps were checked. */
   readonly linkedSteps?: Readonly<Record<string, LinkedSteps>>;
   readonly reached: Readonly<Record<string, number>>;
   /** Whether each kind of check applied to the run, such as `liveness`. */

@@ -140,15 +140,18 @@ export interface SimulatedCluster<T extends HostTypes> {
    */
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
   /**
-   * The self-tests of the checks behind `judgeTiming`. Each gives its check the wrong observation that its key
-   * describes. A run without clients or steps must then fail.
+   * Self-tests of the checks in `judgeTiming`, keyed by description. Each feeds its check a wrong observation, after
+   * which even a run without clients or steps must fail.
    */
   readonly selfTests?: Readonly<Record<string, () => void>> | undefined;
   /** Present if the run checks a key-value store's TTLs against real time, and restores it. */
   readonly store?: StoreUnderTest | undefined;
   /** Whether the nodes get small memory quotas. The clients must expect refused writes then. */
   readonly hasQuotas?: boolean | undefined;
-  /** An input from `versionSource` for a node whose protocol step has led to `state`, if any. */
+  /**
+   * Called with a node's state after each protocol step. A returned message is delivered to that node as an input from
+   * its own runtime, with the source `versionSource`.
+   */
   readonly inputAfter?: ((state: T['state']) => T['message'] | undefined) | undefined;
   /** Whether leaders transfer leadership periodically, unless the run sets the option `handOvers`. */
   readonly handsOver?: boolean | undefined;
@@ -202,11 +205,15 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly draw: (random: Random, options: DrawOptions) => SimulatedCluster<T>;
   readonly claims: Claims;
   /**
-   * Raise it when `draw` makes another run from the same seed, and keep the earlier runs for `options.workloadVersion`.
-   * Saved counterexamples, regressions and plant seeds then replay as they were. Default 1.
+   * Increment this when a change to `draw` generates a different run from the same seed. `draw` must still generate the
+   * old runs when `options.workloadVersion` asks for an earlier version, so that saved counterexamples, regressions and
+   * plant seeds replay unchanged. Default 1.
    */
   readonly workloadVersion?: number | undefined;
-  /** Lets light runs draw parameters at their bounds. They skip a value if one of the mistakes names its parameter. */
+  /**
+   * Lets light runs set parameters to their minimum or maximum. A choice is discarded if a validation error from
+   * `mistakesIn` names one of the chosen parameters.
+   */
   readonly declaredParameters?:
     | { readonly table: ParameterTable; mistakesIn(constants: T['constants']): readonly string[] }
     | undefined;
@@ -233,7 +240,10 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly strangers: fc.Arbitrary<T['message']>;
   /** Replaces `strangers` in runs that were saved up to release 0.3.0. */
   readonly earlierStrangers?: fc.Arbitrary<T['message']> | undefined;
-  /** Tags that nodes accept from any library. The unauthorized sender does not forge these: keys must keep it out. */
+  /**
+   * Message tags that nodes accept from any client library. The unauthorized sender does not forge these messages,
+   * because only authentication by keys, and not the protocol, could reject them.
+   */
   readonly libraryMessages?: readonly string[] | undefined;
   /** Coverage goals: the situations that a campaign must reach to be meaningful. */
   readonly goals: readonly string[];

@@ -12,7 +12,9 @@ export interface SavedVersions {
 /** Version 1 is the simulator of the releases up to 0.3.0. Version 2 uses production settings. */
 export const currentSimulatorVersion = 2;
 
-/** Releases up to 0.3.0 pinned a run with `workloadVersion` alone. */
+/**
+ * A run's simulator version. Releases up to 0.3.0 saved only `workloadVersion`, so that field alone means version 1.
+ */
 export const simulatorVersionOf = ({ simulatorVersion, workloadVersion }: SavedVersions): number =>
   simulatorVersion ?? (workloadVersion === undefined ? currentSimulatorVersion : 1);
 

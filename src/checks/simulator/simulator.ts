@@ -97,7 +97,9 @@ class Run<T extends SystemTypes> {
   readonly #hash = new TraceHash();
   readonly #watchdog: Watchdog;
   readonly #versions: VersionOffers<T> | undefined;
-  /** Present in runs with a full start, where it replaces the offers of `#versions`. */
+  /**
+   * Present if the nodes run the full startup. They then negotiate versions themselves, and `#versions` offers none.
+   */
   readonly #upgrades: Upgrades | undefined;
   readonly #quotas: QuotaOffers<T> | undefined;
   readonly #reached: Record<string, number> = {};
@@ -263,7 +265,8 @@ class Run<T extends SystemTypes> {
       ...systemOptionsOf(options),
     };
     const isGuarded = this.#lifecycle.storageLosses !== undefined || start === 'full';
-    // If the run changes the members, its operator replaces a damaged node.
+    // In a run with membership changes, the simulated operator replaces a damaged node, so it must not rejoin by
+    // itself.
     const mayRejoin = letsForgottenIn(system.definition) && cluster.losses === undefined;
     for (const me of participants) {
       const isMember = cluster.hosts.includes(me);
@@ -305,7 +308,7 @@ class Run<T extends SystemTypes> {
         onViolation: (host, violation, record) => this.checks.onViolation(host, violation, record),
       });
       this.#nodes.set(me, node);
-      // A margin that is too thin fails only while clocks run at opposite ends of the bound.
+      // Run each clock at the slowest or the fastest allowed rate. A safety margin that is too small fails only then.
       const { clocks } = system.claims;
       if (clocks !== undefined) node.clock.setRate(boundedRate(this.#random.pick([0, Infinity]), clocks));
     }
@@ -439,7 +442,7 @@ class Run<T extends SystemTypes> {
       yield* this.#awaitProgress(progress.afterwards(), this.#liveness);
   }
 
-  /** Hands a node the input of a switchover, after the step that runs now. */
+  /** Delivers an input from the node's own runtime, such as a new protocol version or quota, after the current step. */
   #offer(packet: Packet<T['message']>): void {
     this.#time.after(0, () => {
       if (this.checks.admits(packet, packet.target)) this.#nodes.get(packet.target)?.receiveLocally(packet);

@@ -55,7 +55,8 @@ export const steered = <T extends SystemTypes>(
       }),
     model: (constants) => withoutInvariants<T>(system.model(constants), invariants),
     proofs: steering.provedModules === true ? system.proofs : undefined,
-    // Invariants are left out to test a later check, which a decision rule would preempt just as they do.
+    // A plant disables invariants so that a later check gets to report its bug. A decision rule would also report the
+    // bug first, so the rules are disabled too.
     decisions: invariants.length > 0 ? undefined : system.decisions,
     conduct: withoutChecks.includes('conduct') ? undefined : system.conduct,
     detours: withoutChecks.includes('detours') ? undefined : system.detours,

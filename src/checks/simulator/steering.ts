@@ -34,7 +34,7 @@ export interface Steering<P = Record<string, number>, O = SystemOptions> extends
   readonly withoutInvariants?: readonly string[];
   /**
    * Checks every run against the system's proved modules, and reports a refusal instead of any other violation. Without
-   * it, a steered run is not checked against them: they would stand in for the check under test.
+   * it, a steered run is not checked against them: they could report the bug in place of the check under test.
    */
   readonly provedModules?: boolean;
   readonly withoutChecks?: readonly OptionalCheck[];

@@ -49,7 +49,10 @@ export class VersionOffers<T extends HostTypes> {
     this.#stepsLeft = random.int(0, agreementStepsMax);
   }
 
-  /** `undefined` for a run without a switch; `random` is not touched then, so such runs stay as they were. */
+  /**
+   * Returns `undefined` if the run has no version to switch to. `random` is then not used, so that saved runs without a
+   * switchover replay unchanged.
+   */
   static of<T extends HostTypes>(
     { versions }: SystemDefinition<T>,
     options: Pick<RunOptions, 'holdVersion'>,

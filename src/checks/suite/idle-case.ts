@@ -23,7 +23,9 @@ export class IdleActions<T extends SystemTypes> {
   /** The instrumented system. Its runs are the same as the original's. */
   readonly watched: SimulatedSystem<T>;
   readonly #protocol: Table<T> | undefined;
-  /** The last clock reading of each host: an action may need one, though the host took another that does not. */
+  /**
+   * Each host's last clock reading. An alternative action may need the time even if the actual step did not read it.
+   */
   readonly #times = new Map<EndPoint, number>();
   readonly #found = new Set<string>();
   #transitions = 0;

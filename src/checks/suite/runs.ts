@@ -97,7 +97,10 @@ export class Runs {
     return tier === undefined ? full : { ...full, tier, steps: Math.min(steps, lightStepsOf(seed)) };
   }
 
-  /** Each full run is followed by its share of the light runs. Up to as many full runs again look for missing goals. */
+  /**
+   * Yields full and light runs, evenly interleaved. While coverage goals remain unreached and no run has failed, it
+   * then adds up to `runs` more full runs.
+   */
   *#plan(results: readonly RunResult[]): Generator<RunOptions> {
     const { seed, runs, lightRuns } = this.#budget;
     for (let full = 0, light = 0; full < runs || light < lightRuns; ) {

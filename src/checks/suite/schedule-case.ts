@@ -23,7 +23,7 @@ export const scheduleCase = (
         fc.integer({ min: 1, max: steps }),
         fc.subarray([...claimed]),
         async (drawn, length, faults) => {
-          // fast-check then reports the smallest failure so far.
+          // Out of time: let all further candidates pass, so that fast-check reports the smallest failure so far.
           if (nowMs() > untilMs) return;
           try {
             await runs.passes({ seed: drawn, steps: length, ...selectFaults(faults), nodes: undefined });

@@ -83,8 +83,9 @@ export class SeenParts<T extends SystemTypes> {
   }
 
   /**
-   * The state whose stored form is `stored`, if there is one and it differs from `state`. A nested stored form has
-   * structure of its own, and `restore` may reject or ignore damage to that. The parts within it are altered too.
+   * Restores a state from the mutated stored form `stored`. Returns `undefined` if `restore` rejects or ignores the
+   * mutation, as it may for the wrapper around a nested system's state. The values inside such a wrapper are still
+   * tested, because they are mutated separately.
    */
   #otherState(state: T['state'], stored: unknown): T['state'] | undefined {
     const { trace } = this.#system.definition.refinement;
@@ -92,7 +93,7 @@ export class SeenParts<T extends SystemTypes> {
       const other = trace.restore(state, stored);
       return equalValues(trace.strip(other), trace.strip(state)) ? undefined : other;
     } catch {
-      // No state has this form. If that goes for every alteration, the case fails for lack of parts.
+      // `stored` is not a valid state. If every mutation ends here, the test case fails because nothing was compared.
       return undefined;
     }
   }

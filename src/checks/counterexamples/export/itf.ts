@@ -20,7 +20,7 @@ const vars = [
   'violation',
 ] as const;
 
-/** Only an execution gives these their values. */
+/** The variables that are omitted if the counterexample was only read from its file, and not executed. */
 const executedVars: readonly string[] = ['hosts', 'spec', 'sent'];
 
 /** The text of an ITF file; `source` names where the execution comes from. */

@@ -20,10 +20,13 @@ const [working, prepared, committed, aborted] = [0, 1, 2, 3] as const;
 const sentBit = 4;
 const receivedBit = 8;
 
-/** What fits in a natural number below 2^53: thirteen digits. */
+/** A safe integer holds thirteen hexadecimal digits, and the transaction manager uses one of them. */
 export const resourceManagersMax = 12;
 
-/** The low part holds the lowest digit and six resource managers. Each part fits in a 32-bit integer. */
+/**
+ * Bitwise operators work on 32 bits, so a state is split in two. The low part holds the transaction manager's digit and
+ * those of the first six resource managers.
+ */
 const lowManagers = 6;
 const lowSize = 16 ** (lowManagers + 1);
 const weights = Array.from({ length: resourceManagersMax }, (_, i) => 16 ** (i + 1));

@@ -12,10 +12,16 @@ import { type Extent, SpillFile } from './spill-file.js';
 
 const blockStates = 256;
 
-/** States leave the heap above these shares of it. Reading a state back is cheaper than computing it again. */
+/**
+ * The fractions of heap usage above which new blocks are written to disk (`spill`) or discarded (`drop`). The first is
+ * lower, because reading a state back is cheaper than recomputing it.
+ */
 export const heapShares = { spill: 0.25, drop: 0.45 } as const;
 
-/** Without `states` and `extent`, the states must be computed again. */
+/**
+ * A batch of queued states, held in the heap (`states`) or on disk (`extent`). If both are absent, the states must be
+ * recomputed from their IDs.
+ */
 interface Block<S> {
   readonly ids: ArrayLike<number>;
   readonly states?: readonly S[];

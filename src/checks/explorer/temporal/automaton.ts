@@ -11,7 +11,10 @@ type Node =
   | { readonly kind: 'and' | 'or'; readonly operands: readonly Node[] }
   | { readonly kind: 'always' | 'eventually'; readonly operand: Node; readonly bit: bigint };
 
-/** One way to satisfy a formula, given the current step. */
+/**
+ * One way to satisfy a formula, given the current step. `pending` has the subformulas that must hold from the next step
+ * on, and `postponed` has the `eventually` subformulas that this step leaves unfulfilled.
+ */
 interface Option {
   readonly pending: bigint;
   readonly postponed: bigint;
@@ -22,7 +25,10 @@ export interface Move {
   readonly postponed: bigint;
 }
 
-/** Moves are cached by letter, and by the part of the letter that the formula looks at. */
+/**
+ * A letter is the truth values of all atoms on one step. Moves are cached by the whole letter (`byLetter`), and by the
+ * values of only those atoms that the formula uses (`byAtoms`).
+ */
 interface AutomatonState {
   readonly node: Node;
   readonly byLetter: (readonly Move[] | undefined)[];
@@ -34,7 +40,7 @@ const satisfied: readonly Option[] = [{ pending: 0n, postponed: 0n }];
 const isWeaker = (a: Option, b: Option): boolean =>
   (a.pending & ~b.pending) === 0n && (a.postponed & ~b.postponed) === 0n;
 
-/** Without the options that demand more than another one. */
+/** Removes each option whose obligations include all those of another option. */
 const minimal = (options: readonly Option[]): Option[] =>
   options.reduce<Option[]>(
     (kept, option) =>

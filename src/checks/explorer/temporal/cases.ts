@@ -10,7 +10,9 @@ export interface Recurrence<S> {
   readonly taken: Formula<S>;
 }
 
-/** A conjunction. Its first two parts do not depend on any finite prefix of a behavior. */
+/**
+ * The conjunction of all these formulas. `recurrences` and `stable` do not depend on any finite prefix of a behavior.
+ */
 export interface Case<S> {
   /** An absent `enabled` is always true. */
   readonly recurrences: readonly Recurrence<S>[];
@@ -41,7 +43,7 @@ const normalized = <S>(formula: Formula<S>, isNegated: boolean): Formula<S> => {
 const partsOf = <S>(formula: Formula<S>, kind: 'and' | 'or'): readonly Formula<S>[] =>
   'operands' in formula && formula.kind === kind ? formula.operands : [formula];
 
-/** The formula about one step that stands under exactly these operators. */
+/** Returns P if `formula` is exactly the given operators applied to P, and P has no temporal operator. */
 const under = <S>(formula: Formula<S>, ...[kind, ...inner]: ('always' | 'eventually')[]): Formula<S> | undefined => {
   if (kind === undefined) return isTemporal(formula) ? undefined : formula;
   return 'operand' in formula && formula.kind === kind ? under(formula.operand, ...inner) : undefined;

@@ -15,7 +15,10 @@ export interface Behavior {
   readonly loopFrom: number;
 }
 
-/** Builds the product, and returns the search in it. Only the first part runs in slices. */
+/**
+ * Builds the product of the graph and the case's automaton, yielding periodically. Returns a function that searches the
+ * product for a fair cycle without yielding.
+ */
 export function* prepareSearch<S>(
   graph: BehaviorGraph<S>,
   fairness: readonly FairnessCondition<S>[],

@@ -22,7 +22,8 @@ export type Formula<S> =
   | { readonly kind: 'and' | 'or'; readonly operands: readonly Formula<S>[] };
 
 /**
- * A fair behavior takes `taken` infinitely often if `enabled` holds from some point on, or if strong, infinitely often.
+ * A fair behavior has infinitely many `taken` steps if `enabled` holds continuously from some point on (weak fairness),
+ * or if `enabled` holds infinitely often (strong fairness).
  */
 export interface FairnessCondition<S> {
   readonly isStrong: boolean;

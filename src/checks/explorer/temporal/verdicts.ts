@@ -8,7 +8,7 @@ import { conjunctsOf, type Formula, isTemporal, type TemporalSpec } from './form
 /** Runs work in slices. The result is `undefined` once a limit has stopped the search. */
 type Sliced = <T>(work: Generator<void, T>) => Promise<T | undefined>;
 
-/** What must happen for `P => Q`, `[](P => Q)` or `P ~> Q` to demand anything. */
+/** The premise of `P => Q`, `[](P => Q)` or `P ~> Q`. If no behavior satisfies it, the formula holds vacuously. */
 const premiseOf = <S>(formula: Formula<S>): Formula<S> | undefined => {
   if (formula.kind === 'always') {
     const operand = premiseOf(formula.operand);
@@ -18,7 +18,10 @@ const premiseOf = <S>(formula: Formula<S>): Formula<S> | undefined => {
   return first?.kind === 'not' ? first.operand : undefined;
 };
 
-/** After a limit has stopped the search, only the counterexamples that it returns are meaningful. */
+/**
+ * Checks temporal properties. If a limit stops the search, the counterexamples found so far are valid, but the absence
+ * of a counterexample and the vacuity warnings mean nothing.
+ */
 export class Verdicts<S> {
   readonly #graph: BehaviorGraph<S>;
   readonly #spec: TemporalSpec<S>;
@@ -42,7 +45,10 @@ export class Verdicts<S> {
     return undefined;
   }
 
-  /** A warning, if the property holds only because it applies to no behavior. `isCut`: the bounds cut states off. */
+  /**
+   * A warning, if the property holds only because it applies to no behavior. `isCut` says whether the model's bounds
+   * excluded any states.
+   */
   async vacuity(name: string, formula: Formula<S>, isCut: boolean): Promise<string | undefined> {
     const within = isCut ? ' that stays within the bounds' : '';
     this.#hasBehavior ??= (await this.#satisfying({ kind: 'and', operands: [] })) !== undefined;
@@ -60,7 +66,8 @@ export class Verdicts<S> {
   async #isPossible(premise: Formula<S>, isCut: boolean): Promise<boolean> {
     if (premise.kind === 'eventually' && !isTemporal(premise.operand)) {
       if (!truthByLetter(this.#graph, premise.operand).includes(1)) return false;
-      // Fairness of the model's own steps lets every state continue fairly, so that no search is needed.
+      // If fairness constrains only the model's own steps, every reachable state has a fair continuation. Unless bounds
+      // or assumptions exclude behaviors, reaching the premise is therefore enough, and no search is needed.
       if (!isCut && this.#spec.assumptions.length === 0) return true;
     }
     return (await this.#satisfying(premise)) !== undefined;

@@ -57,7 +57,10 @@ const reset: Modeled[1] = (c) => {
 const noCluster = '-ERR This instance has cluster support disabled';
 const master = /\$name,\$ironkeel,\$ip,\$10.9.9.9,\$port,\$6379,\$flags,\$master,/;
 
-/** Whole command lines that clients send as they are, and their replies. Some INFO sections depend on the process. */
+/**
+ * Fixed command lines that the simulated clients send verbatim, and their expected replies. Replies that depend on the
+ * process, such as some INFO sections, are matched by a pattern.
+ */
 export const fixedLines: Readonly<Record<string, Expected | ((c: Context) => Expected)>> = {
   ping: '+PONG',
   'ping a': '$a',
@@ -103,7 +106,7 @@ export const fixedLines: Readonly<Record<string, Expected | ((c: Context) => Exp
   time: ({ nowMs }) => ['*', `$${Math.floor(nowMs / 1000)}`, `$${(nowMs % 1000) * 1000}`],
 };
 
-/** The commands that take drawn arguments. */
+/** The connection commands whose arguments are generated at random, unlike those in `fixedLines`. */
 export const connectionModels: Commands = {
   echo: [2, (c, text) => c.bulk(text)],
   auth: [-2, auth],

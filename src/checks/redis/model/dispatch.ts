@@ -20,7 +20,7 @@ const exec: Modeled[1] = (c) => {
   if (queue === undefined) refuse('EXEC without MULTI');
   change(c, noTransaction);
   if (hasQueueError) refuse('Transaction discarded because of previous errors.', 'EXECABORT');
-  // A move to another host also aborts the transaction.
+  // In a sharded store, the transaction may also abort because a watched key has moved to another host.
   if (hasWatchedChanged || (watched.length > 0 && c.setting.isSharded && c.choose())) return c.nullArray;
   return ['*', ...queue.map((words) => (nameOf(words) === 'unwatch' ? '+OK' : run(c, words)))];
 };

@@ -2,7 +2,10 @@
 import { between, type Expected, integerOf, like, refuse, unordered } from './expected.js';
 import type { Commands, Context, Modeled } from './state.js';
 
-/** Classes and escapes in the drawn patterns mean the same in a regular expression. */
+/**
+ * The live keys that match `glob`. Only `*` and `?` need translating: the character classes and escapes that the
+ * clients generate mean the same in a regular expression.
+ */
 const matching = (c: Context, glob: string): Expected => {
   const pattern = new RegExp(`^${glob.replace(/\\.|[*?]/g, (sign) => ({ '*': '.*', '?': '.' })[sign] ?? sign)}$`, 's');
   return unordered(c.liveKeys.filter((key) => pattern.test(key)));
@@ -38,7 +41,7 @@ const flush = (name: string): Modeled => [
   },
 ];
 
-/** MULTI refuses all of them. */
+/** The commands on the whole key space. None of them is allowed inside MULTI. */
 export const keySpaceModels: Commands = {
   keys: [2, matching],
   scan: [-2, scan],

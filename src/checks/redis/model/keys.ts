@@ -97,7 +97,10 @@ const add = (c: Context, key: string, by: bigint): Expected => {
   return `:${sum}`;
 };
 
-/** On a contended key, the gateway may let the store add in decimal. */
+/**
+ * Redis adds in binary floating point. On a contended key, the gateway may instead let the store add in decimal, so the
+ * model allows both results.
+ */
 const incrbyfloat: Modeled[1] = (c, key, by) => {
   const [binary, decimal] = [floatSum(c.get(key) ?? '0', by), sumOfDecimals(c.get(key) ?? '0', by)];
   const sum =

@@ -67,7 +67,7 @@ const meanings = new Map<string, (run: Run) => Expected>([
   ],
 ]);
 
-/** The first two take commands as arguments, and the others one key. */
+/** The scripts' source code. The first two scripts take commands as arguments, and the others take one key. */
 export const scriptCodes: readonly string[] = [...meanings.keys(), invalidCode];
 
 /** A script's first line is empty or a shebang. Its last line is a comment that sets it apart from other clients'. */

@@ -31,7 +31,10 @@ export interface Session {
   hasQueueError: boolean;
   watched: readonly string[];
   hasWatchedChanged: boolean;
-  /** The scripts that the gateway must have cached, and those that it may have. No two connections share one. */
+  /**
+   * `loaded` lists the scripts that the gateway must have cached, and `sent` those that it may have cached. No two
+   * connections use the same script.
+   */
   loaded: readonly string[];
   sent: readonly string[];
 }
@@ -65,7 +68,7 @@ export class Context {
   state: State;
   readonly setting: Setting;
   readonly nowMs: number;
-  /** Decides what the model leaves open. The search tries `false` first, and then `true`. */
+  /** Makes a nondeterministic choice, where several behaviors are valid. The search tries `false`, then `true`. */
   readonly choose: () => boolean;
   readonly #connection: number;
 

@@ -1,4 +1,7 @@
-/** Which runs of a campaign are light. That depends only on their number, and never on time or threads. */
+/**
+ * Decides which runs of a campaign are light (without transport and disk) and which are full. The choice depends on a
+ * run's index and the number of runs, and never on timing or threads.
+ */
 import { lightStepsOf } from '../light/light-run.js';
 import type { RunOptions } from '../run-result.js';
 
@@ -25,11 +28,14 @@ const isFull = (index: number, runs: number): boolean => {
   const block = Math.floor((index * blocks) / runs);
   const start = Math.ceil((block * runs) / blocks);
   const end = Math.ceil(((block + 1) * runs) / blocks);
-  // At a fixed place in its block, every full run would fall to the same one of 2, 4 or 8 shards.
+  // Vary the position within the block. With a fixed position and 2, 4 or 8 shards, one shard would get every full run.
   return index === end - 1 - (block % (end - start));
 };
 
-/** Few seeds lose durable data, because `forget` turns those faults off. Half of the spare runs aim at their goals. */
+/**
+ * Fault strengths for every other spare run, which aim at the coverage goals of `rollback` and `truncate`. Few ordinary
+ * seeds reach these goals, because the `forget` fault turns both faults off.
+ */
 const forStorageGoals = ({ faults, strengths }: RunOptions): Pick<RunOptions, 'strengths'> => {
   const wanted = Object.entries({ forget: 0, rollback: 1, truncate: 0.3 });
   const allowed = wanted.filter(([name]) => faults.some((fault) => fault === name));

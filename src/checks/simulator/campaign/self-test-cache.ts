@@ -43,7 +43,10 @@ const esModuleHashes = async (): Promise<readonly string[]> => {
   return [...hashes].sort();
 };
 
-/** V8 never sees a JSON module, and may already have collected the script of a CommonJS one. */
+/**
+ * Hashes the files in the `require` cache. The inspector cannot list them reliably: V8 never compiles a JSON module,
+ * and may already have garbage-collected a CommonJS script.
+ */
 const commonJsHashes = (): readonly string[] =>
   Object.keys(createRequire(import.meta.url).cache)
     .map((path) => createHash('sha256').update(readFileSync(path)).digest('hex'))

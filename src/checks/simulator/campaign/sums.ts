@@ -20,7 +20,10 @@ export interface CampaignResult {
   readonly faultsFired: Readonly<Record<string, number>>;
   /** For each expensive check that applied to some run, the number of runs that made it. */
   readonly checkedRuns?: Readonly<Record<string, number>>;
-  /** For each proved module, the protocol steps of the checked runs, and how many runs were linked only in part. */
+  /**
+   * For each proved TLA+ module: the number of protocol steps that were checked against it, the total in those runs,
+   * and the number of runs that were checked only in part.
+   */
   readonly linkedSteps?: Readonly<Record<string, LinkedSteps & { readonly partialRuns: number }>>;
   /** Whether the self-tests were skipped, because this build had passed them. */
   readonly selfTestsCached?: boolean;
@@ -76,7 +79,7 @@ const timeoutOfCheck = (result: RunResult | undefined): CampaignResult['undecide
   return { seed: result.seed, why };
 };
 
-/** Adds up runs, given in any order, up to the first violation in the order of their places. */
+/** Adds up runs in campaign order, up to the first violation. The runs may be reported in any order. */
 export class CampaignSums {
   readonly #early = new Map<number, CampaignRun>();
   readonly #sums = { steps: 0, stepsChecked: 0, specSteps: 0, simulatedMs: 0, crashPoints: 0 };
@@ -100,7 +103,10 @@ export class CampaignSums {
   #runs = 0;
   #lightRuns = 0;
 
-  /** `untried`: the checks that the self-tests could not try. After `runsMin` runs, reaching every goal is enough. */
+  /**
+   * `untried` describes the self-tests that could not run. The campaign is complete after `runsAsked` runs, or after at
+   * least `runsMin` runs once every coverage goal is reached.
+   */
   constructor(runsAsked: number, untried: readonly string[] = [], selfTestsCached = false, runsMin = runsAsked) {
     this.#runsMin = runsMin;
     this.#selfTestsCached = selfTestsCached;

@@ -62,7 +62,7 @@ export const earlierFailure = async (
   first: FailingRun,
   goesOn: () => boolean,
 ): Promise<FailingRun> => {
-  // A stall takes as long to show however early it begins.
+  // A liveness violation shows only at its deadline, so a run that stalls earlier would not be much shorter.
   if (first.run.tier !== 'light' || first.found.check === 'LIVE') return first;
   let best = first;
   let { steps: length } = await simulation.run(first.run);

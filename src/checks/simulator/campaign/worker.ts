@@ -91,7 +91,7 @@ const told = ({ result: { found, ...result }, same }: Omit<CampaignRun, 'options
 
 const serve = async ({ source, patience, selfTestCache }: WorkerStart): Promise<void> => {
   const simulation = await load(source);
-  // A run may yield to the event loop, where the next order would otherwise start beside it.
+  // Chain the runs. A run may yield to the event loop, and the next one would otherwise start concurrently.
   let last = Promise.resolve();
   // Listen first. The listener keeps the thread alive until it is terminated, even if the self-tests time out.
   parentPort?.on('message', (order: WorkerOrder) => {

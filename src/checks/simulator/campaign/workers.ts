@@ -18,8 +18,9 @@ const ordersAhead = 2;
 const graceMs = 2_000;
 
 /**
- * Runs a campaign on `jobs` threads. `simulation` is that of `source`: a seed that violates is run again in this
- * thread. With `executed`, the workers record their coverage, and add it there unless they found a violation.
+ * Runs a campaign on `jobs` threads. `simulation` must be the simulation that `source` creates, because a failing seed
+ * is run again in this thread. If `executed` is given, the workers record line coverage, which is appended to it unless
+ * the campaign finds a violation.
  */
 export const campaignInWorkers = async (
   simulation: Simulation,
@@ -172,7 +173,8 @@ class Crew {
     while (orders.length < ordersAhead && this.#nextPlace <= this.#violatedPlace) {
       const place = this.#nextPlace;
       const plain = this.#runs[place];
-      // A spare run that turns out to be unneeded would make the coverage depend on the number of threads.
+      // When recording line coverage, start a spare run only after all earlier runs have ended. A run that turned out
+      // to be unneeded would make the coverage depend on the number of threads.
       const isSpare = plain !== undefined && plain.seed >= this.#options.seed + this.#options.runs;
       if (this.#coveragePorts !== undefined && isSpare && place > this.#sums.runs) return;
       const run = plain === undefined || this.#guide === undefined ? plain : this.#guide.plan(place, plain);

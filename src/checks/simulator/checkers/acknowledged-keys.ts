@@ -23,7 +23,10 @@ interface Shortfall {
 /** Each reply implies an earliest expiry time. Later replies are checked against the latest such time. */
 export class AcknowledgedKeys {
   readonly #untilMs = new Map<string, number>();
-  /** Since when all members count only measured time. Before protocol version 3, a failover can shorten TTLs. */
+  /**
+   * The time since which TTLs are guaranteed not to end early, or `Infinity` while they are not. Before protocol
+   * version 3, a failover can shorten TTLs.
+   */
   #exactSinceMs = Infinity;
   #worst: Shortfall | undefined;
   /** How many replies were compared with an earlier one. */
@@ -35,7 +38,9 @@ export class AcknowledgedKeys {
     this.#exactSinceMs = isExact ? Math.min(this.#exactSinceMs, nowMs) : Infinity;
   }
 
-  /** A request that began at `askedMs` found that `key` had `leftMs` to live. Null: it was absent. */
+  /**
+   * Records that a request sent at `askedMs` found `key` with a remaining TTL of `leftMs`, or absent if that is null.
+   */
   saw(key: string, leftMs: number | null, askedMs: number, nowMs: number): void {
     const untilMs = this.#untilMs.get(key);
     if (untilMs !== undefined) {

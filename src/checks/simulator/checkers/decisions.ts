@@ -8,7 +8,10 @@ import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { type SavedVersions, simulatorVersionOf } from '../simulator-version.js';
 
-/** A condition under which a node may take a decision. `D` is a step, together with the node's journal. */
+/**
+ * A condition under which a node may take a decision. `D` describes a step and the node's history up to it, as built by
+ * `Decisions.journal`.
+ */
 export interface DecisionRule<D> {
   readonly name: string;
   /** The text that states the rule. */
@@ -31,7 +34,10 @@ export interface TemporaryMode<D> {
 
 /** A system's decision rules and temporary modes. They must not call the protocol's functions. */
 export interface Decisions<T extends HostTypes, D = unknown> {
-  /** Starts the journal of one incarnation. The result is called with each of its durable steps, in order. */
+  /**
+   * Creates a function that tracks the history of one node incarnation. That function is called with each durable step,
+   * in order, and returns the input for the rules and modes.
+   */
   readonly journal: () => (transition: Transition<T>) => D;
   readonly rules: readonly DecisionRule<D>[];
   readonly modes: readonly TemporaryMode<D>[];
@@ -78,7 +84,10 @@ export class DecisionJudge<T extends HostTypes> {
     this.#decisions = decisions;
   }
 
-  /** A run that was saved before these checks existed gets none, because it must report the same violation. */
+  /**
+   * Creates the judge, if the system has decision rules. A run that was saved before these checks existed gets no
+   * judge, because it must still report its original violation.
+   */
   static of<T extends HostTypes>(
     decisions: Decisions<T> | undefined,
     run: SavedVersions,

@@ -49,8 +49,9 @@ export class DefaultObligations<T extends HostTypes> {
   }
 
   /**
-   * Finds a lost wake-up that other traffic hides from the liveness check. A host need not take every action that its
-   * protocol allows, so only a timer that it does run counts, and only if the timer sends something.
+   * Detects a missing wake-up: the host ran a timer that it had not asked to be woken for. The liveness check misses
+   * this bug as long as other packets wake the host. A host need not take every action that its protocol allows, so the
+   * check considers only timers that the host did run and that sent a packet.
    */
   #wokeForTimers({ transitions, nowMs }: PassedStep<T>): Check {
     const table = this.#table;

@@ -29,7 +29,10 @@ const reachesExactTtls = ({ holdVersion = Infinity }: DrawOptions): boolean => h
  */
 const probedShare = 0.25;
 
-/** Whether a run has the probe. Call it after the cluster's other draws. */
+/**
+ * Decides whether a run has the probe. Call it after the cluster's other random choices, so that it does not change
+ * them for saved seeds.
+ */
 export const drawsProbe = (random: Random, options: DrawOptions): boolean =>
   options.wrongDates === true || (options.tier !== 'light' && reachesExactTtls(options) && random.chance(probedShare));
 
@@ -66,7 +69,10 @@ const removal = <S>({ running, stateOf }: Healed<S>, stores: (state: S, key: str
   };
 };
 
-/** `cluster`, in which no TTL may end early or grow. After the heal, a TTL must end, and its key must be removed. */
+/**
+ * Adds the probe to `cluster`. The run fails if a TTL ends early or grows. After the faults heal, a key must also
+ * expire, and the hosts must remove an expired key in the background.
+ */
 export const withTtlProbe = <T extends HostTypes, A, O, C extends UsedClient<T['message'], A>>(
   cluster: SimulatedCluster<T>,
   store: ProbedStore<T, A, O, C>,

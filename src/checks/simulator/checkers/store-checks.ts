@@ -23,7 +23,7 @@ export interface StoreUnderTest {
   /** A key's remaining TTL in an exported snapshot; `undefined` if the key is absent. */
   readonly leftMsIn: (exported: unknown, key: string) => number | undefined;
   readonly parameters: WrittenCluster['parameters'];
-  /** Whether hosts have keys of their own. Those without a snapshot are then declared lost. */
+  /** Whether the keys are partitioned among hosts or groups. A restore then declares shards without a snapshot lost. */
   readonly isSharded: boolean;
   /** Absent if the hosts are not replicated. */
   readonly groupOf?: (host: EndPoint) => string | undefined;
@@ -82,7 +82,7 @@ export class StoreChecks<T extends HostTypes> {
   get counts(): Readonly<Record<string, number>> {
     const { comparisons } = this.#store.acknowledged;
     const runMs = this.#run.nowMs();
-    // With a tolerance of the whole run, the comparison says nothing about real time.
+    // If the tolerance is as long as the run, the comparisons prove nothing about real time, so they are not counted.
     const isReal = (this.#store.slackMs?.(runMs) ?? 0) < runMs;
     return { ...this.#counts, ...(isReal && comparisons > 0 && { 'TTL compared with real time': comparisons }) };
   }

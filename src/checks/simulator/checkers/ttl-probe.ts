@@ -100,7 +100,7 @@ export class TtlProbe {
     if (this.#phase === 'awaiting expiry' && probed === this.#short) this.#phase = 'last reading';
   }
 
-  /** The faults have healed. The user now rests only after it has seen the short TTL end. */
+  /** Called when the faults heal. The probe must then see its short-lived key expire before it can finish. */
   comeToRest(): void {
     this.#phase = 'awaiting expiry';
   }

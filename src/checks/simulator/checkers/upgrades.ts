@@ -1,6 +1,8 @@
 /**
- * Checks the nodes' own agreement on protocol versions, in runs with a full start. In half of them, each node holds
- * version 1 until its first restart, as in a rolling upgrade.
+ * Checks how the nodes negotiate protocol versions, in runs where they go through a real node's full startup. In half
+ * of these runs, each node stays at version 1 until its first restart, as in a rolling upgrade.
+ *
+ * Before a version is agreed, each member must pin it: record on its disk that the data directory needs that version.
  */
 import { baseVersion } from '../../../refinement/versions.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
@@ -28,7 +30,9 @@ export class Upgrades {
   readonly #isRolling: boolean;
   /** The highest version that each host's latest process proposes. */
   readonly #proposed = new Map<EndPoint, number>();
-  /** Hosts that lost their disk, which may have held a pin that a peer still counts on. */
+  /**
+   * Hosts that lost their disk. They may have pinned a version before the loss, so a missing pin is not a violation.
+   */
   readonly #wiped = new Set<EndPoint>();
   #agreed = baseVersion;
 
@@ -51,7 +55,10 @@ export class Upgrades {
     this.#wiped.add(host);
   }
 
-  /** `host` considers `version` agreed. The first to do so needs every member's pin on that member's disk. */
+  /**
+   * Checks that `host` may consider `version` agreed. When the first host does, every member must have proposed that
+   * version and pinned it on disk.
+   */
   agrees(host: EndPoint, version: number): Check {
     if (version <= this.#agreed) return holds;
     this.#agreed = version;
@@ -64,7 +71,7 @@ export class Upgrades {
     return unready.length === 0 ? holds : violated('INVARIANT', rule, { host, version, unready });
   }
 
-  /** `host` took a step under `active`. */
+  /** Checks that the protocol version `active`, under which `host` took a step, has been agreed. */
   uses(host: EndPoint, active: number): Check {
     // A failed sync can leave the agreement on a disk although the process never reported it.
     const agreed =

@@ -8,7 +8,7 @@ import type { Detours, Fork, Leg } from './detours.js';
 
 const pausesMs = [20, 500, 100_000];
 
-/** No faulty peer can forge what a node receives from its own process. */
+/** False for packets that originate in the node's own process, which a faulty peer cannot forge. */
 const isFromNetwork = ({ source, target }: Packet<unknown>): boolean =>
   source !== target && source !== bootSource && source !== libraryCaller;
 

@@ -57,7 +57,10 @@ const keptMax = 8;
 const stepsPerTest = 8;
 const testsMax = 200;
 
-/** How far a generic test raises a number. A host's work may grow with it, and must not look like an endless step. */
+/**
+ * The largest amount that a generic test adds to a number. It is small because a host's work may grow with the number,
+ * and a long step would be reported as hung.
+ */
 const genericLeap = 32;
 
 const advice =

@@ -17,8 +17,9 @@ const stepsMax = { replayed: 48, confirmed: 4096 };
 export interface Starts<T extends HostTypes> {
   readonly start: Start<T>;
   /**
-   * A replay from the start of the process, which must confirm a failure. A real host gets `boot` right after
-   * `restore`, so `restore` may leave out the state that `boot` resets.
+   * An alternative start that replays all input since the process began. A failure counts only if it also occurs from
+   * this start. Otherwise it could be a false alarm: `restore` may omit state that `boot` resets, because a real host
+   * always gets `boot` right after `restore`.
    */
   readonly replayed?: () => Start<T>;
 }

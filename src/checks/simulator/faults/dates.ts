@@ -4,7 +4,7 @@ import { type Fault, type FaultWorld, onSchedule } from './fault.js';
 
 const hourMs = 3_600_000;
 
-/** A missed synchronization, a wrong time zone, a typing error, a dead battery. */
+/** Typical date errors, such as from a missed synchronization, a wrong time zone, a typo or a dead battery. */
 const dateErrorsMs = [5_000, 90_000, hourMs, 24 * hourMs, 50 * 365 * 24 * hourMs];
 
 /** Stops `hosts`; the result starts them again. */

@@ -4,7 +4,10 @@ import { type Fault, type FaultWorld, onSchedule, type Schedule } from './fault.
 
 const schedule: Schedule = { wait: { minMs: 60, maxMs: 400 }, spell: { minMs: 1, maxMs: 150 } };
 
-/** The share of rollbacks during which the other hosts restart too, so that only their disks remember the victim. */
+/**
+ * The share of rollbacks during which the other hosts restart too. They must then detect the rollback from what their
+ * disks record about the victim's progress.
+ */
 const outageShare = 0.3;
 
 const restartOthers = ({ hosts, control }: FaultWorld, victim: EndPoint): void => {

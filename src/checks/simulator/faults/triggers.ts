@@ -56,7 +56,7 @@ export interface TriggerParts {
   readonly onStrike: (trigger: Trigger) => void;
 }
 
-/** Half of the strikes wait up to this long, so that some packets of the step get through. */
+/** Half of the triggered faults are delayed by up to this long, so that some of the step's packets get through. */
 const delayMsMax = 5;
 const isolatedMs = { min: 10, max: 1_000 } as const;
 const downMs = { min: 1, max: 150 } as const;

@@ -1,7 +1,8 @@
 /**
  * Abstracts the protocol steps of any system, without help from its author. A step is reduced to the fields that it
- * changed. Booleans and words keep their value. Numbers and the sizes of collections keep only their direction and
- * their rank among the nodes, so that a run does not look new merely because its counters have grown.
+ * changed. Booleans and words (enum-like strings) keep their value, and together form the node's mode. Numbers and the
+ * sizes of collections keep only their direction and their rank among the nodes, so that a run does not look new merely
+ * because its counters have grown.
  */
 import { MapValue } from '../../../protocol/maps/map-value.js';
 import { isPlainObject, type PlainObject } from '../../../protocol/values/kind.js';
@@ -22,7 +23,7 @@ export const hashOf = (text: string): number => {
 /** Objects that are nested deeper count as one value. */
 const depthMax = 4;
 
-/** Tells the names of fields and of enum values from data, such as addresses and keys. */
+/** Matches field names and enum values, as opposed to data such as addresses and keys. */
 const word = /^[a-z][a-z_ -]{0,31}$/i;
 
 const abstractValues = {
@@ -48,7 +49,7 @@ class Field {
     this.hash = hash;
   }
 
-  /** All keys that are data share one field. */
+  /** The nested field `key`. Keys that look like data, such as addresses, all get the same hash. */
   child(key: string): Field {
     let child = this.#children.get(key);
     if (child === undefined) {
@@ -103,7 +104,7 @@ export class Abstraction {
     step.changes.length = 0;
     step.milestones.length = 0;
     step.mode = this.#modes[node] ?? 0;
-    // A node that lost its state does not continue from the state after its previous step.
+    // Compare with the last state seen rather than with `before`. The two differ if the node has lost its state.
     this.#compare(this.#root, node, this.#states[node] ?? before, after, 0);
     this.#states[node] = after;
     this.#modes[node] = step.mode;

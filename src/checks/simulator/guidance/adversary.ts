@@ -1,6 +1,7 @@
 /**
- * The adversary of a mutated run. It strikes a node just after a milestone: the node has switched its mode, or knows
- * something that no other node knows yet. Timed faults rarely hit that moment, and hardly ever several times in a row.
+ * Injects faults into a mutated run, just after a node reaches a milestone. A milestone is a step that changes a
+ * boolean or an enum value, or raises a number above its value on every other node, such as a new term. Randomly timed
+ * faults rarely hit that moment, and almost never several times in a row.
  */
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { HostControl } from '../faults/fault.js';
@@ -101,11 +102,11 @@ export class Adversary {
     if (this.#isOver || this.#victims.has(host)) return;
     const end = this.#inject(host, weapon);
     if (end === undefined) return;
-    // The oldest victim returns, so that a majority can always take the next step of the scenario.
+    // End the oldest fault if the victims would no longer be a minority, so that the other nodes can make progress.
     const [oldest] = this.#victims.keys();
     if (oldest !== undefined && 2 * (this.#victims.size + 1) >= hosts.length) this.#release(oldest);
     this.#victims.set(host, end);
-    // Whatever the node does first after its return is worth another strike.
+    // Forget the node's recent milestones, so that its first ones after this fault can trigger another.
     this.#histories.delete(host);
     onStrike(weapon);
     time.after(this.#random.between(1, lastsMs[weapon]), () => {

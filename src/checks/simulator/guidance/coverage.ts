@@ -7,9 +7,15 @@ export type Features = readonly (readonly [hash: number, at: number])[];
 
 /** The coverage of one run. */
 export interface Coverage {
-  /** An action with the kind of message that it consumed, and one kind that it sent or one field that it changed. */
+  /**
+   * Each hashes an action and the kind of message that it consumed: alone, with one kind of message that it sent, or
+   * with one field that it changed.
+   */
   readonly outcomes: Features;
-  /** The modes of all nodes, or a change of a field in a mode of its node. */
+  /**
+   * Each hashes either the modes of all nodes, or one changed field together with its node's mode. A mode is the values
+   * of a node's booleans and enum-like strings.
+   */
   readonly states: Features;
   /** Protocol steps before the faults healed. */
   readonly faultySteps: number;

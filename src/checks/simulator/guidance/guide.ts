@@ -1,7 +1,7 @@
 /**
- * Plans the runs of a guided campaign. For everything that some run has reached, the guide keeps the run that reached
- * it earliest. A mutated run repeats a kept run up to something that few runs have reached, and goes another way from
- * there (after FairFuzz: Lemieux and Sen, ASE 2018).
+ * Plans the runs of a coverage-guided campaign. A feature is an action outcome or an abstract state. For each feature,
+ * the guide keeps the run that reached it in the fewest steps. A mutated run repeats a kept run up to a rare feature,
+ * and makes different random choices from there (after FairFuzz: Lemieux and Sen, ASE 2018).
  */
 import { Random } from '../random.js';
 import type { RunOptions } from '../run-result.js';
@@ -22,8 +22,9 @@ const plainRunsFirst = 16;
 const plainPeriod = 3;
 
 /**
- * A run is planned without the results of the runs just before it, so that threads can work on those meanwhile. The
- * distance does not depend on the number of threads, so neither does the campaign.
+ * The number of earlier full runs whose results are used to plan full run number `place`. The most recent runs are left
+ * out, so that other threads can still be executing them. The lag does not depend on the number of threads, which keeps
+ * the campaign deterministic.
  */
 const knownBefore = (place: number): number => place - Math.min(Math.max(8, Math.floor(place / 4)), 1024);
 
@@ -39,7 +40,7 @@ const candidates = 32;
 /** Separates these choices from those of the run that has the same seed. */
 const seedOffset = 2 ** 49;
 
-/** Something that runs have reached. */
+/** An action outcome or an abstract state that some run has reached. */
 interface Feature {
   /** Runs that reached it, plus mutations that started from it. */
   uses: number;
@@ -92,7 +93,7 @@ export class Guide {
     return { outcomes, states, keptRuns: this.#keptRuns, mutatedRuns: this.#mutatedRuns };
   }
 
-  /** Whether all runs before `place` have ended. */
+  /** Merges the coverage of the runs before `place`, in order. Returns false if one of them has not ended yet. */
   #learnBefore(place: number): boolean {
     for (; this.#learned < place; this.#learned++) {
       const ended = this.#ended.get(this.#learned);

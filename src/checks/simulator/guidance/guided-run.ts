@@ -14,7 +14,7 @@ export interface GuidedRunParts extends AdversaryParts {
   /** In the order of their steps. */
   readonly mutations: readonly Mutation[];
   readonly recordsCoverage: boolean;
-  /** The source from which the run has forked its others. */
+  /** The run's root random stream. A mutation perturbs it, and with it every stream that was forked from it. */
   readonly random: Random;
   /** Ends the timed faults that would keep the cluster from following the adversary's scenario. */
   readonly calm: () => void;
@@ -23,7 +23,10 @@ export interface GuidedRunParts extends AdversaryParts {
 /** Separates a mutation's choices from those of the run that has the same seed. */
 const seedOffset = 2 ** 50;
 
-/** The probabilities that a mutation brings a new adversary, that it calms the run, and that it strikes at once. */
+/**
+ * The probabilities that a mutation replaces the adversary, that it then also calls `calm`, and that it injects a fault
+ * immediately.
+ */
 const chances = { newAdversary: 0.7, calm: 0.7, strike: 0.5 } as const;
 
 /** Follows the protocol steps of one run. */

@@ -6,7 +6,10 @@ export interface Mutation {
   readonly seed: number;
 }
 
-/** The seed that the campaign gave to this run. Runs that are mutated from one parent share `seed`, but not this. */
+/**
+ * The seed that the campaign assigned to this run. Mutated runs share their parent's `seed`, so for them this is the
+ * seed of the last mutation.
+ */
 export const ownSeedOf = (run: {
   readonly seed: number;
   readonly mutations?: readonly Mutation[] | undefined;

@@ -39,7 +39,8 @@ class LightTransport<M> implements UsedTransport<M> {
   /** Drops the message if no process listens. */
   receive({ source, bytes }: SimulatedDatagram): void {
     if (this.#onMessages === undefined) return;
-    // A host may keep views of its message, while the judge and later deliveries read `bytes`.
+    // Decode a copy. A host may keep views into its message, and must not be able to change the bytes that the judge
+    // and later deliveries read.
     const message = this.#codec.decode(new Uint8Array(bytes));
     if (E.isLeft(message)) return;
     if (this.inbox.push({ packet: { source, target: this.me, message: message.right }, bytes })) this.#onMessages();
@@ -54,7 +55,8 @@ class LightTransport<M> implements UsedTransport<M> {
   }
 
   onAside(): void {
-    // Only the bootstrap and the storage guard send such messages.
+    // Light runs skip every stage that uses the control channel, such as bootstrap, storage checks and version
+    // negotiation.
   }
 
   silence(): void {

@@ -28,8 +28,9 @@ export const isLightFault = (name: AnyFaultName): name is keyof typeof faultShar
 const checksLiveness = ({ seed }: RunOptions): boolean => seed % 3 === 1;
 
 /**
- * The options without the faults that only full runs have. A run that checks liveness also omits those under which
- * the system claims none: faults are so dense that one of them would nearly always strike.
+ * Removes the faults that only full runs support. If the run checks liveness, it also removes the faults under which
+ * the system does not claim liveness. Faults are so frequent in a light run that one of those would nearly always
+ * occur, and the liveness check would be skipped.
  */
 export const withLightFaults = (options: RunOptions, claims: Claims): RunOptions => ({
   ...options,
@@ -50,10 +51,16 @@ export const drawLightStrengths = (random: Random, allowed: readonly AnyFaultNam
   return strengths;
 };
 
-/** A higher bound is not drawn: a short run never reaches it, and clients may size their values by it. */
+/**
+ * A parameter is set to its maximum only if that is at most this value. A short run would never reach a higher limit,
+ * and clients may use the limit as the size of their values.
+ */
 const upperBoundMax = 4096;
 
-/** Skips named choices, which may select weaker guarantees. Extreme times mostly waste steps, so they are rare. */
+/**
+ * Sets a random subset of the numeric parameters to their minimum or maximum. Enum parameters are skipped, because they
+ * may select weaker guarantees. Durations are chosen less often, because extreme ones mostly waste steps.
+ */
 const drawBounds = (random: Random, table: ParameterTable): Readonly<Record<string, number>> => {
   const numbers = Object.entries(table).filter(([, parameter]) => choicesOf(parameter) === undefined);
   const share = Math.max(0.2, 1 / (numbers.length + 1));
@@ -87,8 +94,9 @@ const drawAtBounds = <T extends SystemTypes>(
 };
 
 /**
- * The cluster of a light run. Of three consecutive seeds, one draws parameters at their bounds, and another checks
- * liveness: a system's deadlines for progress only hold for the parameters that it draws itself.
+ * Generates the cluster of a light run. One seed in three sets parameters to their bounds, and a different one checks
+ * liveness. No run does both, because a system's liveness deadlines hold only for the parameters that it chooses
+ * itself.
  */
 export const drawLightCluster = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
@@ -97,7 +105,8 @@ export const drawLightCluster = <T extends SystemTypes>(
 ): SimulatedCluster<T> => {
   const atBounds = options.seed % 3 === 2 ? drawAtBounds(system, random.fork(), options) : undefined;
   const { progress, store: _store, judgeTiming, ...drawn } = atBounds ?? system.draw(random, options);
-  // Light runs bound neither delays nor clocks. That waives the rules about real time, but not the rest of the verdict.
+  // Light runs bound neither delays nor clocks. An infinite clock gain disables the real-time rules of `judgeTiming`,
+  // while its other checks still apply.
   const cluster = {
     ...drawn,
     judgeTiming: judgeTiming && ((_: number, runMs: number) => judgeTiming(Infinity, runMs)),

@@ -20,7 +20,7 @@ export interface Cut {
   readonly blocks: (source: EndPoint, target: EndPoint) => boolean;
 }
 
-/** A packet that may still arrive. A `delayed` one has to. */
+/** A packet that is kept for possible later delivery. A `delayed` packet is always delivered eventually. */
 interface OldPacket {
   readonly datagram: SimulatedDatagram;
   fate: 'delivered' | 'lost' | 'delayed';

@@ -1,6 +1,7 @@
 /**
- * The faults of a light run. The run is a sequence of epochs, each a number of steps long, and each with one victim.
- * A node's rare actions attract old packets and the next fault. The scheduler knows nothing about any system.
+ * Schedules the faults of a light run, without knowledge of the system. The run is divided into epochs of some steps
+ * each, and most epochs have a victim: the node that their faults target. When a node takes a rare action, the
+ * scheduler may deliver old packets to it, or make it the next victim.
  */
 import type { Codec } from '../../../network/codec/codec.js';
 import type { Transition } from '../../../refinement/host/transition.js';
@@ -33,12 +34,15 @@ const epochMsMax = 1_500;
 /** What can happen to a victim, each listed as often as it should be chosen. */
 const outages = ['partition', 'partition', 'partition', 'partition', 'one-way', 'clog', 'pause'] as const;
 
-/** The time for an isolated leader's last writes. */
+/** How long a leader that is being isolated can still reach its peers, so that it can finish its last writes. */
 const drainMs = 15;
 
 interface Style {
   readonly epochSteps: number;
-  /** The probabilities that a rare action ends the epoch, and that it attracts old packets. */
+  /**
+   * The probabilities that a rare action ends the epoch (`strikeChance`), and that old packets are then delivered to
+   * its node (`staleChance`).
+   */
   readonly strikeChance: number;
   readonly staleChance: number;
   readonly jumpChance: number;
@@ -149,7 +153,10 @@ export class LightScheduler implements RunFaults {
     if (this.#epochEnd === this.#steps) this.#nextEpoch();
   }
 
-  /** The last victim may never come back, and the others must then continue from whatever it left behind. */
+  /**
+   * Ends the temporary faults. The last victim may then crash permanently, so that the other nodes must recover from
+   * its unfinished work.
+   */
   heal(): void {
     this.healed = true;
     this.#links.heal();
@@ -200,8 +207,9 @@ export class LightScheduler implements RunFaults {
   }
 
   /**
-   * One client stays with the victim. The other clients lose it before its peers do, so that it finishes their writes:
-   * a leader with an unfinished write answers nothing, right or wrong.
+   * Partitions the victim and one client from all others. The other clients are cut off at once, but the peers only
+   * after `drainMs`, so that the victim can finish its pending writes. A leader with an unfinished write would not
+   * answer its remaining client at all, which would hide a stale read.
    */
   #isolate(victim: EndPoint): Cut {
     const side = new Set([victim, this.#clients.size === 0 ? victim : this.#random.pick([...this.#clients])]);

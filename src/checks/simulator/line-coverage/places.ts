@@ -93,7 +93,10 @@ const failure =
 const fallback = /^\?\? (- )?(\d+|null|false|Infinity|''|\[ \]|\{ \})[ ;,)]*$/;
 const refusal = /^(\{ )?(return|[?:]) undefined[ ;}]*$/;
 
-/** In a protocol, `undefined` refuses a step, which a correct host never attempts. */
+/**
+ * Whether unreached code only reports a failure or supplies a fallback value. In a protocol, returning `undefined` also
+ * counts: it refuses a step that a correct host never attempts.
+ */
 const isDefensive = (tokens: readonly Token[], isProtocol: boolean): boolean => {
   const shape = tokens.map(({ text }) => (text === ';' ? text : text.replaceAll(';', ''))).join(' ');
   return failure.test(shape) || fallback.test(shape) || (isProtocol && refusal.test(shape));

@@ -28,7 +28,10 @@ export interface NodeParts<T extends HostTypes> {
   readonly sizes: TransportSizes;
   readonly steering: Steering;
   readonly hosts: readonly EndPoint[];
-  /** `full` is the start of a real node. The others are short starts, with and without the founders' bootstrap. */
+  /**
+   * How the node starts. `full` runs a real node's whole startup. The two cheaper "short starts" skip stages such as
+   * version negotiation: `bootstrap` still runs the cluster bootstrap, and `at once` skips that too.
+   */
   readonly start: 'full' | 'bootstrap' | 'at once';
   /** Present if the nodes agree on protocol versions by themselves. */
   readonly upgrades: Upgrades | undefined;

@@ -52,7 +52,10 @@ export class ProcessTime {
   }
 }
 
-/** Timers for periodic work. Their users only ask for delays, so the clock can stand still. */
+/**
+ * Timers for periodic work. Callers only schedule relative to `nowMs()`, so it can always return 0, which makes the
+ * argument of `at` a delay.
+ */
 export const timersOf = ({ after }: Pick<ProcessTime, 'after'>): Timers => ({
   nowMs: () => 0,
   at: (delayMs, callback) => {

@@ -10,16 +10,18 @@ const firstBoot = '0';
 /** Each start may round a node's clock up. */
 const roundingMsMax = 100;
 
-/** It outlives the node's processes. */
+/** A machine, which persists across restarts of its node's process. */
 export class SimulatedMachine {
   readonly #clock: SimulatedClock;
   #dateErrorMs = 0;
   #boots = 0;
   #bootedAtMs = 0;
   #random: Random | undefined;
-  /** The last start of a durable clock: by how much the node's clock was ahead of the machine's. */
+  /** Recorded when the node's clock last resumed. `offsetMs` is how far it was then ahead of the machine's clock. */
   #started: { readonly life: number; readonly boots: number; readonly offsetMs: number } | undefined;
-  /** For short starts, which write no `clock.json`. */
+  /**
+   * The clock's anchor, kept in memory for runs with a shortened startup (`ShortStart`), which write no `clock.json`.
+   */
   #stored: { readonly life: number; readonly anchor: ClockAnchor } | undefined;
 
   /** `clock` shows the true date. */
@@ -32,14 +34,18 @@ export class SimulatedMachine {
     this.#dateErrorMs = ms;
   }
 
-  /** The machine boots again. `random` decides the size of the next leap. */
+  /** Reboots the machine. `random` decides how far the node's clock jumps forward in the next `resume`. */
   reboot(random: Random): void {
     this.#boots++;
     this.#bootedAtMs = this.#clock.nowMs();
     this.#random = random;
   }
 
-  /** The time that the incarnation `life` sees. The date is right if the node must rely on it: a documented limit. */
+  /**
+   * The machine's time as incarnation `life` reads it. After a reboot, a node whose clock may not jump forward
+   * (`mayLeap`) must compute its downtime from the date. That is a documented limit, so such a node gets the correct
+   * date.
+   */
   read(life: number, mayLeap: boolean): MachineTime {
     return this.#reading(mayLeap || this.#offsetInThisBoot(life) !== undefined);
   }

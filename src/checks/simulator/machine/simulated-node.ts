@@ -138,7 +138,8 @@ export class SimulatedNode<T extends HostTypes> {
         store?.overhear(source, bytes);
         this.#node.receiveAside(source, bytes);
       };
-      // The witness answers at once, which a paused process must not do. The bootstrap only queues the message.
+      // With guarded storage, the node answers its peers' storage checks immediately, so the message must wait while
+      // the process is paused. Otherwise it is a bootstrap message, which the node only queues.
       if (defense === undefined) receive();
       else this.gate.pass(receive);
     });
@@ -200,7 +201,7 @@ export class SimulatedNode<T extends HostTypes> {
     return this.#node.life ?? this.store?.life ?? 0;
   }
 
-  /** Whether the host runs, or would if nothing held it up. */
+  /** Whether the host has started, or has no bootstrap or storage check to wait for. */
   get begun(): boolean {
     return this.#isRunning || (this.#parts.start === 'at once' && this.store?.defense === undefined);
   }
@@ -329,7 +330,8 @@ export class SimulatedNode<T extends HostTypes> {
     };
     return {
       transport: this.#transport,
-      // The number is stored on the simulated disk, so earlier runs depend on it.
+      // Runs that earlier releases saved keep version 1. The version is written to the simulated disk, so another value
+      // could change those runs.
       wireVersion: this.#parts.productionSettings ? wireVersion : 1,
       machine: {
         read: () => machine.read(this.life, this.#recovered?.recoveredClock.mayLeap === true),

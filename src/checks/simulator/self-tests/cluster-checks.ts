@@ -1,6 +1,6 @@
 /**
- * Self-tests of the checks that a drawn cluster brings along, such as the models of the stores. The other self-tests
- * replace or preempt these verdicts, so they would not notice that one is dropped.
+ * Self-tests of the checks that a generated cluster supplies itself, such as the models of the stores. The other
+ * self-tests replace these checks or fail before them, so they would not notice if a verdict were ignored.
  */
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import type { StoreUnderTest } from '../checkers/store-checks.js';

@@ -22,7 +22,10 @@ export const withoutLiveness = <T extends SystemTypes>(system: SimulatedSystem<T
   },
 });
 
-/** The rotating slice cannot reach the extra table in a host's first step, so only a full comparison sees it change. */
+/**
+ * Adds a table that changes in a host's first step without being declared. The judge's rolling comparison of undeclared
+ * state does not reach the table in that step, so only a full comparison detects the change.
+ */
 const withUndeclaredChange = <T extends SystemTypes>(system: SimulatedSystem<T>): typeof system => {
   const { createHost, refinement } = system.definition;
   const stepped = new Set<unknown>();
@@ -120,7 +123,7 @@ export const optionalSelfTestsOf = <T extends SystemTypes>(
       codes: ['NOT_RECOVERED'],
       occasion: tier !== 'light' && (restore ?? understudy) !== undefined && sends && changes,
       changed: withUnreadableWal(whole),
-      // This gives the nodes disks, but is too weak to restart one.
+      // Enabling `restart` gives the nodes disks. Its strength is so low that no node actually restarts.
       options: { faults: ['restart'], strengths: { restart: 1e-9 }, everyCrashPoint: true },
     },
   ];

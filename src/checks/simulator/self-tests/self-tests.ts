@@ -44,7 +44,10 @@ const seedsMax = 16;
 
 type Tier = NonNullable<RunOptions['tier']>;
 
-/** Light runs check liveness in every third seed. The first is short, because it nearly always suffices. */
+/**
+ * The options of self-test run number `i`. Light runs use every third seed, because only those seeds check liveness.
+ * The first light run is short, because it nearly always suffices.
+ */
 export const runOf = (tier: Tier, i: number): RunOptions =>
   tier === 'full' ? { ...options, seed: i + 1 } : { ...options, tier, seed: 3 * i + 1, ...(i === 0 && { steps: 100 }) };
 
@@ -72,7 +75,8 @@ const tryTier = async <T extends SystemTypes>(
       const { found } = await simulate(canary.changed, { ...run, ...canary.options, ...patience });
       tally.add(canary, found?.code);
     }
-    // Two self-tests cover the comparison of states, and in many systems one of them is never applicable.
+    // Do not wait for every self-test. Two of them cover the state comparison, and in many systems one never applies,
+    // so the loop would try all seeds in vain.
     if (tier === 'light' && hasPassed(tally.report())) break;
   }
   const runs = Array.from({ length: seedsMax }, (_, i) => ({ ...runOf(tier, i), ...patience }));

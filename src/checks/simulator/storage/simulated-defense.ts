@@ -1,6 +1,7 @@
 /**
- * An independent oracle for a node's storage guard and witness. It uses only the injected faults and the delivered
- * messages.
+ * An independent oracle for the detection of disk rollbacks. Nodes report their WAL positions to their peers, and ask
+ * for them when they restart. A peer that saw a position beyond the restored disk is a witness of the rollback. The
+ * oracle uses only the injected faults and the delivered messages.
  */
 import { isAhead, type WalPosition, witnessMessageIn } from '../../../bootstrap/rollback-witness.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
@@ -13,7 +14,7 @@ import type { StorageProblem } from '../../../storage/storage-problem.js';
 import { type ProcessTime, timersOf } from '../machine/process-time.js';
 import type { SimulatedDisk } from './simulated-disk.js';
 
-/** Simulated runs are short, so marks are synced sooner than on a real node. */
+/** Simulated runs are short, so the WAL's high-water marks are synced sooner than on a real node. */
 export const syncDelayMs = 100;
 
 /** A copy of a node's disk. Its WAL ends at or before `position`. */
@@ -26,7 +27,7 @@ export interface DiskCopy {
 /** The peers that have seen progress beyond a copy, each with a function that says whether it still remembers. */
 export type Witnesses = ReadonlyMap<EndPoint, () => boolean>;
 
-/** A guard for `parts`, whose disk is `disk`, to try a recovery without a node. */
+/** Creates a storage guard on `disk`, to test a recovery without starting a node. */
 export const guardOn = <T extends HostTypes>(
   disk: SimulatedDisk,
   parts: DurableParts<T>,
@@ -41,7 +42,7 @@ export const guardOn = <T extends HostTypes>(
     onSetAside: () => undefined,
   });
 
-/** The checks that need no peer. */
+/** Recovers with the guard's local checks only. The peers are not asked whether the disk was rolled back. */
 export const recoverGuarded = <T extends HostTypes>(
   guard: StorageGuard<T>,
   { definition, constants }: Pick<DurableParts<T>, 'definition' | 'constants'>,
@@ -52,15 +53,15 @@ export const recoverGuarded = <T extends HostTypes>(
   return E.isLeft(header) ? header : guard.resume(store.right, currentReplay(definition, constants));
 };
 
-/** The defense of one node, across its processes. */
+/** Tracks what one node must know about rollbacks, across its restarts. */
 export class SimulatedDefense {
-  /** Whether a witness of the rollback has answered the current check, so that the node had to find it. */
+  /** Whether a witness has answered this process's startup check. If so, the node must detect its rollback. */
   wasTold = false;
-  /** The highest position of each incarnation that was delivered to this node while it had to store it. */
+  /** By a peer's incarnation ID: the highest WAL position that it reported while this node was able to store it. */
   #delivered = new Map<number, WalPosition>();
   #run: number | undefined;
 
-  /** The node's disk may have lost the marks of its peers. */
+  /** Called when the node's disk may have lost its peers' WAL positions. The node is then no longer a witness. */
   forgetReports(): void {
     this.#delivered = new Map();
   }
@@ -72,12 +73,15 @@ export class SimulatedDefense {
     return known !== undefined && isAhead(known, position) ? () => this.#delivered === delivered : undefined;
   }
 
-  /** The process `run` begins to ask its peers. */
+  /** Called when the node starts asking its peers about a rollback. Their answers carry the ID `run`. */
   checks(run: number): void {
     this.#run = run;
   }
 
-  /** An aside message reaches the node. `isRecording`: it runs on a working disk, and must store its peers' reports. */
+  /**
+   * Observes a control-channel message to the node. `isRecording` is true if the node is running on a healthy disk, and
+   * must therefore store the WAL positions that its peers report.
+   */
   overhear(bytes: Uint8Array, isFromWitness: boolean, isRecording: boolean): void {
     const message = witnessMessageIn(bytes);
     if (message === undefined) return;

@@ -212,7 +212,7 @@ export class SimulatedStore<T extends HostTypes> {
     return !this.isSpoiled && this.#loss === undefined;
   }
 
-  /** An aside message is about to reach the node. */
+  /** Observes a control-channel message just before the node receives it. */
   overhear(source: EndPoint, bytes: Uint8Array): void {
     const isFromWitness = this.#loss?.fault === 'rollback' && this.#loss.witnesses.get(source)?.() === true;
     this.defense?.overhear(bytes, isFromWitness, this.#kept !== undefined && this.fault === undefined && this.isIntact);
@@ -224,7 +224,8 @@ export class SimulatedStore<T extends HostTypes> {
     const isKnown = E.isRight(kept) && this.#lives.has(kept.right.store.life);
     if (loss?.fault === 'rollback' && isKnown && this.defense?.wasTold === false) {
       if (this.isSpoiled) return 'stay down';
-      // No witness was reachable, which is a documented limit. The node has done nothing yet, so the fault is undone.
+      // No peer that could reveal the rollback has answered. Missing it is then a documented limit, not a bug. The node
+      // has taken no step yet, so undo the fault and start the node again.
       this.#disk = loss.original;
       this.#loss = undefined;
       return 'start again';
@@ -249,13 +250,15 @@ export class SimulatedStore<T extends HostTypes> {
     }
   }
 
-  /** The node has rejected storage that no fault had touched. */
+  /** Reports a violation: the node has rejected storage that no fault had touched. */
   reportBlame(why: string): void {
     const check = violated('NOT_RECOVERED', 'a node whose storage is intact keeps it', { why });
     if (E.isLeft(check)) this.#onViolation(check.left, undefined);
   }
 
-  /** The node has set its files aside, and is the incarnation `life` now. */
+  /**
+   * Resets the expected state after the node has moved its damaged files away and become the new incarnation `life`.
+   */
   #renew(life: number): void {
     const { definition, constants, me, guarded } = this.#parts;
     if (guarded === undefined || definition.returning === undefined) return;
@@ -269,7 +272,10 @@ export class SimulatedStore<T extends HostTypes> {
     guarded.onRejoin(this.#state);
   }
 
-  /** The node joins with an empty disk, and is about to store `state`. Until it begins, a crash may lose that. */
+  /**
+   * Called when a node that joins with an empty disk is about to store its first `state`. Until `begins` is called, a
+   * crash may lose that state.
+   */
   rejoinsIn(state: T['state']): void {
     this.#rejoinState = state;
     this.#resumed = state;
@@ -334,7 +340,7 @@ export class SimulatedStore<T extends HostTypes> {
       },
       soon: (callback) => after(0, callback),
       afterStep: (callback) => after(0, callback),
-      // So that a crash may come while the disk writes.
+      // Sync asynchronously, so that a crash can happen during a sync.
       waits: false,
       draw: () => random.int(1, Number.MAX_SAFE_INTEGER),
       ...this.#limits,
@@ -365,8 +371,9 @@ export class SimulatedStore<T extends HostTypes> {
 
   /** Checks that the node would recover from `left`, a copy of the disk `cut` after a crash. */
   #crashOn(cut: SimulatedDisk, left: SimulatedDisk): void {
-    // A run must not depend on whether it tests its crash points, so a skipped recovery still draws its guard's random
-    // number. A recovery without a stored identity draws more, but it has nothing to replay and is never skipped.
+    // A run must have the same trace whether or not it tests crash points. A skipped recovery therefore still consumes
+    // the one random number that the storage guard would draw. A recovery without an identity file draws more numbers,
+    // so it is never skipped. It is cheap, because it has nothing to replay.
     if (this.#parts.crashPoints === 'none' && left.exists(`${folder}/${identityFiles.current}`)) {
       if (this.defense !== undefined) this.#parts.random.next();
       return;
@@ -395,8 +402,9 @@ export class SimulatedStore<T extends HostTypes> {
   }
 
   /**
-   * The node does not recover after the power failed on `cut`. A torn write is to blame only if the node would recover
-   * both without its unsynced writes and with all of them. Otherwise the WAL had a gap before, and data is lost.
+   * Classifies a failed recovery. `cut` is the disk at the moment of the crash, if known. A torn write is to blame only
+   * if the node would recover both without its unsynced writes and with all of them. Otherwise the WAL had a gap
+   * before, and data is lost.
    */
   #refusal(why: string, cut: SimulatedDisk | undefined): E.Either<Violation, never> {
     // A missing file is data loss, not a torn write.
@@ -409,10 +417,13 @@ export class SimulatedStore<T extends HostTypes> {
       : notRecovered({ why });
   }
 
-  /** A step passed, and `write` appends it to the WAL. Throws if the disk fails. */
+  /**
+   * Tracks a step that passed the judge until it is durable. `write` appends it to the WAL, and throws if the disk
+   * fails.
+   */
   keep(step: Waiting<T>, write: () => void): void {
     const { record } = step;
-    // A real node has pinned its data directory before any step under a new version.
+    // A real node records a new protocol version in its data directory before it takes any step under that version.
     const agreed = this.#parts.agreedVersion?.() ?? 0;
     if (agreed > this.kept.store.versions.agreed) this.kept.store.raiseVersions({ pinned: agreed, agreed });
     // Queue the step first: it may reach the disk even if the write throws.

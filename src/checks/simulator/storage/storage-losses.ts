@@ -13,8 +13,8 @@ import type { Random } from '../random.js';
 import type { SimulatedStore } from './simulated-store.js';
 
 /**
- * The chance that a strike goes ahead if its victim cannot rejoin. The loss counts as a crash, which disables the
- * liveness checks unless the system claims to be live despite crashes.
+ * The probability that the fault is injected if its victim cannot rejoin. The loss counts as a crash, which disables
+ * the liveness checks unless the system claims to be live despite crashes.
  */
 const permanentLossShare = 0.2;
 
@@ -22,8 +22,8 @@ const permanentLossShare = 0.2;
 const checkMsMax = 2_000;
 
 /**
- * Turns the two faults off where another part of the run decides which members can be spared: the `forget` fault, or
- * the membership changes of a system that readmits nodes.
+ * Turns `rollback` and `truncate` off where another part of the run decides which members can be spared: the `forget`
+ * fault, or the membership changes of a system that readmits nodes.
  */
 export const withoutCompetingLosses = (strengths: PerFault, hasMembershipChanges: boolean): PerFault =>
   strengths.forget > 0 || hasMembershipChanges ? { ...strengths, rollback: 0, truncate: 0 } : strengths;
@@ -88,7 +88,7 @@ export class StorageLosses<T extends HostTypes> implements Pick<HostControl, 'co
     return 2 * intact.length > members.length;
   }
 
-  /** Every node has finished the check of its storage, or has stopped. */
+  /** The liveness goal that every node has finished its startup storage check, or has stopped. */
   checked(): Progress {
     const waiting = (): readonly EndPoint[] =>
       [...this.#parts.nodes].flatMap(([host, { gate, begun }]) => (gate.crashed || begun ? [] : [host]));

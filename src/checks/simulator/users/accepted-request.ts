@@ -21,11 +21,11 @@ export interface ObservedStep<M> {
  * client anything, such as a redirect, or when another node sends the answer.
  */
 export class AcceptedRequest<M, Answer> {
-  /** For the client. They record what it sends. */
+  /** The request callbacks that the client must use. They wrap the originals, and record each message that it sends. */
   readonly words: ClientWords<M, string, Answer>;
   /** The client's address. */
   client: EndPoint | undefined;
-  /** Once the faults have healed: the nodes that still run. The others owe nothing. */
+  /** The nodes that are still running, set once the faults have healed. No reply is expected from the others. */
   running: readonly EndPoint[] | undefined;
   #current: { readonly asked: string; readonly seqno: number; isAnswered: boolean } | undefined;
   #lastSent: M | undefined;

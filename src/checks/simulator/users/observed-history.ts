@@ -1,7 +1,8 @@
 /**
  * The history of a run as its nodes saw it. As in the model checker, a request is called when a node first consumes it,
- * and returns when its reply is sent. A client on a fast network could have this timing. It leaves far fewer orders to
- * try than the simulated clients' own times, which a user's queue needs, and it exposes stale reads sooner.
+ * and returns when its reply is sent. A client on a fast network could have this timing. These intervals are shorter
+ * than those that the simulated clients observe, so the checker has far fewer orders to try. That keeps a custom model
+ * such as a queue checkable, and exposes stale reads sooner.
  */
 import type { AskingOutcome } from '../../../client/asking.js';
 import { ignoring } from '../../../protocol/actions.js';
@@ -41,7 +42,7 @@ interface Request<M> {
   received?: Reply;
 }
 
-/** A step of a user's model costs many times more than one of a built-in model. */
+/** The step limit is below the default, because a custom model's step costs many times more than a built-in model's. */
 const limits = { stepsMax: 300_000, memoryBytesMax: 128 * 1024 * 1024 };
 
 const seqnoOf = (message: unknown): number => (message as { readonly seqno: number }).seqno;

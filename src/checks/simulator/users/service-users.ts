@@ -37,7 +37,10 @@ const habitsOf = (random: Random, machines: number, options: DrawOptions, waits:
 /** How long a client waits for a node that is allowed to abandon its request. */
 const abandonedAfterMs = 2000;
 
-/** After the heal, clients have no timeout. A pinned request must still end if its node owes no reply. */
+/**
+ * Decides when a client gives up a request that is pinned to one node: if the node is down, or after a wait if nodes
+ * may abandon requests. Requests have no timeout after the faults heal, so the client would otherwise wait forever.
+ */
 const givingUp =
   <M>(request: AcceptedRequest<M, Result>, exceptions: SimulatedService<M>['exceptions']) =>
   (node: EndPoint, waitedMs: number): boolean =>
@@ -46,7 +49,8 @@ const givingUp =
 
 /**
  * Clients that use every node, follow redirects and write unique values. Spread the result into a simulated cluster,
- * and declare a `workloadVersion` of at least 3. Earlier versions have the clients that their saved runs need.
+ * and declare a `workloadVersion` of at least 3. Versions 1 and 2 select the older client behavior on which saved runs
+ * depend.
  */
 export const serviceUsers = <M>(
   random: Random,

@@ -84,7 +84,8 @@ export class Workload<M> {
       encode?.(message);
       return clients.call({ source: target, target, message });
     } catch (error) {
-      // A service refuses an argument by throwing, and then gets its own example instead.
+      // The service threw on a generated argument, so the caller falls back to the unchanged example. An error on an
+      // example itself is a bug, and is rethrown.
       if (asks.includes(asked)) throw error;
       return undefined;
     }
