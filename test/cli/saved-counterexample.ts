@@ -74,7 +74,11 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
 
     it.each([
       ['is truncated', () => text.slice(0, text.length / 2), /:\d+: found the end of the file; .* truncated/],
-      ['is foreign', () => '{"#meta": {}, "vars": [], "states": []}', /is neither a counterexample nor a node trace/],
+      [
+        'is in another format',
+        () => '{"#meta": {}, "vars": [], "states": []}',
+        /is neither a counterexample nor a node trace/,
+      ],
       ['has another version', () => text.replace(/"version": \d/, '"version": 7'), /is a version 7 counterexample/],
       ['is damaged', () => text.replace('"faults":', '"fault":'), /is a damaged counterexample: .*run/],
       ['was changed', () => text.replace(/"seed":\d+/, '"seed":4711'), /was changed after it was written/],

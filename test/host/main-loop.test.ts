@@ -246,7 +246,7 @@ const refusals: readonly (readonly [string, string, Partial<NodeParts>])[] = [
     },
   ],
   [
-    'the host throws what is no error',
+    'the host throws a value that is not an Error',
     'HOST_THREW',
     {
       next: (io) => {
@@ -266,7 +266,7 @@ const refusals: readonly (readonly [string, string, Partial<NodeParts>])[] = [
     },
   ],
   [
-    'the host reads the clock twice and catches what that throws',
+    'the host reads the clock twice and catches the exception',
     'REDUCTION_OBLIGATION',
     {
       next: (io) => {
@@ -279,7 +279,11 @@ const refusals: readonly (readonly [string, string, Partial<NodeParts>])[] = [
       },
     },
   ],
-  ['the host sends what its schema does not allow', 'HOST_THREW', { next: (io) => io.send(peer, JSON.parse('{}')) }],
+  [
+    'the host sends a message that violates its schema',
+    'HOST_THREW',
+    { next: (io) => io.send(peer, JSON.parse('{}')) },
+  ],
   ['the host throws when it is asked for its timer', 'HOST_THREW', { wakeAtMs: () => JSON.parse('') }],
 ];
 

@@ -5,7 +5,7 @@ import { simulate } from '../../src/checks/simulator/simulator.js';
 import { ironkvSimulation } from '../../systems/ironkv/checks/simulation/simulation.js';
 
 test.each([
-  ['a newer list with fewer hosts', 700_429],
+  ['a newer roster with fewer hosts', 700_429],
   ['a settlement of pieces that overlap', 700_804],
 ])('host and protocol both refuse %s (seed %i)', async (_, seed) => {
   const { found } = await simulate(ironkvSimulation, { seed, steps: 1000, faults: faultNames, nodes: undefined });

@@ -46,13 +46,21 @@ const filled = (): HostCluster => {
 
 describe('a step takes', () => {
   test.each([
-    ['as many reads of short values as packets', times(20, get('100')), [10, 10]],
-    ['long values read up to the limit, the one that passes it included', times(9, get('300')), [4, 4, 1]],
-    ['one read of a value above it', times(3, get('5000')), [1, 1, 1]],
-    ['short ones before it, and none behind it', [get('s'), get('s'), get('5000'), get('s')], [3, 1]],
-    ['any lengths of long values', times(12, { tag: 'length', key: bytes('5000') } as const), [10, 2]],
-    ['absent values', times(12, get('absent')), [10, 2]],
-    ['as many short writes as packets', times(12, set('k', long(100))), [10, 2]],
+    ['reads of short values up to the packet limit', times(20, get('100')), [10, 10]],
+    ['reads of long values up to and including the one that exceeds the byte limit', times(9, get('300')), [4, 4, 1]],
+    ['only one read of a value above the byte limit', times(3, get('5000')), [1, 1, 1]],
+    [
+      'short reads before a read above the byte limit, but none after it',
+      [get('s'), get('s'), get('5000'), get('s')],
+      [3, 1],
+    ],
+    [
+      'length queries of long values up to the packet limit',
+      times(12, { tag: 'length', key: bytes('5000') } as const),
+      [10, 2],
+    ],
+    ['reads of absent keys up to the packet limit', times(12, get('absent')), [10, 2]],
+    ['short writes up to the packet limit', times(12, set('k', long(100))), [10, 2]],
     ['long writes up to the limit', times(5, set('k', long(600))), [2, 2, 1]],
     ['long appends up to the limit', times(5, append('k', long(600))), [2, 2, 1]],
     [
@@ -66,17 +74,17 @@ describe('a step takes', () => {
       [2, 2, 1],
     ],
     [
-      'short writes far into a value',
+      'short writes at large offsets up to the byte limit',
       times(5, { tag: 'overwrite', key: bytes('k'), at: 600, value: bytes('v') } as const),
       [2, 2, 1],
     ],
     [
-      'long writes among others',
+      'transactions with long writes up to the byte limit',
       times(5, { tag: 'together', key: bytes('k'), expected: [], commands: [set('k', long(600))] } as Command),
       [2, 2, 1],
     ],
     [
-      'several commands at one moment, each of which counts as a packet',
+      'transactions, counting each command as a packet',
       times(5, { tag: 'together', key: bytes('k'), expected: [], commands: times(4, set('k', 'v')) } as Command),
       [3, 2],
     ],
@@ -90,9 +98,9 @@ describe('a step takes', () => {
       } as Command),
       [3, 2],
     ],
-    ['a write, and one read of what it may have written', [set('k', long(900)), ...times(3, get('k'))], [2, 2]],
+    ['a long write, and only one read of its key', [set('k', long(900)), ...times(3, get('k'))], [2, 2]],
     [
-      'short appends, and reads of what they may have made',
+      'short appends, and reads counted at the appended length',
       [...times(4, append('k', long(90))), ...times(4, get('k'))],
       [7, 1],
     ],

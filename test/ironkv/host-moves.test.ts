@@ -50,7 +50,7 @@ describe('a move command', () => {
     ['an upper bound too long', '', 'x'.repeat(5), 'BAD_RANGE'],
     ['bounds in the wrong order', 'b', 'a', 'BAD_RANGE'],
     ['an empty range', 'b', 'b', 'BAD_RANGE'],
-    ['a range from nothing to nothing', '', '', 'BAD_RANGE'],
+    ['a range whose bounds are both empty', '', '', 'BAD_RANGE'],
   ])('with %s is refused', (_, lo, hi, verdict) => {
     const cluster = new HostCluster(2, { keyBytesMax: 4 });
     expect(cluster.shard(1, lo, hi, 1)).toBe(verdict);

@@ -41,22 +41,22 @@ const world = (
 
 describe('the Gets and Sets of a connection', () => {
   it.each<readonly [string, readonly Command[], readonly number[]]>([
-    ['leave as one request at the end of the turn', sets(3), [3]],
-    ['leave as one request where they are mixed', [get('a'), ...sets(2), get('b')], [4]],
-    ['are no run with a value too long to be guessed', [get('a'), get('long')], [1, 1]],
-    ['are as many Gets as fit a bound of bytes whatever they find', gets(100), [63]],
-    ['leave as they are where there is one', sets(1), [1]],
-    ['do not make what follows wait where they are few', [...sets(2), ttl('a')], [1, 1, 1]],
-    ['make what follows wait where they are many', [...sets(followedRunMin), ttl('a')], [followedRunMin]],
-    ['begin no run behind what is unsettled', [ttl('a'), ...sets(2)], [1, 1, 1]],
-    ['are no run with a key of another host', [set('a', ''), set('far', '')], [1, 1]],
+    ['are sent as one request at the end of the turn', sets(3), [3]],
+    ['are sent as one request even if they are mixed', [get('a'), ...sets(2), get('b')], [4]],
+    ['are not batched if a value is too long to guess', [get('a'), get('long')], [1, 1]],
+    ['are batched up to the byte limit, with each Get counted at its maximum size', gets(100), [63]],
+    ['are sent unchanged if there is only one', sets(1), [1]],
+    ['do not delay later commands if there are few', [...sets(2), ttl('a')], [1, 1, 1]],
+    ['delay later commands if there are many', [...sets(followedRunMin), ttl('a')], [followedRunMin]],
+    ['are not batched behind a pending request', [ttl('a'), ...sets(2)], [1, 1, 1]],
+    ['are not batched with a key of another host', [set('a', ''), set('far', '')], [1, 1]],
     [
-      'are no run with one that has a condition',
+      'are not batched with a conditional Set',
       [set('a', ''), { tag: 'set', key: bytes('b'), value: bytes(''), when: 'absent' }],
       [1, 1],
     ],
-    ['are as many as a message takes', sets(wireMax.together + 1), [wireMax.together]],
-    ['are as many as fit a bound of bytes', sets(20, 'v'.repeat(runBytesMax / 10)), [9]],
+    ['are batched up to the command limit of a message', sets(wireMax.together + 1), [wireMax.together]],
+    ['are batched up to the byte limit', sets(20, 'v'.repeat(runBytesMax / 10)), [9]],
   ])('%s', async (_, commands, sizes) => {
     const w = world();
     w.ask(...commands);
@@ -73,9 +73,9 @@ describe('the Gets and Sets of a connection', () => {
   });
 
   it.each([
-    ['takes place', [done]],
+    ['succeeds', [done]],
     ['is lost', [lost]],
-    ['is asked anew one by one', [apart, ...sets(followedRunMin).map(() => done)]],
+    ['is resent as single commands', [apart, ...sets(followedRunMin).map(() => done)]],
   ])(
     'are all settled only once their run %s, and the commands queued behind it have settled',
     async (_, settlements) => {

@@ -27,14 +27,14 @@ const listOf = (...entries: readonly (readonly [number, MembershipStatus])[]): B
 });
 
 const wrong: readonly (readonly [string, Body])[] = [
-  ['a list by which its sender has left', listOf([0, 'member'], [1, 'left'])],
-  ['a list with one host twice', listOf([0, 'member'], [1, 'member'], [0, 'member'])],
+  ['a roster that shows its sender as left', listOf([0, 'member'], [1, 'left'])],
+  ['a roster with a duplicate host', listOf([0, 'member'], [1, 'member'], [0, 'member'])],
   ['too few horizons', piece({ horizons: [9] })],
   ['too many horizons', piece({ horizons: [0, 0, 9] })],
   ['no horizons', { tag: 'inform', horizons: [], sessions: [] }],
   ['an empty range', piece({ hi: bytes('b'), pairs: [] })],
   ['bounds in the wrong order', piece({ hi: bytes('a'), pairs: [] })],
-  ['a range that ends where all begin', piece({ lo: bytes(''), hi: bytes(''), pairs: [] })],
+  ['a range that ends at the empty key', piece({ lo: bytes(''), hi: bytes(''), pairs: [] })],
   ['a pair below the range', piece({ pairs: pairsOf('a', 'bb') })],
   ['a pair at its end', piece({ pairs: pairsOf('bb', 'c') })],
   ['a pair above its end', piece({ pairs: pairsOf('d') })],
@@ -49,7 +49,7 @@ const wrong: readonly (readonly [string, Body])[] = [
     { ...delegate, pairs: [{ key: bytes('b'), value: bytes('w') }, ...pairsOf('bb')] },
   ],
   ['a key that is not what was sent', { ...delegate, pairs: pairsOf('b', 'b!') }],
-  ['a pair less than was sent', { ...delegate, pairs: pairsOf('b') }],
+  ['a missing pair', { ...delegate, pairs: pairsOf('b') }],
   ['a lower bound that is not what was sent', { ...delegate, lo: bytes('a') }],
   ['an upper bound that is not what was sent', { ...delegate, hi: bytes('d') }],
 ];
@@ -59,7 +59,7 @@ const owned: readonly (readonly [string, Body])[] = [
   ['a range that the recipient owns', piece({ lo: bytes('m'), hi: bytes('n'), pairs: pairsOf('mm') })],
   ['a range of which the recipient owns the end', piece({ hi: bytes('k0') })],
   ['a range of which the recipient owns the beginning', piece({ lo: bytes('mm'), hi: null, pairs: [] })],
-  ['a range of which the recipient owns a part within', piece({ hi: null })],
+  ['a range of which the recipient owns the middle', piece({ hi: null })],
 ];
 
 const settle = (...takenBack: number[]): Body => ({ tag: 'settle', upTo: 1, takenBack });

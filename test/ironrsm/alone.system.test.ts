@@ -14,9 +14,12 @@ const simulationOf = (nodes: typeof ironrsmNodes) =>
   ({ ...ironrsmSimulation, definition: alone(nodes) }) as unknown as SimulatedSystem<Alone<RsmTypes>>;
 
 describe.each([
-  ['as they are', simulationOf(ironrsmNodes)],
+  ['with default settings', simulationOf(ironrsmNodes)],
   // Batches of a simulation are short. And whatever a system says here must cost neither safety nor progress.
-  ...campaignOnly(['and put off whatever they can', simulationOf({ ...ironrsmNodes, answersFirst: () => true })]),
+  ...campaignOnly([
+    'deferring all work that can be deferred',
+    simulationOf({ ...ironrsmNodes, answersFirst: () => true }),
+  ]),
 ])('replicas that run their protocol without host code, %s', (_, simulation) => {
   const reached = new Map<string, number>();
 

@@ -198,9 +198,9 @@ describe('a request of several operations', () => {
   });
 
   test.each([
-    ['no list', bytesOf('?')],
-    ['a list that is cut off', valueWith('a', 'b').subarray(0, 9)],
-    ['a list with more behind it', Uint8Array.of(...valueWith('a'), 0)],
+    ['not a list', bytesOf('?')],
+    ['a truncated list', valueWith('a', 'b').subarray(0, 9)],
+    ['a list with trailing bytes', Uint8Array.of(...valueWith('a'), 0)],
     ['an empty list', valueWith()],
   ])('executes nothing if its value is %s, and always gets an empty reply', (_, value) => {
     const lone = withSessions(1);

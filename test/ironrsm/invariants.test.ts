@@ -217,7 +217,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
   ],
   [
     "a 2a has a quorum of 1b's that permits it",
-    'a quorum short',
+    'less than a quorum',
     {
       packets: [
         from(1, { tag: '1b', ballot: later, sentMs: 0, time: 0, truncationPoint: 0, votes: [] }),
@@ -326,11 +326,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
     'one missing',
     { state: (s) => executor(s, { log: s.executor.log.delete(0) }) },
   ],
-  [
-    isBounded,
-    'the checkpoint of somebody who is no member',
-    { state: (s) => acceptor(s, { checkpoints: [1, 1, 1, 1] }) },
-  ],
+  [isBounded, 'a checkpoint of a non-member', { state: (s) => acceptor(s, { checkpoints: [1, 1, 1, 1] }) }],
   [
     isBounded,
     'more executed batches than are retained',
@@ -339,7 +335,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
   [isFold, 'another application state', { state: (s) => executor(s, { machine: { ...s.executor.machine, app: 1 } }) }],
   [
     isFold,
-    'another life in a place',
+    'a wrong incarnation ID for a member',
     {
       state: (s) =>
         executor(s, {
@@ -353,7 +349,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
   [isFold, 'a session without its token', { state: (s) => sessions(s, { tokens: PersistentMap.empty() }) }],
   [
     isFold,
-    'a session that gave room',
+    'an evicted session',
     {
       state: (s) =>
         sessions(s, { ended: { first: 0, next: 1, items: PersistentMap.of([[0, { session: 0, high: 1 }]]) } }),
@@ -361,13 +357,13 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
   ],
   [
     isFold,
-    'other positions of those that gave room',
+    'wrong positions of evicted sessions',
     { state: (s) => sessions(s, { ended: { first: 1, next: 1, items: PersistentMap.empty() } }) },
   ],
   [isFold, 'another number of uses', { state: (s) => sessions(s, { uses: 2 }) }],
   [
     isFold,
-    'a session whose last use was another',
+    'a session with a wrong last use',
     {
       state: (s) => {
         const { live } = s.executor.machine.sessions;
@@ -375,7 +371,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
       },
     },
   ],
-  [isFold, 'another sum of replies', { state: (s) => sessions(s, { replyBytes: 8 }) }],
+  [isFold, 'a wrong total of reply bytes', { state: (s) => sessions(s, { replyBytes: 8 }) }],
   [
     isFold,
     'a reply that was not kept',
@@ -408,7 +404,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
   ],
   [
     'a replica answers a read only after executing every operation chosen before the read',
-    'an answer of who lags',
+    'an answer from a lagging replica',
     {
       packets: [
         { source: client, target: first, message: { tag: 'read', ...asked, value } },
@@ -418,7 +414,7 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
   ],
   [
     'a replica answers a read only after executing every operation chosen before the read',
-    'an answer to nothing',
+    'an answer without a read',
     { packets: [{ source: first, target: client, message: { tag: 'answer', ...asked, value } }] },
   ],
 ];
@@ -485,18 +481,18 @@ const status = (leading: boolean): RsmMessage => {
 /** Answers to a request under the seqno of the executed one: `right` is true of it, `wrong` is not. */
 const wrongAnswers: readonly (readonly [string, string, Uint8Array, right: RsmMessage, wrong: RsmMessage])[] = [
   [isAnswered, 'the reply to another request', another, refused('SEQNO_REUSED'), { tag: 'reply', ...answered, value }],
-  [isAnswered, 'a refusal of the very request', value, refused('REPLY_GONE'), refused('SEQNO_REUSED')],
+  [isAnswered, 'SEQNO_REUSED for an identical request', value, refused('REPLY_GONE'), refused('SEQNO_REUSED')],
   [isOfView, 'another view', value, { tag: 'redirect', view: ballot }, { tag: 'redirect', view: later }],
   [
     'a status reports the position of its sender, which claims to lead only in its own view',
-    'a lead that has not begun',
+    'a premature claim of leadership',
     value,
     status(false),
     status(true),
   ],
   [
     'a catch-up brings one batch, or no more than the parameters allow',
-    'one more',
+    'one batch too many',
     value,
     supply(1),
     supply(configuration.parameters.catchUpOpsMax + 1),
@@ -542,14 +538,14 @@ describe('the invariants of IronRSM', () => {
   });
 
   it.each([
-    ['in another life than that of its place', ballot, (s: Replica) => ({ ...s, life: 7 })],
+    ['with an incarnation ID that its configuration does not list', ballot, (s: Replica) => ({ ...s, life: 7 })],
     ['in a configuration that has not begun', { seqno: 2 ** 32 + 1, proposer: 0 }, (s: Replica) => s],
   ])('an active replica belongs to its configuration: false for a replica that proposes %s', (_, of, state) => {
     const { cluster, change } = clusterWith({ packets: [from(0, { tag: '1a', ballot: of, sentMs: 1 })], state });
     expect(invariantNamed(whoActs).checkChange(cluster, change)).toMatchObject({ left: { rule: whoActs } });
   });
 
-  it(`${confirmsNoLower}: false of one that promised more`, () => {
+  it(`${confirmsNoLower}: false for a replica that promised a higher ballot`, () => {
     const { cluster, change } = clusterWith({ packets: [from(0, { tag: 'confirmed', ballot, round: 1 })] });
     const having = (maxBal: typeof ballot) =>
       invariantNamed(confirmsNoLower).checkChange(cluster, {

@@ -112,9 +112,9 @@ describe('a replica without host code', () => {
 const definition = alone(ironrsmNodes);
 
 describe.each([
-  ['runs alone', (place: EndPoint) => definition.createHost(configurationOf(3), place)],
+  ['runs without host code', (place: EndPoint) => definition.createHost(configurationOf(3), place)],
   [
-    'stands in for its host',
+    'has taken over from its host code',
     (place: EndPoint) => definition.understudy?.(place, ironrsmProtocol.init(configurationOf(3), place)),
   ],
 ])('a follower whose protocol %s', (_, create) => {
@@ -164,7 +164,7 @@ describe.each([
 
   it.each<readonly [string, readonly RsmMessage[]]>([
     ['a short batch', proposal(0, 1)],
-    ['a long one that comes with anything else', [...proposal(0, 1024), { tag: 'statusRequest', nonce: 1 }]],
+    ['a long batch that arrives with another message', [...proposal(0, 1024), { tag: 'statusRequest', nonce: 1 }]],
   ])('executes %s in the step of its vote', (_, messages) => {
     const { step, executed } = follower();
     step(messages);

@@ -64,7 +64,7 @@ describe('sessions', () => {
 
   it.each([
     ['one too low', (high: number) => high - 1],
-    ['0 whatever was executed', () => 0],
+    ['always reported as 0', () => 0],
   ])("re-execute an operation in the next session if an ended session's highest seqno is %s", async (_, told) => {
     expect(await found(exactlyOnce, 2, 2, told)).toBe('no operation is executed twice, even across sessions');
   });

@@ -115,7 +115,7 @@ const hostileDatagram = (): Buffer => {
 const total = (counters: Readonly<Record<string, number>>, names: readonly string[]): number =>
   names.reduce((sum, name) => sum + (counters[name] as number), 0);
 
-test(`a million random and mutated datagrams (seed ${seed}) change nothing but counters, valid packets and what their acks are about`, async () => {
+test(`a million random and mutated datagrams (seed ${seed}) affect only counters, valid packets and the transfers that they acknowledge`, async () => {
   let sent = 0;
   let sentBytes = 0;
   const network = new SimulatedNetwork(({ bytes }) => {

@@ -63,10 +63,10 @@ describe('a member', () => {
   });
 
   test.each([
-    ['in another life', { ...ofB, life: 70 }, 'droppedLife'],
-    ['in another birth', { ...ofB, birth: 2 ** 52 }, 'droppedBirth'],
+    ['with another incarnation ID', { ...ofB, life: 70 }, 'droppedLife'],
+    ['with another cluster ID', { ...ofB, birth: 2 ** 52 }, 'droppedBirth'],
     ['in another configuration', { ...ofB, configuration: 2 }, 'droppedConfiguration'],
-    ['as nobody', outsider, 'droppedBirth'],
+    ['without a member identity', outsider, 'droppedBirth'],
   ])('drops messages that a member sends %s', (_, speaker, drop) => {
     member.enter(standing);
     expect(member.objectionTo(b, spokenAs(speaker))).toBe(drop);

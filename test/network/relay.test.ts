@@ -89,9 +89,9 @@ it('a client changes to another relay when its relay fails', () => {
 it.each([
   ['relay between clients', me, 'to', other],
   ['relay between nodes', b, 'to', c],
-  ['let a client speak for a client', me, 'from', other],
-  ['let a client speak for a node', me, 'from', b],
-  ['let a node speak for a node', b, 'from', c],
+  ['let a client send on behalf of a client', me, 'from', other],
+  ['let a client send on behalf of a node', me, 'from', b],
+  ['let a node send on behalf of a node', b, 'from', c],
 ] as const)('a node does not %s', (_, source, tag, peer) => {
   const { leader, inFlight, delivered } = network();
   expect(

@@ -138,8 +138,8 @@ describe('a guard', () => {
     ['a list that is too long', false, { ...status, last: [true, false, true, true] }],
     ['a list with a hole', false, { ...status, last: new Array(1) }],
     ['a request', true, request({})],
-    ['an end point that is not canonical', false, request({ client: '127.0.0.01:80' })],
-    ['an end point without a port', false, request({ client: '127.0.0.1' })],
+    ['an endpoint that is not canonical', false, request({ client: '127.0.0.01:80' })],
+    ['an endpoint without a port', false, request({ client: '127.0.0.1' })],
     ['too many bytes', false, request({ operation: new Uint8Array(200_001) })],
     ['bytes that are an array', false, request({ operation: [1] })],
   ])('judges %s: %s', (_, verdict, value) => {

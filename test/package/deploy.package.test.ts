@@ -116,7 +116,7 @@ describe('examples/deploy', () => {
     );
   });
 
-  it.skipIf(!hasSystemd)(`has a unit that systemd takes${hasSystemd ? '' : ' (no systemd-analyze)'}`, async () => {
+  it.skipIf(!hasSystemd)(`has a unit that systemd accepts${hasSystemd ? '' : ' (no systemd-analyze)'}`, async () => {
     // The command's file must be there.
     const unit = read('ironkeel@.service').replace('/usr/local/bin/ironkeel', process.execPath);
     writeFileSync(join(outside.folder, 'ironkeel@a.service'), unit);

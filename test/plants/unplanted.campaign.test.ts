@@ -12,7 +12,7 @@ const bugsByHunt = new Map(bugs.map((located) => [JSON.stringify([located.system
 
 describe.concurrent('without its bug', () => {
   for (const { registry, system, plant } of bugsByHunt.values())
-    it(`the hunt of ${system}/${plant.id} finds nothing`, async () => {
+    it(`the search for ${system}/${plant.id} finds nothing`, async () => {
       const answer = await runUnplanted({ registry, system }, plant.hunt, { seed: 1000, runs: 10, drawChecks: true });
       expect(answer).toMatchObject({ runs: 10, found: undefined });
     });

@@ -192,7 +192,7 @@ describe.each(systems)('in front of %s', (system, extra) => {
   });
 
   it.skipIf(!hasBenchmark)(
-    `redis-benchmark${installed(hasBenchmark)} works, and its increments take place once each`,
+    `redis-benchmark${installed(hasBenchmark)} works, and each increment executes exactly once`,
     async () => {
       const requests = 3200;
       const flags = [

@@ -58,17 +58,22 @@ const tooLong = `$${2 * longBytes}\r\n${long}${long}\r\n`;
 
 /** Connections, and what each sends: first, many times, and last. Some 12 MB are at stake. */
 const ways: Readonly<Record<string, readonly [connections: number, first: string, each: string, last?: string]>> = {
-  'long commands that wait for EXEC, and ask the store nothing': [1, multi, command('ECHO', long)],
-  'wrong commands that wait for EXEC': [1, multi, command('SET', 'k', 'v', long)],
+  'long commands that wait for EXEC and do not use the store': [1, multi, command('ECHO', long)],
+  'invalid commands that wait for EXEC': [1, multi, command('SET', 'k', 'v', long)],
   'short commands that wait for EXEC, among other input': [1, multi, set + blank],
-  'what EXEC has asked the store for': [1, multi, command('SET', 'k', 'v'.repeat(1000)).repeat(60), command('EXEC')],
+  'commands that EXEC has sent to the store': [
+    1,
+    multi,
+    command('SET', 'k', 'v'.repeat(1000)).repeat(60),
+    command('EXEC'),
+  ],
   'watched keys': [1, '', command('WATCH', 'k') + blank],
-  'short commands under way, among other input': [20, '', set + blank],
-  'parts of long values, told behind a command under way': [1, set, command('GETRANGE', 'k', '0', '9')],
+  'short commands in flight, among other input': [20, '', set + blank],
+  'slices of long values, queued behind a command in flight': [1, set, command('GETRANGE', 'k', '0', '9')],
   'errors that show a part of a long argument': [20, set, command('CLIENT', long)],
-  'short arguments between such that are read over': [1, '*1000\r\n', `$1\r\nv\r\n${tooLong}`],
-  'commands under way before a mistake': [200, '', `${set}${blank}*x\r\n`],
-  'the last input of connections that rest': [200, '', blank],
+  'short arguments between skipped oversized ones': [1, '*1000\r\n', `$1\r\nv\r\n${tooLong}`],
+  'commands in flight before a protocol error': [200, '', `${set}${blank}*x\r\n`],
+  'the last input of idle connections': [200, '', blank],
   'half a line behind other input': [200, '', `${blank}*`],
   names: [200, '', command('CLIENT', 'SETNAME', long)],
 };

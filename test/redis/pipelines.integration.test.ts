@@ -81,8 +81,8 @@ describe('a pipeline of Gets', () => {
   };
 
   it.each([
-    ['tells nothing that the host only seemed to have', () => Buffer.from('wrong'), 1 + 3],
-    ['is answered where host code throws when it is asked for a guess', throwing, 3],
+    ['never returns a wrongly guessed value', () => Buffer.from('wrong'), 1 + 3],
+    ['is answered even if host code throws while a value is guessed', throwing, 3],
   ])('%s', async (_, get, requests) => {
     const { cluster, raw } = await start(1);
     await raw.says(setting(keysOf(2), 'a'), oks(2));

@@ -79,11 +79,11 @@ describe('a copy of a large value', () => {
   });
 
   it.each<[string, (copied: Store) => Store]>([
-    ['where the value changed since', (copied) => copied.set(2, { n: 3 })],
-    ['where the value is what it was', (copied) => copied.set(5000, { n: 3 })],
-    ['by an entry more', (copied) => copied.set(entries, { n: 3 })],
-    ['by an entry less', (copied) => copied.delete(7)],
-    ['as it was made too late', () => host.store],
+    ['in an entry that has changed since', (copied) => copied.set(2, { n: 3 })],
+    ['in an unchanged entry', (copied) => copied.set(5000, { n: 3 })],
+    ['an extra entry', (copied) => copied.set(entries, { n: 3 })],
+    ['a missing entry', (copied) => copied.delete(7)],
+    ['a copy that was made too late', () => host.store],
   ])('that is wrong is noticed in its step: %s', (_, wrong) => {
     expect(step(wrong)).toBe('STATE_MISMATCH');
   });

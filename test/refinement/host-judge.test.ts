@@ -258,12 +258,12 @@ describe("a step's output", () => {
   const other: StepEvent = { tag: 'send', target: peer, bytes: tallyCodec.encode({ tag: 'sum', total: 99 }) };
 
   it.each<[string, (events: readonly StepEvent[]) => readonly StepEvent[]]>([
-    ['one too many', (events) => [...events, other]],
-    ['one twice', (events) => [...events, events.find(isSend) as StepEvent]],
-    ['one too few', (events) => events.slice(0, -1)],
+    ['an extra packet', (events) => [...events, other]],
+    ['a duplicate packet', (events) => [...events, events.find(isSend) as StepEvent]],
+    ['a missing packet', (events) => events.slice(0, -1)],
     ['none', (events) => events.filter((e) => !isSend(e))],
     ['another message', (events) => [...events.slice(0, -1), other]],
-    ['to someone else', (events) => events.map((e) => (e.tag === 'send' ? { ...e, target: client } : e))],
+    ['a wrong recipient', (events) => events.map((e) => (e.tag === 'send' ? { ...e, target: client } : e))],
   ])('is compared in full: %s', (_, change) => {
     expect(codeOf(withEvents(change).step([add(1), add(2)], 30))).toBe('SENDS_MISMATCH');
   });

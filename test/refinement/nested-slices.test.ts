@@ -76,7 +76,7 @@ it('unequal values differ at one of their positions', () => {
 
 it.each<[string, unknown, unknown]>([
   ['long byte strings', [new Uint8Array(100_000)], [new Uint8Array(100_000).fill(1, 99_999)]],
-  ['long texts', { a: 'a'.repeat(100_000) }, { a: 'b'.repeat(100_000) }],
+  ['long strings', { a: 'a'.repeat(100_000) }, { a: 'b'.repeat(100_000) }],
   ['fields without a value', { a: Array(100).fill(0), x: undefined }, { a: Array(100).fill(0), y: 5 }],
 ])('values with %s are not small, and their differences are found', (_, a, b) => {
   expect(isSmall(a)).toBe(false);

@@ -191,7 +191,7 @@ const firstSeed = fc.readConfigureGlobal().seed ?? 1;
 
 describe('a client in front of a lossy service', () => {
   for (const ordered of [false, true]) {
-    it(`settles every operation once and in time, and keeps to the window of its session (${ordered ? 'ordered' : 'unordered'})`, () => {
+    it(`settles every operation once and in time, and stays within its session window (${ordered ? 'ordered' : 'unordered'})`, () => {
       const reached = new Set<string>();
       const property = fc.property(fc.nat(), events, (seed, list) => {
         const { run, texts, deadlines, settledAt, watch } = drive(seed, list, ordered);

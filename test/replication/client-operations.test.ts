@@ -95,8 +95,8 @@ describe('concurrently queued operations', () => {
   });
 
   it.each([
-    ['end where the datagram does, if they are 16 at least', 52 + 16 * 100, [16, 16, 8]],
-    ['go on into chunks, if fewer fit', 51 + 16 * 100, [40]],
+    ['are limited to one datagram if at least 16 fit', 52 + 16 * 100, [16, 16, 8]],
+    ['span several chunks if fewer than 16 fit in a datagram', 51 + 16 * 100, [40]],
   ])('%s', (_, unchunkedBytesMax, counts) => {
     const { sent } = grouped(new Array(40).fill(['x'.repeat(96), 5000]), { unchunkedBytesMax });
     expect(groupsOf(sent).map((group) => group.length)).toEqual(counts);

@@ -57,10 +57,10 @@ describe('a client whose session ended', () => {
   );
 
   it.each([
-    ['nobody knows any more what it executed', null, [1, 2]],
-    ['it executed all that is outstanding', 2, [1, 2]],
-    ['it executed some of it', 1, [1]],
-    ['it executed nothing', 0, []],
+    ['the highest executed seqno is no longer known', null, [1, 2]],
+    ['all outstanding requests were executed', 2, [1, 2]],
+    ['some outstanding requests were executed', 1, [1]],
+    ['no request was executed', 0, []],
   ])('reports an unknown outcome only for requests that may have been executed: %s', (_, high, lost) => {
     const { core, outcomes } = asking(['a', 'b']);
     core.onPacket(first, ended(high), 5);

@@ -112,7 +112,7 @@ const breaches = [
   ['a text reader imports a protocol', 'src/text/a.ts', imports('../protocol/b.js'), 'text-stands-alone'],
   ['the network imports a host', 'src/network/a.ts', imports('../host/b.js'), 'network-knows-spec'],
   [
-    'a part of clients imports a judge',
+    'a client module imports a judge',
     'src/client/a.ts',
     imports('../refinement/b.js'),
     'client-knows-host-network-and-spec',
@@ -158,7 +158,7 @@ const breaches = [
   ['the gateway imports a judge', 'src/redis/a.ts', imports('../refinement/b.js'), 'redis-stands-on-key-value'],
   ['shared port code imports the Redis gateway', 'src/ports/a.ts', imports('../redis/a.js'), 'ports-know-no-protocol'],
   [
-    'the language of stores imports a host',
+    'a key-value module imports a host',
     'src/key-value/a.ts',
     imports('../host/b.js'),
     'key-value-knows-network-and-spec',
@@ -299,7 +299,7 @@ const breaches = [
   ["two files import each other's types", 'src/cli/here.ts', importsType('./there.js'), 'no-cycles'],
   ['the package imports the test runner', 'src/cli/c.ts', imports('vitest'), 'package-loads-without-the-test-runner'],
   [
-    'the package goes through its door to the test runner',
+    'the package imports its own entry point for the test runner',
     'src/cli/g.ts',
     imports('../vitest/b.js'),
     'nothing-stands-on-the-test-runner',
@@ -314,7 +314,7 @@ const breaches = [
   ['a command imports the NATS client', 'src/cli/nats-a.ts', imports('@nats-io/kv'), 'only-the-queue-imports-nats'],
   ['a command always loads the queue', 'src/cli/nats-b.ts', imports('../campaign/nats/b.js'), 'queue-loads-on-use'],
   ['an import names no file', 'src/cli/e.ts', imports('./nowhere.js'), 'imports-resolve'],
-  ['the package uses a tool of its developers', 'src/cli/f.ts', imports('tool'), 'package-lists-what-it-uses'],
+  ['the package imports a development dependency', 'src/cli/f.ts', imports('tool'), 'package-lists-what-it-uses'],
 ] as const;
 
 const targets = {

@@ -26,11 +26,11 @@ const waitingMessage = (id: string, hasData: boolean, isRestart?: boolean): unkn
 };
 
 it.each([
-  ['a founder that replays its WAL', 'a', true, undefined, /^this node is reading its data directory$/],
+  ['an initial member that replays its WAL', 'a', true, undefined, /^this node is reading its data directory$/],
   ['a later member that replays its WAL', 'd', true, undefined, /^this node is reading its data directory$/],
-  ['a restarted founder', 'a', true, true, /^this node has restarted/],
+  ['a restarted initial member', 'a', true, true, /^this node has restarted/],
   ['a restarted later member', 'd', true, true, /^this node has restarted/],
-  ['a founder whose first start was interrupted', 'a', true, false, /^the cluster bootstraps/],
+  ['an initial member whose first start was interrupted', 'a', true, false, /^the cluster bootstraps/],
   ['a new node', 'd', false, false, /^this node is new/],
 ])('%s says what it waits for', (_, id, hasData, isRestart, message) => {
   expect(waitingMessage(id, hasData, isRestart)).toMatchObject({ message: expect.stringMatching(message) });

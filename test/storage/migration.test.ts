@@ -142,7 +142,7 @@ describe.each([false, true])('a WAL of version 1 (after a checkpoint: %s)', (che
       { migrate, rules: () => Promise.reject(new Error('gone')) },
       /rules of version 1 .* cannot be loaded \(gone\)/,
     ],
-    ['has rules that are none', { migrate, rules: async () => v1 as never }, /are not a result of rulesOf/],
+    ['has invalid rules', { migrate, rules: async () => v1 as never }, /are not a result of rulesOf/],
     [
       'has a migration that throws',
       { rules, migrate: () => JSON.parse('{') },

@@ -95,7 +95,7 @@ describe('the configuration of a cluster', () => {
     ],
     ...['0.0.0.0:7002', '"[::]:7002"', '":::7002"', '224.0.0.1:7002', '255.255.255.255:7002'].map(
       (address): [string, string, string, readonly string[]] => [
-        `${address}, which is no single machine's`,
+        `the wildcard or multicast address ${address}`,
         '127.0.0.1:7002',
         address,
         [

@@ -43,13 +43,8 @@ describe('the keys in a cluster configuration', () => {
   });
 
   it.each([
-    [
-      'a key that is none',
-      `key: ${a}`,
-      'key: abc',
-      'c.yaml:5: nodes[0].key must be a public key from ironkeel keys new',
-    ],
-    ['a node without one', `, key: ${b}`, '', 'c.yaml:6: nodes[1] has no "key", but nodes[0] has one: give a key to'],
+    ['a malformed key', `key: ${a}`, 'key: abc', 'c.yaml:5: nodes[0].key must be a public key from ironkeel keys new'],
+    ['a node without a key', `, key: ${b}`, '', 'c.yaml:6: nodes[1] has no "key", but nodes[0] has one: give a key to'],
     [
       'a placeholder of zeros',
       `key: ${b}`,
@@ -58,12 +53,17 @@ describe('the keys in a cluster configuration', () => {
     ],
     ['two nodes with one key', `key: ${b}`, `key: ${a}`, 'c.yaml:6: nodes[1].key is also used by nodes[0]; give each'],
     [
-      'no key of an administrator',
+      'a missing administrator key',
       `  administrators: { ops: ${ops} }\n`,
       '',
       'c.yaml:3: "administrators" lists addresses, but no key',
     ],
-    ['clients that are no map', `{ web: ${web} }`, 'web', 'c.yaml:9: keys.clients must be a map from names to public'],
+    [
+      'a "clients" value that is not a map',
+      `{ web: ${web} }`,
+      'web',
+      'c.yaml:9: keys.clients must be a map from names to public',
+    ],
   ])('%s is an error, reported in one sentence', (_what, from, to, sentence) => {
     expect(good).toContain(from);
     const parsed = parseConfig(good.replace(from, to), 'c.yaml', shapes);

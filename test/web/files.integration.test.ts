@@ -167,10 +167,10 @@ describe('a file that cannot be shown', () => {
     ['is empty', () => '', /the file is empty/],
     ['is prose', () => 'Dear reader', /expected a Jepsen, Porcupine or Ironkeel history/],
     ['has no states', () => '{"vars": [], "states": 3}', /an ITF trace: its field "states"/],
-    ['has a state that is none', () => '{"states": [{}, null]}', /"states.1" is not an object/],
-    ['loops to nowhere', () => '{"states": [{}], "loop": 4}', /"loop" is 4, but must be from 0 to 0/],
+    ['has an invalid state', () => '{"states": [{}, null]}', /"states.1" is not an object/],
+    ['loops to a nonexistent state', () => '{"states": [{}], "loop": 4}', /"loop" is 4, but must be from 0 to 0/],
     [
-      'has a step that is none',
+      'has an invalid step',
       () => JSON.stringify({ ...trace(), steps: [{ step: 1, actions: [], events: [{ tag: 'send' }] }] }),
       /"steps.0" is not a step/,
     ],

@@ -96,7 +96,7 @@ describe('a restart is a violation if the node', () => {
   ];
 
   it.each<[string, Recovery, string]>([
-    ['lost a step whose packets had left', resuming(2, 19), 'step 19 of WAL 2'],
+    ['lost a step whose packets were already sent', resuming(2, 19), 'step 19 of WAL 2'],
     ['recovered the WAL of an earlier process', resuming(1, 20), 'step 20 of WAL 1'],
     ['recovered nothing', { wal: 3, from: 'initial' }, 'the initial state'],
   ])('%s', (_, recovery, recovered) => {
@@ -119,8 +119,8 @@ describe('a restart is a violation if the node', () => {
 describe('a restart is inconclusive if', () => {
   it.each<[string, Process, string]>([
     ['a process ran without a journal', { recovery: resuming(2, 10), steps: [30] }, 'in none of the given journals'],
-    ['a power failure took the end of a journal', { recovery: resuming(1, 30), steps: [30] }, 'step 30 of WAL 1'],
-    ['the data directory is another one', { recovery: resuming(1, 10), life: 8, steps: [10] }, 'step 10 of WAL 1'],
+    ['a power failure truncated a journal', { recovery: resuming(1, 30), steps: [30] }, 'step 30 of WAL 1'],
+    ['the data directory was replaced', { recovery: resuming(1, 10), life: 8, steps: [10] }, 'step 10 of WAL 1'],
     ['a new cluster uses the directory', { recovery: first, life: 8, steps: [0] }, 'belongs to a new cluster'],
     ['the state is from snapshots', { recovery: { wal: 1, from: 'snapshot' }, steps: [20] }, 'restored from snapshots'],
   ])('%s', (_, process, why) => {

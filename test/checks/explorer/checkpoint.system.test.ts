@@ -195,7 +195,7 @@ describe('an exploration resumed from a checkpoint', () => {
       'a step leads to another state',
       { next: (n, action) => (n === 400 && action === 'one' ? 7_000 : plus(n, action)) },
     ],
-    ['it begins in another state too', { init: () => [0, 5_000] }],
+    ['it has an additional initial state', { init: () => [0, 5_000] }],
   ])('notices that the model has changed since: %s', async (_, parts) => {
     const endless = { next: plus };
     await explore(numbers(endless), { checkpoint: file, statesMax: 1_000 });

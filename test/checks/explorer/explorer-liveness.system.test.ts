@@ -394,14 +394,14 @@ describe('leads-to within bounds', () => {
   it.each<[string, StateModel<Light, Change>, readonly (string | undefined)[]]>([
     ['nothing else happens', crossing(() => undefined), [undefined, 'arrive', 'arrive', 'arrive', 'arrive']],
     [
-      'that is so after one of its steps only',
+      'nothing else happens after one particular step',
       crossing((s, action) =>
         action === 'break' && s.colour === 'red' ? { ...s, colour: 'broken' } : working(s, action),
       ),
       [undefined, 'arrive', 'arrive', 'arrive', 'break', 'arrive'],
     ],
     [
-      'nobody owes the step that leads to the goal',
+      'the step that leads to the goal has no fairness condition',
       crossing(working, (action) => action !== 'switch'),
       [undefined, 'arrive', 'arrive', 'arrive', 'arrive'],
     ],

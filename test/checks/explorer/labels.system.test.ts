@@ -50,7 +50,7 @@ describe('fairness', () => {
   it.each<[string, ReturnType<typeof deliveries>]>([
     ['as they are', deliveries(both)],
     ['by their tag', deliveries(both, { showAction: ({ tag }) => tag })],
-    ['by nothing', deliveries(both, { showAction: () => '' })],
+    ['as an empty string', deliveries(both, { showAction: () => '' })],
     ['not at all', deliveries(both, { showAction: fail, show: fail, actionName: fail })],
   ])('distinguishes two actions that are shown %s', async (_, model) => {
     expect(await explore(model)).toMatchObject({ complete: true, found: [] });

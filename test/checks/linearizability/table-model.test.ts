@@ -42,8 +42,8 @@ describe('a table', () => {
       ['compareAndSet', ['1', '2'], true],
       ['compareAndSet', ['1', '2'], false],
     ],
-    ['the TTL of an endless key', [['set', ['1'], true]], ['ttl', [], -1], ['ttl', [], 0]],
-    ['what is left of a TTL', [['setWithTtl', ['1', 'always', 9], true]], ['ttl', [], 9], ['ttl', [], 10]],
+    ['the TTL of a key that never expires', [['set', ['1'], true]], ['ttl', [], -1], ['ttl', [], 0]],
+    ['a remaining TTL', [['setWithTtl', ['1', 'always', 9], true]], ['ttl', [], 9], ['ttl', [], 10]],
     ['a TTL that was lost', [['setWithTtl', ['1', 'always', 9], true]], ['ttl', [], 4], ['ttl', [], -1]],
     [
       'a TTL that grew',
@@ -55,7 +55,7 @@ describe('a table', () => {
       ['ttl', [], 5],
     ],
     [
-      'what ended, which does not come back',
+      'a read of an expired key',
       [
         ['setWithTtl', ['1', 'always', 9], true],
         ['get', [], null],
@@ -94,14 +94,14 @@ describe('a table', () => {
     ],
     ['overwrite', [['set', ['123'], true]], ['overwrite', [1, 'x'], 3], ['overwrite', [1, 'x'], 2]],
     [
-      'overwrite at a place that no text reaches',
+      'overwrite at an offset beyond the size limit',
       [],
       ['overwrite', [2 ** 40, 'x'], { error: 'VALUE_TOO_LARGE' }],
       ['overwrite', [2 ** 40, 'x'], 2 ** 40 + 1],
     ],
     ['increment', [['set', ['-1'], true]], ['increment', [3], 2], ['increment', [3], 3]],
     [
-      'increment of no integer',
+      'increment of a non-integer',
       [['set', ['01'], true]],
       ['increment', [1], { error: 'NOT_AN_INTEGER' }],
       ['increment', [1], 2],

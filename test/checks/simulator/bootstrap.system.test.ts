@@ -26,9 +26,9 @@ describe('bootstraps of a simulated cluster', () => {
   });
 
   test.each([
-    ['a node begins that forgot', { 1: { life: 99 } }, [b], birth],
-    ['a node begins twice', {}, [b, b], birth],
-    ['two births are served', {}, [a, b], { ...birth, id: 10 }],
+    ['a node bootstraps after losing its state', { 1: { life: 99 } }, [b], birth],
+    ['a node bootstraps twice', {}, [b, b], birth],
+    ['nodes serve under two cluster IDs', {}, [a, b], { ...birth, id: 10 }],
   ] as const)('are reported if %s', (_, changes, begun, last) => {
     const births = watched(changes);
     for (const host of begun.slice(0, -1)) expect(E.isRight(births.begins(host, birth))).toBe(true);

@@ -40,22 +40,22 @@ describe('the checker reports an IronRSM replica that', () => {
   };
   it.each([
     [
-      'says too soon that it has left',
+      'reports too early that it has left',
       /^TOLD_WRONG.*removed members/,
       () => vi.spyOn(host, 'hasLeft', 'get').mockReturnValue(true),
     ],
     ['sleeps through its timers', /^POLICY_BROKEN.*next timer/, () => vi.spyOn(host, 'wakeAtMs').mockReturnValue(1e9)],
-    ['never hands over', /^POLICY_BROKEN.*a stopping leader/, () => vi.spyOn(host, 'handOver').mockReturnValue(true)],
+    [
+      'never transfers leadership',
+      /^POLICY_BROKEN.*a stopping leader/,
+      () => vi.spyOn(host, 'handOver').mockReturnValue(true),
+    ],
     [
       'sleeps with work left',
       /^POLICY_BROKEN.*work to do/,
       () => vi.spyOn(Learner.prototype, 'batchOf').mockReturnValue(undefined),
     ],
-    [
-      'takes a state that contradicts itself',
-      /^DETOUR_DIFFERS/,
-      () => vi.spyOn(inbound, 'isConsistent').mockReturnValue(true),
-    ],
+    ['accepts an inconsistent state', /^DETOUR_DIFFERS/, () => vi.spyOn(inbound, 'isConsistent').mockReturnValue(true)],
   ])('%s', async (_, words, plant) => {
     plant();
     expect(await firstIn(ironrsmSimulation)).toMatch(words);
@@ -72,7 +72,7 @@ describe('the checker reports an IronKV host that', () => {
   const none = counters.noCounts();
   it.each([
     [
-      'never says that it has left',
+      'never reports that it has left',
       /^TOLD_WRONG.*removed members/,
       () => vi.spyOn(Members.prototype, 'hasLeft', 'get').mockReturnValue(false),
     ],
@@ -81,14 +81,14 @@ describe('the checker reports an IronKV host that', () => {
       /^TOLD_WRONG.*counts/,
       () => vi.spyOn(counters, 'noCounts').mockImplementation(() => ({ ...none, strangers: 1 })),
     ],
-    ['tells no load', /^TOLD_WRONG.*load/, () => vi.spyOn(LoadSample.prototype, 'count').mockReturnValue()],
+    ['reports no load', /^TOLD_WRONG.*load/, () => vi.spyOn(LoadSample.prototype, 'count').mockReturnValue()],
     [
-      'lets a move wait',
+      'does not wake for the next piece of a move',
       /^POLICY_BROKEN.*next piece/,
       () => vi.spyOn(Mover.prototype, 'wakeAtMs').mockReturnValue(Infinity),
     ],
     [
-      'takes horizons of hosts that there are not',
+      'accepts horizons for nonexistent hosts',
       /^DETOUR_DIFFERS/,
       () => vi.spyOn(Members.prototype, 'isAsMany').mockReturnValue(true),
     ],

@@ -62,7 +62,7 @@ describe('a step that never returns', () => {
 
   it.each<readonly [string, CounterSystem, object]>([
     ...campaignOnly([
-      'a host that is not even made',
+      'the constructor of a host',
       counterSystem({ createHost: forever }),
       { code: 'HOST_ENDLESS', node, step: 0 },
     ]),

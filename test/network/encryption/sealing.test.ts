@@ -190,14 +190,14 @@ describe('rejected senders', () => {
 
   test.each([
     ['a member', a, a, undefined],
-    ['a member in the place of another', a, b, 'the node at that address'],
-    ['a client in the place of a member', a, 'web', 'the node at that address'],
+    ['a member at the address of another member', a, b, 'the node at that address'],
+    ['a client at the address of a member', a, 'web', 'the node at that address'],
     ['a client', client, 'web', undefined],
-    ['an administrator who asks like a client', client, 'ops', undefined],
+    ['an administrator at a client address', client, 'ops', undefined],
     ["the gateway in a member's process", client, a, undefined],
-    ['a stranger', client, 'stranger', 'the cluster configuration does not list'],
+    ['an unauthorized sender', client, 'stranger', 'the cluster configuration does not list'],
     ['an administrator', '10.0.0.5:5', 'ops', undefined],
-    ["a client in an administrator's place", '10.0.0.5:5', 'web', 'an administrator'],
+    ['a client at the address of an administrator', '10.0.0.5:5', 'web', 'an administrator'],
   ])('%s', (_who, source, key, objection) => {
     const told = objectionTo(ring, endPoint(source), textOf(key));
     expect(told).toEqual(objection && expect.stringContaining(objection));

@@ -73,7 +73,7 @@ describe('the log of a node has one line', () => {
     expect([events(10), events(30)]).toEqual([[], ['quorumLost', 'quorumBack']]);
   });
 
-  it('when it begins to catch up, and one when it has', () => {
+  it('when it starts to catch up, and one when it has caught up', () => {
     expect(told({}, { health: { behind: 70 } }, { health: { behind: 9 } }, {})).toEqual([
       ['catchUpBegun', { behind: 70 }],
       ['catchUpEnded', {}],
