@@ -1,6 +1,7 @@
 /**
- * Paces the key-value requests of UDP clients by the size of their replies. A batch executes in one step, so twenty
- * short requests could otherwise build a gigabyte of replies and copies at once. A dropped request is retried.
+ * Rate-limits the key-value requests of UDP clients by the estimated size of their replies. A batch executes in one
+ * step, so twenty short requests could otherwise build a gigabyte of replies and copies at once. Clients retry a
+ * dropped request.
  */
 import { BytesMap } from '../protocol/maps/bytes-map.js';
 import { E } from '../spec/prelude.js';
@@ -9,13 +10,13 @@ import { parted, type ServiceMessage, wireMax } from './shared/messages.js';
 
 const smallBytesMax = 16 * 1024;
 
-/** The estimate decodes each request once more. A node with queues of this size has the memory to do without it. */
+/** From this `queueBytes` on, a node has enough memory to skip the rate limit, which decodes each request again. */
 const ampleQueueBytes = 64 * 2 ** 20;
 
-/** One queue's worth of replies is admitted in each period. */
+/** The interval at which a bucket drains, normally by `queueBytes`. */
 const periodMs = 100;
 
-/** The rate falls by this factor while the sessions keep more than four queues' worth of replies for retries. */
+/** Buckets drain slower by this factor while the replies cached for retries exceed four times `queueBytes`. */
 const crowdedFactor = 8;
 
 const replyBytesOf = ({ values }: KvState, request: Uint8Array): number => {
@@ -50,7 +51,7 @@ export const replyAdmission = (
   queueBytes: number,
 ): ((message: ServiceMessage) => boolean) => {
   const drained = (): number => queueBytes / (executed().replyBytes > 4 * queueBytes ? crowdedFactor : 1);
-  // Requests for one value still pass while a reply of the largest size drains.
+  // Large replies have their own bucket, so that one of them does not block medium-sized ones while it drains.
   const [medium, large] = [leakyBucket(queueBytes, drained), leakyBucket(queueBytes / 2, drained)];
   return (message) => {
     if (message.tag !== 'request' || queueBytes >= ampleQueueBytes) return true;

@@ -108,7 +108,7 @@ export type RsmStep =
       readonly instead: number | null;
     }
   | { readonly tag: 'close'; readonly client: EndPoint; readonly session: number; readonly token: number }
-  /** The client has the outcome of every seqno below `floor`, or has given up on it. */
+  /** Raises a session's floor: the client has the outcome of every seqno below `floor`, or has given up on it. */
   | {
       readonly tag: 'raise';
       readonly client: EndPoint;

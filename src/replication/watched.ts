@@ -1,4 +1,4 @@
-/** What watches read on a replica. */
+/** Gives watches access to a replica's application state. */
 import type { RespStoreParts } from '../system/serve/serve.js';
 import type { Watched } from '../system/watch/watch-server.js';
 import type { ServiceRoles } from './host/service-host.js';
@@ -15,7 +15,7 @@ const watchedOf = (application: AnyApplication, state: unknown, timeMs: number):
 export const watchedIn = ({ constants, executor }: ServiceTypes['state']): Watched =>
   watchedOf(constants.configuration.app, executor.machine.app, applicationTime(executor.machine));
 
-/** The application of a running node. Only with `--check off` is there no protocol state. */
+/** The application of a running node. It uses the protocol's state, or the host's if there is none (`--check off`). */
 export const watchedOn = ({
   state,
   constants,

@@ -50,7 +50,10 @@ const restoreTransfer = ({ transfer }: ServiceRoles, { transfer: t }: ServiceRep
     transfer.outbound.set(replica, { ...outbound, app: t.outboundApps.get(replica) });
 };
 
-/** Restores `executor`, `transfer` and `life`. `host` has taken no step yet, and owns what is in `s`. */
+/**
+ * Restores `executor`, `transfer` and `life`. `host` must not have taken a step. It takes ownership of the contents of
+ * `s`.
+ */
 export const restoreService = (host: ServiceRoles, s: ServiceReplica): void => {
   host.members.life = s.life;
   restoreExecutor(host, s);

@@ -5,7 +5,10 @@ import type { AnyApplication } from '../shared/application.js';
 import type { Configuration, ServiceParameters } from '../shared/configuration.js';
 import { defaultSizes } from '../shared/sizes.js';
 
-/** Used for shrinking and in files. `module` is a user's application, which the file names by its path. */
+/**
+ * Converts an engine's constants to and from plain data, for shrinking and for counterexample files. `module` is a
+ * user's application, which a file names by its path.
+ */
 export const servicePlain = <P extends ServiceParameters & Readonly<Record<string, number>>>(
   defaults: P,
   module?: { readonly place: string; readonly application: AnyApplication },

@@ -39,7 +39,10 @@ import { Reads } from './reads.js';
 /** The size limit of a batch of operations. A larger batch gains little, and is executed or lost as a whole. */
 const sharedBytesMax = 65_536;
 
-/** An idle session is closed if its kept replies exceed this. A gateway has thousands, so its limit is lower. */
+/**
+ * A client closes its idle session if the replicas cache more than this many bytes of replies for it. A gateway can
+ * have thousands of sessions, so its limit is lower.
+ */
 const [libraryKeptBytesMax, gatewayKeptBytesMax] = [2 * 2 ** 20, 128 * 1024];
 
 /** Gives every open operation of `requests` the same outcome. */
@@ -59,12 +62,12 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   /** Whether the last `open` was answered with `noRoom`. */
   #hasNoRoom = false;
   #log = new LogTime();
-  /** Its `bytesMax` shrinks when the cluster refuses a request as too large. */
+  /** The limits for packing operations into one request. `bytesMax` shrinks if a request is refused as too large. */
   #sharing: Sharing;
   #deferred = false;
   /** The bytes of replies received since the window was last empty. */
   #keptBytes = 0;
-  /** When the last request was answered. `Infinity` if it was not, because it may then still execute. */
+  /** When the session became idle. `Infinity` if its last request got no reply, and so may still execute. */
   #idleSinceMs = Infinity;
   protected readonly failed = failed;
 
@@ -158,8 +161,9 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   }
 
   /**
-   * A timeout can come before the first retry, and is then the only sign of a dead leader. Unpaced clients ignore it,
-   * so that simulated runs saved up to 0.3.0 still replay.
+   * Forgets the presumed leader after a timeout. A timeout can come before the first retry, and is then the only sign
+   * of a dead leader. Clients without congestion control (`paced`) skip this, so that simulated runs saved up to 0.3.0
+   * still replay.
    */
   #suspectLeader(): void {
     if (this.#options.paced === true) this.#leader.isSilent();
@@ -271,7 +275,10 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.advance(nowMs);
   }
 
-  /** The replicas keep a session's last replies until its next request, or until it is closed. */
+  /**
+   * Closes an idle session whose last replies were large, to free memory on the replicas. They cache those replies
+   * until the session's next request, or until it is closed.
+   */
   #releaseReplies(bytes: number): void {
     const window = this.#window;
     if (this.#options.paced !== true || window === undefined) return;

@@ -1,7 +1,7 @@
 /** A client's estimate of the log's time, from replies and its own clock (README.md, "The log's clock"). */
 import { natMax } from '../../spec/nat.js';
 
-/** The estimate loses one millisecond per period, so that clock drift does not put it ahead of a replica's. */
+/** The estimate loses 1 ms per period, so that a fast client clock cannot put it ahead of the log's time. */
 const lagPeriodMs = 1024;
 
 /** Extrapolates from the times that replicas report. */

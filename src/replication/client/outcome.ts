@@ -20,7 +20,7 @@ export type Outcome =
 /** An outcome without a reply. */
 export const failed = (error: ClientError): Outcome => ({ tag: 'failed', error });
 
-/** Above the cluster's `requestBytesMax`. */
+/** The error for a request that exceeds the cluster's `requestBytesMax`. */
 export const tooLarge = (bytes: number): ClientError => ({
   tag: 'TooLarge',
   known: 'not executed',

@@ -13,7 +13,7 @@ export type Asked = Uint8Array | { readonly reads: Uint8Array };
 /** A caller's operation that has no outcome yet. */
 export type Operation = Request<Asked>;
 
-/** The operation itself. */
+/** Unwraps the encoded operation. */
 export const operationIn = (asked: Asked): Uint8Array => (asked instanceof Uint8Array ? asked : asked.reads);
 
 /** A request without an outcome. */

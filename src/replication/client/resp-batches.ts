@@ -9,12 +9,15 @@ import type { Asked } from './pending.js';
 /** A longer command or value gains little from sharing, and would delay the others. */
 const sharedBytesMax = 4096;
 
-/** The reply to a write on one key is always short, so one write cannot make the request fail. */
+/** Sends writes together. Each has a short reply, so no write can make the combined reply too large. */
 const writes: SendBatch<Asked, Outcome> = (session, members) => {
   for (const { asked, settle } of members) session.request(asked, settle);
 };
 
-/** Values may have grown since they were sized, until the replies no longer fit in one message or are not kept. */
+/**
+ * Sends reads together. Values may have grown since `batchFor` checked their sizes, so the combined reply may be too
+ * large to send or to cache. A read that fails is therefore resent alone, unless it has used up its timeout.
+ */
 const reads: SendBatch<Asked, Outcome> = (session, members) => {
   for (const { asked, settle, sendAlone } of members) {
     session.request(asked, (outcome) => {
@@ -36,7 +39,10 @@ export const batchFor = (
   return isRead(command) ? reads : writes;
 };
 
-/** A read through the log. Once it has executed, no earlier request of its session can. */
+/**
+ * A harmless read that goes through the log, for use after a request has timed out. Once the read has executed, no
+ * earlier request of the same session can execute.
+ */
 export const logFence = (): Fence<Asked, Outcome> => ({
   asked: operationCodec.encode({ tag: 'length', key: new Uint8Array() }),
   isAbandoned: (outcome) => outcome.tag === 'failed' && outcome.error.tag === 'Timeout',

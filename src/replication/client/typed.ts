@@ -43,7 +43,7 @@ export interface ApplicationError {
   readonly tag: 'Application';
   readonly message: string;
   readonly error: KvError | 'UNREADABLE_REPLY';
-  /** The store's memory quota refused the write. `error` is then `VALUE_TOO_LARGE`. */
+  /** Set if the store's memory quota refused the write. `error` is then `VALUE_TOO_LARGE`. */
   readonly outOfMemory?: true;
 }
 

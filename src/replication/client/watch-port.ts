@@ -6,7 +6,7 @@ import { WatchClient } from '../../system/watch/watch-client.js';
 import { RsmClient } from './client.js';
 import { type ClientOptions, ClientPort, membersMs, openClientTransport } from './port.js';
 
-/** Watches, and the client for their reads. */
+/** A client for watches, and the client that reads the watched values. They share one socket. */
 export interface WatchPort {
   readonly watches: WatchClient;
   readonly reader: RsmClient;

@@ -74,8 +74,8 @@ export class Comparison {
   }
 
   /**
-   * Called after each batch, to hash a part of the state. All replicas start a digest after the same batch, so hashing
-   * it all at once would stall that batch's clients. Throws `StateDiffers`.
+   * Called after each batch, to hash the next few entries of the state. The work is spread over batches because all
+   * replicas start a digest after the same batch, and would otherwise stall together. Throws `StateDiffers`.
    */
   executed(state: ComparedState): void {
     const turn = Math.floor(state.time / periodMs);

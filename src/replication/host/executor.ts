@@ -176,9 +176,9 @@ export class Executor {
    * Action: applies the decided batch and returns its requests, or `undefined` if none is decided. Only the proposer of
    * the batch's ballot answers, so that a client gets one reply.
    *
-   * No member needs the first `executedByAll` operations any more. With `isSettled`, the batch stays committed even if
-   * this replica loses its last steps, so replies need not wait for its disk. Throws `ApplicationFailure` and
-   * `StateDiffers`.
+   * All members have executed the first `executedByAll` operations, so the log may drop those. `isSettled` means that
+   * the batch stays committed even if this replica loses its unsynced steps, so replies need not wait for its disk.
+   * Throws `ApplicationFailure` and `StateDiffers`.
    */
   execute(executedByAll: number, isSettled = false): readonly Request[] | undefined {
     const { decided } = this;
@@ -238,7 +238,8 @@ export class Executor {
     return requests;
   }
 
-  // The log's time jumps at reboots and failovers. That must not expire any key.
+  // Advances the log's time to `stamp`. That time can jump at a reboot or a failover. The jump is added to `pausedMs`,
+  // which the application's time excludes, so that it does not expire keys.
   #advance(stamp: number, measured: Measurement | undefined): void {
     const { members, time } = this;
     let countedUntil = time;
@@ -327,7 +328,8 @@ export class Executor {
     const operations = parted(request.value);
     const replies = new Array<Uint8Array>(operations.length);
     const before = this.app;
-    // Outside the `try`: if `applyMany` throws, the understudy can still continue with `apply`.
+    // Stay outside the `try`: an error in `applyMany` is a fault of host code, not an `ApplicationFailure`. The
+    // protocol uses only `apply`, so it can take over from the host.
     const first =
       operations.length > 1 ? this.#application.applyMany?.(before, operations, this.applicationTime) : undefined;
     if (first !== undefined) this.app = first.state;

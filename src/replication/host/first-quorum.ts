@@ -9,7 +9,7 @@ import type { Executor } from './executor.js';
 // Not simulated: Raft does not call this; other engines do.
 /** Waits for heartbeats of a quorum; the replica's own, which it sends in its first step, is one of them. */
 export class FirstQuorum {
-  /** The highest checkpoint that was known at that moment; `undefined` before it. */
+  /** The highest `opsComplete` that was known when the quorum was first reached; `undefined` until then. */
   checkpoint: number | undefined;
   readonly #heard = new Set<number>();
   readonly #cluster: Cluster;

@@ -44,7 +44,7 @@ export class Members {
     this.expectNewcomer = joined.some((address) => !replicas.includes(address));
   }
 
-  /** Frozen: the judge compares it when it is replaced. */
+  /** The current membership. It is frozen, because the judge compares it only when the object is replaced. */
   get current(): Membership {
     return this.#current;
   }
@@ -72,7 +72,10 @@ export class Members {
     return this.#current.former.some(({ address, life }) => address === this.#cluster.me && life === this.life);
   }
 
-  /** Whether this incarnation is a voting member. Any other might contradict promises and votes that were lost. */
+  /**
+   * Whether this incarnation is a voting member. The address alone is not enough: a replica that lost its state could
+   * contradict its earlier promises and votes.
+   */
   get includeMe(): boolean {
     return this.#current.members[this.#cluster.myIndex]?.life === this.life;
   }

@@ -34,7 +34,7 @@ export interface WaitingRead {
   readonly reader: number;
   readonly number: number;
   readonly value: Uint8Array;
-  /** The round that confirms it, or any later one. */
+  /** The first round of leadership confirmation that begins after the read arrived. Later rounds count too. */
   readonly round: number;
   /** How many operations must be executed before it is answered. */
   readonly opn: number;
@@ -138,7 +138,10 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
     });
   }
 
-  /** Whether further reads must wait for the next step. A step keeps several copies of all that it sends. */
+  /**
+   * Whether further reads must wait for the next step. This bounds memory use, because a step keeps several copies of
+   * everything that it sends.
+   */
   get hasAnsweredEnough(): boolean {
     return this.scope.answeredBytes >= answeredBytesMax;
   }

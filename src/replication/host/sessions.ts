@@ -31,7 +31,7 @@ export interface Session {
   readonly ordered: boolean;
   /** The public key of the client that opened it, or empty if the cluster has no keys. */
   readonly opener: string;
-  /** The number of its last use: its opening, or a request that it executed. */
+  /** The value of `Sessions.uses` when the session was opened or last executed a request. It orders evictions. */
   use: number;
   /** The log's time at that use. */
   usedAt: number;

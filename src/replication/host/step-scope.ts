@@ -1,6 +1,6 @@
 /**
- * The step in progress, as the roles of a replica see it: its clock, its sends, its packets to itself, and the ghost
- * records.
+ * Gives a replica's roles access to the current step: its clock reading, its outgoing and self-addressed packets, and
+ * its ghost journal.
  */
 import type { StepIo } from '../../host/step/step-io.js';
 import type { EndPoint } from '../../spec/endpoint.js';

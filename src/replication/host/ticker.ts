@@ -58,13 +58,19 @@ export class Ticker {
   }
 
   // Not simulated: only IronRSM calls this.
-  /** Like `timerWakeMs`, but only if the application needs regular ticks, and would take a late one for an outage. */
+  /**
+   * Like `timerWakeMs`, but `Infinity` unless the application needs regular ticks (`nextTickMs`). The etcd application
+   * does, because it treats a late tick as an outage.
+   */
   get regularWakeMs(): number {
     // Not simulated: only applications with timers take this path.
     return this.#application.expiry?.nextTickMs === undefined ? Infinity : this.timerWakeMs;
   }
 
-  /** The application's next due time on this replica's clock. While a tick is in flight, no other is due for it. */
+  /**
+   * The application's next due time, converted to this replica's clock. It is at least `timerGapMs` after the last
+   * tick, or a whole tick period if that tick is still in flight.
+   */
   get #timerDueMs(): number {
     const { app, time, applicationTime } = this.#executor;
     const { expiry } = this.#application;
@@ -85,7 +91,10 @@ export class Ticker {
     return true;
   }
 
-  /** A batch was executed. After a tick, the leader samples at once, so a backlog is removed without a pause. */
+  /**
+   * Called after each batch. After a tick, the leader may sample for expired keys again at once, so that consecutive
+   * ticks clear a backlog.
+   */
   executed(requests: readonly Request[]): void {
     this.#batchAtMs = this.#scope.now;
     if (!requests.some(({ tag }) => tag === 'tick')) return;

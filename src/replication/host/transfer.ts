@@ -19,7 +19,7 @@ export interface Outbound {
   readonly opn: number;
   readonly app: unknown;
   readonly sessions: Uint8Array;
-  /** Whether the receiver has requested a piece in this epoch. If not, the state is dropped when the epoch ends. */
+  /** Whether the receiver has requested a piece since the last `endEpoch`. If not, the next call drops the state. */
   fresh: boolean;
 }
 
@@ -121,7 +121,10 @@ export class Transfer {
     }
   }
 
-  /** If idle, catches up from a replica that is in a later configuration. No other replica may ever report it. */
+  /**
+   * If this replica is idle, it catches up from `replica`, which is in a later configuration. This may be the only
+   * chance, because the other known members may have been removed or be equally far behind.
+   */
   isAhead(replica: EndPoint): void {
     const { decided, opsComplete } = this.#executor;
     if (decided !== undefined || this.inbound !== undefined || this.supplied.has(opsComplete)) return;
@@ -136,7 +139,7 @@ export class Transfer {
     if (this.inbound !== undefined && this.inbound.opn <= opsComplete) this.#setInbound(undefined);
   }
 
-  /** Frees the snapshots that were not requested during the epoch. */
+  /** Frees the snapshots that were not requested since the last call. The engine calls this periodically. */
   endEpoch(): void {
     for (const [target, outbound] of this.outbound) {
       if (!outbound.fresh) {

@@ -2,7 +2,7 @@
  * The live sessions in the order of their last use (README.md, "Executing a batch": the least recently used session).
  */
 
-/** A session as it was when it was listed. */
+/** A session's ID, and its `use` at the time of the last sort. */
 interface Place {
   readonly id: number;
   readonly use: number;
@@ -17,7 +17,7 @@ export class UseOrder {
   readonly #live: ReadonlyMap<number, { readonly use: number }>;
   #places: Place[] = [];
   #at = 0;
-  /** The highest use that was ever listed. */
+  /** The highest `use` that any sort has included. */
   #listed = -1;
 
   /** `live` is the mutable table of sessions by ID. IDs are never reused. */

@@ -20,11 +20,11 @@ import { changed } from './membership.js';
 import { doneOf, slotOf } from './sessions.js';
 import { indexIn, membershipOf, type ServiceReplica } from './state.js';
 
-/** At most one field is set. With neither, the message is ignored. */
+/** How a replica handles a message. At most one field is set. With neither, the message is ignored. */
 export interface Admission {
   /** To be sent back to the source. */
   readonly answer?: ServiceMessage;
-  /** To be ordered. */
+  /** A request for the engine to append to the log. */
   readonly request?: Request | undefined;
 }
 
@@ -81,7 +81,11 @@ const changeRequest = (s: ServiceReplica, source: EndPoint, m: Message<'change'>
 };
 
 // Not simulated: runs offer a setting only through the node itself, once its version is active.
-/** The request names an active version, so it is never owed. The leader's node repeats it if it is lost. */
+/**
+ * Admits a memory quota or a service command from the replica's own node, once protocol version `since` is active. Such
+ * an `upgrade` names a version that is already active, so `isOwed` never reports it as outstanding. If it is lost, the
+ * leader's node submits it again.
+ */
 const admitSetting = (s: ServiceReplica, source: EndPoint, m: Message<'upgrade'>, since: number): Admission =>
   source === versionSource && versionOf(membershipOf(s)) >= Math.max(since, m.version) ? { request: m } : ignored;
 

@@ -16,7 +16,7 @@ const logged = (
 ): Pick<Executor, 'log' | 'logStart' | 'logBytes'> => {
   const e = s.executor;
   const { retainOpsMax, retainBytesMax, catchUpOpsMax, catchUpBytesMax } = s.constants.configuration.parameters;
-  // A newcomer reports no position, and needs the whole log.
+  // A replica that has yet to join does not report its log position, and may need every batch.
   const needed = expectsNewcomer(s) ? 0 : firstNeeded;
   let { logStart } = e;
   let logBytes = e.logBytes + batch.length;
@@ -41,7 +41,7 @@ const transferAfter = (t: Transfer, opn: number): Transfer => {
   return supplied === t.supplied && inbound === t.inbound ? t : { ...t, supplied, inbound };
 };
 
-/** `e` with its next batch. Field by field, so that every executor has one shape. */
+/** Copies `e` with `decided` as its next batch. Listing the fields keeps a single V8 object shape, unlike a spread. */
 export const withDecided = (
   { opsComplete, machine, log, logStart, logBytes }: Executor,
   decided: Decided,
@@ -55,7 +55,10 @@ export const withDecided = (
 });
 
 // Not simulated: of the engines, only WormPaxos calls this.
-/** The next batch is committed. The leader of `view` will reply to its clients; with null, this replica does not. */
+/**
+ * Records the next batch as committed. This replica will reply to the batch's clients only if it is the leader of
+ * `view`, and never if `view` is null.
+ */
 export const decide = <S extends ServiceReplica>(s: S, view: View | null, batch: Uint8Array): S => ({
   ...s,
   executor: withDecided(s.executor, { ballot: view, batch }),

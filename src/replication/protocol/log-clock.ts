@@ -10,7 +10,10 @@ export interface LogClock {
   readonly lastBatch?: SeenBatch;
 }
 
-/** Runs slightly slow, so that all replicas follow the leader's clock. */
+/**
+ * Discounts local time by 1/2048. Otherwise a follower with a fast clock would get ahead of the leader's stamps, and
+ * would move the log's time forward when it became the leader.
+ */
 const slowly = (elapsedMs: number): number => elapsedMs - Math.floor(elapsedMs / 2048);
 
 /** The log's time when the replica's own clock reads `nowMs`. */

@@ -326,13 +326,14 @@ const skippedMs = ({ time, membership }: Machine, stamp: number, measured: Measu
   const gapMs = stamp - time;
   // Not simulated: runs rarely pause for a minute before version 3.
   if (measured === undefined) return gapMs > batchGapMsMax && versionOf(membership) >= 2 ? gapMs : 0;
-  // A proposer that missed the previous batch measured from before it, and would shorten the TTLs that it set.
+  // A proposer that missed the previous batch measured from an earlier one. Counting that time would shorten the TTLs
+  // that the previous batch set.
   // Not simulated: only WormPaxos has concurrent measurements.
   const applies = measured.concurrent ? measured.after <= time : measured.after === time;
   return applies ? Math.min(gapMs, stamp - measured.after - measured.elapsedMs) : gapMs;
 };
 
-/** `m` just before its time moves to `stamp`. */
+/** Adds the uncounted part of the gap before `stamp` to `pausedMs`. The caller then advances the log's time. */
 const pausedUntil = (m: Machine, stamp: number, measured: Measurement | undefined): Machine => {
   const { membership } = m;
   const pauseMs = skippedMs(m, stamp, measured);

@@ -1,4 +1,4 @@
-/** A replica's place in the configuration that it has executed up to. */
+/** Membership queries. They use the configuration as of the replica's last executed batch. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { ServiceMessage } from '../shared/messages.js';
@@ -38,7 +38,10 @@ export const askingToJoin = (s: ServiceReplica): readonly Packet<ServiceMessage>
     .map((address) => packetTo(s, address, { tag: 'join', configuration, life: s.life }));
 };
 
-/** Whether this incarnation was removed. A later one at the same address executes that removal too, and stays. */
+/**
+ * Whether this incarnation was removed. A later incarnation at the same address may replay the removal while it catches
+ * up, and must not apply it to itself.
+ */
 export const wasRemoved = (s: ServiceReplica): boolean =>
   membershipOf(s).former.some(({ address, life }) => address === s.constants.me && life === s.life);
 

@@ -41,7 +41,7 @@ export interface Sessions {
   readonly replyBytes: number;
 }
 
-/** Before the first operation. */
+/** The session tables before the first operation. */
 export const noSessions: Sessions = {
   uses: 0,
   nextSession: 0,
@@ -162,7 +162,7 @@ export const decodeSessions = (
     return E.left('two sessions have one use, or one that never was');
   if (sessions.some(({ high, floor }) => high - floor >= window)) return E.left('a session is beyond its window');
   if (!Number.isSafeInteger(first + ended.length)) return E.left('the ended sessions leave the safe integers');
-  // Such a reply could never be discarded, so the eviction loop might not terminate.
+  // Reject a reply outside a live session's seqnos. Eviction could never discard it, and might loop forever.
   const isStray = ({ session, seqno }: DoneRecord): boolean => {
     const s = live.get(session);
     return s === undefined || !(s.floor <= seqno && seqno <= s.high);

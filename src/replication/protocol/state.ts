@@ -66,7 +66,7 @@ export interface Read {
   readonly reader: number;
   readonly number: number;
   readonly value: Uint8Array;
-  /** The first round whose confirmation counts for it. */
+  /** The first round of leadership confirmation that begins after the read arrived. Later rounds count too. */
   readonly round: number;
   /** The read can be answered once all operations below this position have executed. */
   readonly opn: number;
@@ -79,7 +79,7 @@ export interface ServiceReplica<P extends ServiceParameters = ServiceParameters>
   readonly life: number;
   readonly executor: Executor;
   readonly transfer: Transfer;
-  /** The engine decides when these may be answered, and may add fields for that. */
+  /** The queued reads. The engine decides when they may be answered, and may add fields for that purpose. */
   readonly reads: { readonly queue: Queue<Read> };
 }
 

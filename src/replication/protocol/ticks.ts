@@ -10,7 +10,10 @@ export const awaitsTime = (s: ServiceReplica): boolean => {
   return app.expiry?.isPending(s.executor.machine.app) ?? app.takesTime === true;
 };
 
-/** Whether an idle leader without host code ticks, when the log's time is `stamp`. */
+/**
+ * Whether an idle leader should propose a tick at the log time `stamp`. It applies only where the protocol drives the
+ * node, because host code has its own `Ticker`.
+ */
 export const isTickDue = ({ constants, executor: { machine } }: ServiceReplica, stamp: number): boolean => {
   const { expiry } = constants.configuration.app;
   const [timeMs, idleMs] = [applicationTime(machine), stamp - machine.time];

@@ -98,8 +98,8 @@ const processCatchUpRequest = <S extends ServiceReplica>(
 };
 
 /**
- * Sends `source`, which has executed `opn` operations, the first piece of this replica's state. It then asks for the
- * other pieces. A transfer that is in flight and still helps it is not restarted.
+ * Starts a state transfer to `source`, which has executed `opn` operations, by sending the first piece. The receiver
+ * requests the other pieces. If a snapshot beyond `opn` is already being sent to it, that snapshot is reused.
  */
 export const stateOffered = <S extends ServiceReplica>(s: S, source: EndPoint, opn = -1): Effect<S> => {
   const { opsComplete, machine } = s.executor;
@@ -203,7 +203,10 @@ const processStatePiece = <S extends ServiceReplica>(s: S, source: EndPoint, m: 
   return nothing(installed(s, taken, { app: taken.app, ...sessions.right }));
 };
 
-/** Requests more batches. Returns `undefined` unless this replica is idle and has yet to ask one that is ahead. */
+/**
+ * Requests more batches from `transfer.source`. Returns `undefined` if there is no source, if this replica has a batch
+ * to execute or is receiving a state, or if it has already asked for this position.
+ */
 export const catchUpContinued = <S extends ServiceReplica>(s: S): Effect<S> | undefined => {
   const { source, supplied, inbound, askedOpn } = s.transfer;
   const { opsComplete, decided } = s.executor;
@@ -270,7 +273,7 @@ const withoutOutbound = (t: Transfer, target: EndPoint): Transfer => ({
   outboundApps: t.outboundApps.delete(target),
 });
 
-/** `target` has executed `opsComplete` operations, so it may no longer need the state that it is being sent. */
+/** Drops the snapshot for `target` once the `opsComplete` that it reports has reached the snapshot's position. */
 export const positionReported = (t: Transfer, target: EndPoint, opsComplete: number): Transfer => {
   const outbound = t.outbound.get(target);
   return outbound !== undefined && outbound.opn <= opsComplete ? withoutOutbound(t, target) : t;

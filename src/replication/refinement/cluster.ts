@@ -5,7 +5,7 @@ import type { Message } from '../shared/messages.js';
 import { type RsmSpec, type RsmStep, readName, rsmService } from '../spec.js';
 import { ServiceHistory, specOf } from './history/history.js';
 
-/** Folds the committed batches again. Each read keeps the position at which it was first asked. */
+/** Rebuilds the history by replaying the committed batches. Each read keeps the position at which it was first sent. */
 const refolded = ({ history }: { readonly history: ServiceHistory }): ServiceHistory => {
   const again = new ServiceHistory(history.configuration);
   for (const batch of history.chosen.values()) again.append(batch);

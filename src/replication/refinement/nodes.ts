@@ -35,7 +35,10 @@ export interface EngineNodes<T extends EngineTypes> {
   readonly mayGainTime?: boolean;
 }
 
-/** A replica drops supplied batches beyond `logLengthMax`, and requests them again only after it has stalled. */
+/**
+ * Rejects a `catchUpOpsMax` above `logLengthMax`. A lagging replica would drop the excess batches, and request them
+ * again only after it had stalled.
+ */
 const mistakesIn = ({ catchUpOpsMax, logLengthMax }: ServiceParameters): readonly string[] =>
   catchUpOpsMax > logLengthMax
     ? [`catchUpOpsMax (${catchUpOpsMax}) must not exceed logLengthMax (${logLengthMax})`]
@@ -112,7 +115,9 @@ const constantsOf = (
   return E.left([known, ...(E.isLeft(others) ? others.left : [])]);
 };
 
-/** The judge's code must not import the host's, so this repeats the fields that are read. */
+/**
+ * The fields of the host's `Executor` that this file reads. They are repeated, because it must not import host code.
+ */
 interface HostExecutor {
   readonly application: AnyApplication;
   readonly app: unknown;

@@ -120,7 +120,7 @@ const applicationAtFault = (theirs: AnyApplication, ours: AnyApplication, execut
   return holds;
 };
 
-/** Judges what a replica answers without the log: each answer is the spec's, from the replica's state. */
+/** Checks reads that bypass the log: each answer must equal the spec's answer in the replica's state. */
 const readService = (c: Configuration, { before, after, sends }: Transition<ServiceTypes>): Check => {
   const service = rsmService(c);
   const { app } = before.executor.machine;

@@ -43,8 +43,8 @@ const idleMs = (machine: Machine, clock: LogClock, lastMs: number): number => {
 };
 
 /**
- * The log's time stands still between batches, so a key can expire after the last one. The saved clock reads 0 at the
- * save, and its stamp is the time of this replica's application then.
+ * The clock to store in a snapshot. Its stamp is the application's time at the save, and its local time is 0 then. The
+ * stamp includes the idle time since the last batch, so that a key that expired meanwhile stays expired.
  */
 const savedAt = (machine: Machine, clock: LogClock, { lastMs, elapsedMs }: ClockAtSave): LogClock => {
   const { after, elapsedMs: seenMs } = measuredSince(clock.lastBatch, lastMs);
@@ -56,8 +56,9 @@ const savedAt = (machine: Machine, clock: LogClock, { lastMs, elapsedMs }: Clock
 };
 
 /**
- * The time between the last recovered batch and the save of a replica. A replica that stopped earlier missed the
- * pauses since, so its application's time can be far ahead of the others'.
+ * The time from the last recovered batch until one replica's snapshot was saved, or 0 if that is unknown. The
+ * snapshot's stamp cannot be used directly: a replica that stopped early missed later increases of `pausedMs`, so its
+ * application time can be far ahead of the other replicas'.
  */
 const savedAfterMs = (recovered: Machine, own: Machine, { stamp, lastBatch }: LogClock): number => {
   const { time } = recovered;

@@ -45,7 +45,10 @@ export const serviceOf = (application: AnyApplication): Definition | undefined =
   return application.command !== undefined && isService(api) ? definitionOf(api) : undefined;
 };
 
-/** Every version of the code starts from the oldest version's initial state, because all of them execute one log. */
+/**
+ * Wraps a service as an application. It always starts from the initial state of the service's oldest version, because
+ * nodes with old and new code execute the same log and must reach the same state.
+ */
 export const serviceApplication = (api: AnyService): AnyApplication & Pick<UserMachine, 'api' | 'activeVersion'> => {
   const latest = definitionOf(api);
   const [{ name, version, init }] = versionsOf(latest);
@@ -59,7 +62,8 @@ export const serviceApplication = (api: AnyService): AnyApplication & Pick<UserM
       piece: (app, after, bytesMax) => (isManaged(app) ? pieceOf : compatiblePiece)(app, after, bytesMax),
       join: (app, bytes) => {
         const joined = joinPiece(app, bytes);
-        // Stops a node that lacks the state's version before it installs that state.
+        // `activeDefinition` throws if this code lacks the received state's service version. The node then stops before
+        // it installs that state.
         if (E.isRight(joined)) activeDefinition(latest, joined.right);
         return joined;
       },

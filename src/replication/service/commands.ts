@@ -19,7 +19,7 @@ export const switchCommand = (version: number, { failedSwitches }: ManagedState)
   values: [version, failedSwitches],
 });
 
-/** Throws a `StopNode` at a switch to a version that this code lacks. */
+/** Executes a command from the log. Throws a `StopNode` at a switch to a version that this code lacks. */
 export const executeCommand = (
   latest: Definition,
   app: ManagedState,
@@ -58,13 +58,23 @@ const overflowsIn = (
   });
 };
 
-/** The share of the stack that optimized code must leave free. V8 compiles a function to frames of different sizes. */
+/**
+ * The share of the stack that an operation must leave free to count as safe. A function's frame size depends on how V8
+ * has optimized it, so the same operation can need more stack on another replica.
+ */
 const optimizedMargin = 1 / 3;
 
-/** V8 needs 40 KiB of stack to compile a function at its first call. The caller's margin covers the rest of that. */
+/**
+ * The stack words reserved for V8's compiler, which needs 40 KiB at a function's first call. The margin that the caller
+ * has already taken off the stack covers the rest.
+ */
 const compilerSlots = 2048;
 
-/** The operations that may overflow in some process. A recursion near the limit passes if it fits unoptimized. */
+/**
+ * Finds the operations that could overflow the stack on some replica. A recursion that overflows only with
+ * `optimizedMargin` withheld is run again without optimization, where frames have the same size in every process. If it
+ * fits then, it counts as safe.
+ */
 const possibleOverflows = (attempt: () => readonly Overflow[], stackSlots: number): readonly Overflow[] => {
   const tight = withLessStack(Math.floor(stackSlots * optimizedMargin), attempt);
   if (tight.length === 0) return tight;

@@ -12,10 +12,13 @@ import { switchMistake } from './switch.js';
 
 const inputOf = (command: ServiceCommand): ServiceMessage => ({ tag: 'upgrade', version: managedVersion, ...command });
 
-/** Empty in a simulation, where all nodes have the same code. */
+/** The behavior fingerprint of each service version. Empty in a simulation, where all nodes have the same code. */
 const fingerprints = new WeakMap<Definition, () => string>();
 
-/** Loads the request generator, which only a service with several versions needs. */
+/**
+ * Registers lazily computed fingerprints for a service with several versions. Other services need none, and so do not
+ * load the request generator.
+ */
 export const prepareFingerprints = async (application: AnyApplication): Promise<void> => {
   const latest = serviceOf(application);
   if (latest?.previous === undefined) return;

@@ -22,7 +22,7 @@ import { changedTimers, firstTimer } from './timers.js';
 /** Bounds the time for which one log entry delays the clients' requests. */
 export const timersPerTickMax = 256;
 
-/** How long a timer waits for room in a full service. */
+/** The delay before a timer is retried, if the memory quota refused its effects. */
 const postponedMs = 1000;
 
 /** The share of the quota by which timers, and requests that add no entry, may exceed it. */
@@ -57,8 +57,9 @@ export const requestOf = (service: Definition, operation: Uint8Array): E.Either<
   );
 
 /**
- * `app` with the effects of a call; `undefined` if the quota refuses them. A full queue must still lease its jobs, or
- * it could never drain. A call that adds no entry to the service's state may therefore use the reserve.
+ * Applies the effects of a call to `app`. Returns `undefined` if the memory quota refuses them. A call that adds no
+ * entry to the service's state may exceed the quota by `reserveShare`. Otherwise a full job queue, for example, could
+ * not mark a job as leased, and would never drain.
  */
 export const withEffects = (
   app: ManagedState,
@@ -100,9 +101,7 @@ export const applyOperation = (
   };
 };
 
-/**
- * Executes the timers that are due. One that is scheduled meanwhile waits for a later time, and so for another tick.
- */
+/** Fires the timers that are due. A timer that they schedule waits for a later tick, even if its delay is 0. */
 export const fireTimers = (latest: Definition, before: ManagedState, nowMs: number): ManagedState => {
   const service = activeDefinition(latest, before);
   let app = before;
@@ -113,7 +112,7 @@ export const fireTimers = (latest: Definition, before: ManagedState, nowMs: numb
     const executed = execute(service, app.state, request, { nowMs });
     reportFailure(service.name, request.tag, executed);
     const timerChanges = [{ key }, ...(executed.timerChanges ?? [])];
-    // No client would retry a timer that the quota refused.
+    // If the quota refuses the effects, postpone the timer. Unlike a request, it has no client that would retry it.
     app = withEffects(app, { state: executed.state, timerChanges }, nowMs, true) ?? {
       ...app,
       timers: changedTimers(app.timers, [{ key, timer: { afterMs: postponedMs, request } }], nowMs),

@@ -5,8 +5,9 @@ import { noTimers, type Timers } from './timers.js';
 const marker = 'ironkeel.service';
 
 /**
- * Before protocol version 4, the replicated state is the service's state alone, which earlier releases can read. Those
- * releases have no timers, so a service's first timer also converts its state to this form.
+ * A service's state together with its version, timers and quota. Before protocol version 4, replicas store only the
+ * service's own state, which earlier releases can read. Those releases cannot run a service with timers, so scheduling
+ * a timer converts the state to this form at any protocol version.
  */
 export interface ManagedState {
   readonly [marker]: 1;

@@ -7,7 +7,8 @@ import type { TimerChange } from '../../system/service/context.js';
 export interface Timer {
   readonly key: string;
   /**
-   * The timer fires once the application's time exceeds this. That time is rounded down, so equality could be early.
+   * The timer fires once the application's time is strictly greater than this. That time is rounded down to
+   * milliseconds, so firing at equality could be early.
    */
   readonly dueMs: number;
   readonly request: Request;

@@ -28,9 +28,10 @@ export interface Application<A> {
    */
   apply(state: A, request: Uint8Array, timeMs: number): Applied<A>;
   /**
-   * Optional fast path, for example on a draft of a map (`withMutations`). Applies any prefix of `requests`, with the
-   * same result as repeated calls of `apply`. The rest go to `apply`. Only host code calls it, and the judge checks it
-   * against `apply`. If it differs or throws, the protocol takes over from the host.
+   * Optional fast path, which can for example update a mutable draft of a map (`withMutations`). Applies any prefix of
+   * `requests`, with the same result as repeated calls of `apply`. The rest go to `apply`. Only host code calls it, and
+   * the judge (the runtime refinement checker) compares it with `apply`. If its result differs or it throws, the
+   * protocol takes over from the host.
    */
   applyMany?(state: A, requests: readonly Uint8Array[], timeMs: number): AppliedMany<A>;
   /**
@@ -72,7 +73,7 @@ export const wholeState = <A>(
 export interface Applied<A> {
   readonly state: A;
   readonly reply: Uint8Array;
-  /** The reply would be the same at any other time, though `apply` takes the time. */
+  /** Set it if the reply does not depend on `timeMs`. If `apply` takes `timeMs`, only such reads bypass the log. */
   readonly timeless?: boolean;
 }
 
@@ -82,13 +83,16 @@ export interface AppliedMany<A> {
   readonly replies: readonly Uint8Array[];
 }
 
-/** How a built-in application removes expired entries in the background, and how a service fires its timers. */
+/**
+ * Work that the passing of time triggers: a built-in application removes expired entries, and a service fires timers.
+ * The leader proposes a tick, which is a log entry that makes every replica call `sweep`.
+ */
 export interface Expiry<A> {
   /** Whether any entry has an expiry time. */
   isPending(state: A): boolean;
   /** Whether so many entries have expired that `sweep` should run now. It reads a small sample. */
   hasBacklog(state: A, timeMs: number): boolean;
-  /** The time from which `hasBacklog` holds, if the application knows it. The leader then wakes for it. */
+  /** The time at which `hasBacklog` becomes true, if the application knows it. The leader then proposes a tick. */
   nextDueMs?(state: A): number;
   /** For an application that needs regular ticks, even between other batches: the time of the next one. */
   nextTickMs?(state: A): number;
@@ -103,7 +107,7 @@ export interface Expiry<A> {
 export interface QuotaAccess<A> {
   /** Whether this state can have a quota; by default it can. */
   isSupported?(state: A): boolean;
-  /** `undefined` before the first `set`. */
+  /** The state's quota, or `undefined` before the first `set`. */
   of(state: A): Quota | undefined;
   set(state: A, limitBytes: number): A;
 }
@@ -123,15 +127,18 @@ export interface AnyApplication extends Application<unknown> {
    * return a state of that version unchanged, because a restored cluster switches again.
    */
   upgraded?(state: unknown, protocolVersion: number): unknown;
-  /** Built-in applications and services only. */
+  /** Built-in applications and services only: removes expired entries or fires timers. */
   readonly expiry?: Expiry<unknown>;
-  /** Built-in applications and services only. */
+  /** Built-in applications and services only: reads and sets the memory quota. */
   readonly quota?: QuotaAccess<unknown>;
   /** Built-in applications only: skips `count` revisions of a restored state, and compacts its history. */
   bumpRevision?(state: unknown, count: number, timeMs: number): unknown;
   /** Services only: executes a command of the leader's node. */
   command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
-  /** The part of the state that replicas compare in a turn. Without this hook, the digest samples the whole state. */
+  /**
+   * Selects the part of the state that replicas hash and compare to detect divergence. `turn` differs for each
+   * comparison, so the selection can rotate. Without this hook, the digest samples the whole state.
+   */
   comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
   /** Built-in applications and services only: further metrics, each with its description. */
   healthFigures?(state: unknown): Readonly<Record<string, readonly [number, string]>>;

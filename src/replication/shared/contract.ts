@@ -12,7 +12,10 @@ import { E } from '../../spec/prelude.js';
 import type { AnyApplication, Application, AppliedMany } from './application.js';
 import { managedVersion } from './requests.js';
 
-/** The application broke its contract. The node stops, because the understudy would run the same code. */
+/**
+ * The application broke its contract. The node stops instead of falling back to the protocol (the understudy), because
+ * that would run the same application code.
+ */
 export class BrokenContract extends StopNode {
   override readonly name = 'BrokenContract';
 }
@@ -30,7 +33,7 @@ const manyIn = (applied: AppliedMany<unknown> | undefined, pool: BytePool): Appl
   return { state: applied.state, replies: applied.replies.map((reply) => pool.copy(reply)) };
 };
 
-/** `application`, whose `apply` throws an `ImpureStep` if it breaks its contract. */
+/** Wraps `application`, so that `apply` throws an `ImpureStep` if it breaks the contract. */
 export const heldToContract = <A>(application: Application<A>): AnyApplication => {
   const requests = new BytePool();
   const replies = new BytePool();
@@ -44,7 +47,8 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
     settle(state, applied.state);
     return applied;
   };
-  // A module that spreads a built-in application may have another state than the one that these hooks expect.
+  // Drop the hooks of built-in applications. A user's module can inherit them, as in `{ ...kv, apply }`, although its
+  // state may not have the shape that they expect.
   const {
     upgraded: _upgraded,
     expiry: _expiry,
@@ -66,7 +70,8 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
           timeless: applied.timeless ?? application.apply.length <= 2,
         };
       } catch (error) {
-        // The cause may be `applyMany`, which only hosts run. If not, the understudy hits the same error and stops.
+        // The cause may be an earlier `applyMany`, which only host code runs. A plain error lets the protocol take over
+        // from the host. If `apply` itself is at fault, the protocol gets the `ImpureStep` too, and the node stops.
         throw hasAppliedMany && error instanceof ImpureStep ? new Error(error.message) : error;
       }
     },

@@ -14,7 +14,7 @@ export interface SeenBatch {
 export interface Measurement {
   readonly after: number;
   readonly elapsedMs: number;
-  /** Several replicas propose at once, so the statement also counts if other batches have followed that one. */
+  /** Set if several replicas propose at once. The measurement then applies even if `after` is not the last stamp. */
   readonly concurrent: boolean;
 }
 

@@ -227,7 +227,10 @@ export type PeerMessages<P extends { readonly tag: string }> = <S>(S: IronSchema
   readonly [T in P['tag']]: HKT<S, Extract<P, { readonly tag: T }>>;
 };
 
-/** IronRSM's messages have seven positions between the two groups of service messages, and two before `upgrade`. */
+/**
+ * A message kind is encoded by its position, and every engine uses IronRSM's layout. That layout has seven positions
+ * for the engine's own messages after `sessionMessages`, and two more between `otherMessages` and `upgrade`.
+ */
 const firstGap = 7;
 const bothGaps = 9;
 

@@ -84,7 +84,10 @@ export interface UpgradeRequest extends Partial<ServiceCommand> {
   readonly quotaBytes?: number;
 }
 
-/** Moves the application's time, and removes expired keys. A replica owes it until it has executed position `opn`. */
+/**
+ * Advances the application's time, and removes expired keys. The replica that requested the tick treats it as pending
+ * until it has executed log position `opn`.
+ */
 export interface TickRequest {
   readonly tag: 'tick';
   readonly opn: number;
@@ -141,7 +144,10 @@ export interface Membership {
 /** The protocol version of this build. */
 export const protocolVersion: number = 4;
 
-/** The first protocol version in which a user's service has a quota and commands, and is compared by samples. */
+/**
+ * The first protocol version in which a user's service has a memory quota and accepts a `ServiceCommand`. From this
+ * version on, replicas also pass a user's state through `sampleOf` before they compare digests.
+ */
 export const managedVersion = 4;
 
 /** Whether an `upgrade` is a command for the application. */
@@ -150,7 +156,10 @@ export const isCommand = <R extends Partial<ServiceCommand>>(r: R): r is R & Ser
 /** The protocol version under which the next request executes. */
 export const versionOf = ({ version }: Pick<Membership, 'version'>): number => version ?? 1;
 
-/** From version 2 on, the application's time skips a longer gap before a batch that has no measurement. */
+/**
+ * From protocol version 2 on, a longer gap before a batch without a `Measurement` counts as an outage. The
+ * application's time does not advance across that gap.
+ */
 export const batchGapMsMax = 60_000;
 
 /** The interval between a leader's ticks while its application depends on time passing. */
@@ -296,7 +305,7 @@ const putNumber = (bytes: Uint8Array, from: number, end: number, value: number):
   for (let i = end - 1, rest = value; i >= from; i--, rest = Math.floor(rest / 256)) bytes[i] = rest;
 };
 
-/** Above `natMax` if the bytes do not begin like a batch. */
+/** Reads a batch's stamp. Returns a number above `natMax` if the bytes do not begin like a batch. */
 const stampIn = (bytes: Uint8Array): number =>
   bytes.length < stampEnd || (bytes[0] as number) > batchKinds.concurrent ? Infinity : numberIn(bytes, 1, stampEnd);
 
@@ -373,7 +382,7 @@ export interface SessionsRecord {
   readonly sessions: readonly SessionRecord[];
   /** Ascending by key. */
   readonly done: readonly DoneRecord[];
-  /** The position of the first of `ended`. */
+  /** The position of `ended[0]` in the queue of evicted sessions. */
   readonly first: number;
   readonly ended: readonly EndedRecord[];
   readonly membership: Membership;
@@ -541,7 +550,7 @@ export const joined = (parts: readonly Uint8Array[]): Uint8Array => {
     bytes[at + 2] = part.length >>> 8;
     bytes[at + 3] = part.length;
     at += partHeaderBytes;
-    // Most replies are that short, and a call costs more than their loop.
+    // Most replies have only a few bytes, for which a loop is faster than a call to `set`.
     if (part.length <= 8) for (let j = 0; j < part.length; j++) bytes[at + j] = part[j] as number;
     else bytes.set(part, at);
     at += part.length;

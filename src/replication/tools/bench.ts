@@ -91,7 +91,7 @@ const increment: Operation<rsm.Asked, rsm.Outcome> = {
 /** What clients do, by client and sequence. */
 type Operations = (client: number, sequence: number) => Operation<rsm.Asked, rsm.Outcome>;
 
-/** Gets or Sets of the key-value store for clients that use `keys` keys in turn. */
+/** Generates `get` or `set` requests that cycle through `keys` keys. */
 export const requestsOf = ({ op, valueBytes }: Pick<LoadSettings, 'op' | 'valueBytes'>, keys: number): LoadRequests => {
   const { read, write } = storeRequests(valueBytes);
   const operation = inTurns(op === 'get' ? read : write, keys);

@@ -33,7 +33,7 @@ const commandsOf = (n: number): readonly KvKeyCommand[] => {
   return [getOf(key)];
 };
 
-/** Its history follows the model `table`. */
+/** The mixed workload. Its history can be checked against the linearizability model `table`. */
 export class RsmLoad extends ReplicatedKvLoad {
   start(): void {
     this.run(clients, async (place) => {

@@ -14,7 +14,10 @@ import type { Membership, Message } from '../../shared/messages.js';
 export interface Entry {
   readonly change: MemberChange;
   readonly order: Message<'change'>;
-  /** The outcome, or the objection despite which the command was sent. Replicas must ignore such a command. */
+  /**
+   * The command's outcome. For a command that was deliberately sent although it is invalid, this is the reason why it
+   * is invalid. Replicas must ignore such a command.
+   */
   end: Fate | Objection;
   /** The reported configuration from which `end` was derived. */
   seenIn: number;
@@ -35,7 +38,7 @@ export class OrderBook {
   readonly #configurations = new Map<number, Membership>();
   readonly #counts: Record<string, number> = {};
   #last = 0;
-  /** The last odd number of members. */
+  /** The most recent cluster size that was odd. Coverage counts the changes between such sizes. */
   #size = 0;
 
   /** Records a command that was sent, despite `objection` if there is one. */
@@ -106,7 +109,10 @@ export class OrderBook {
     return was !== undefined && next !== undefined && equalValues(changed(was, order, next.since - 1), next);
   }
 
-  /** Passes if a configuration is unknown here, which happens if it was reported but is not yet on any disk. */
+  /**
+   * Whether a command's reported outcome matches the log. It also passes if a configuration has not been observed,
+   * which happens if it was reported but is not yet on any disk.
+   */
   #isTrue({ order, end, seenIn }: Entry): boolean {
     const [was, seen] = [this.#configurations.get(order.configuration), this.#configurations.get(seenIn)];
     if (was === undefined || seen === undefined || end === 'open' || end === 'awaited') return true;

@@ -12,7 +12,7 @@ import type { AnyApplication } from '../../shared/application.js';
 import type { ServiceMessage } from '../../shared/messages.js';
 import type { RsmClientHistory } from './history.js';
 
-/** How the users of one session behave. More of them than `window` queue up. */
+/** How the users of one session behave. Requests beyond `window` wait in the client's queue. */
 export interface SessionHabits extends UserHabits {
   readonly ordered: boolean;
   readonly window: number;
@@ -46,7 +46,7 @@ const readShareOf = (app: AnyApplication, operation: Uint8Array, readsBypassLog 
   return readsBypassLog ? 1 : 0.8;
 };
 
-/** The users of a session for each of `habits`. They have a key if `opener` names one. */
+/** Creates the users of one session for each of `habits`. `opener` is their public key, or empty for none. */
 export const usersOf = (
   parts: MachineParts,
   habits: readonly SessionHabits[],
@@ -75,6 +75,6 @@ export const usersOf = (
   }));
 };
 
-/** A machine with those users. */
+/** A client machine with one session for each of `habits`. */
 export const clientMachine = (parts: MachineParts, habits: readonly SessionHabits[], opener = '') =>
   new SimulatedUsers(usersOf(parts, habits, opener));

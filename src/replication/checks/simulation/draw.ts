@@ -20,7 +20,7 @@ export const keys = ['a', 'b', 'c'].map((key) => Buffer.from(key));
 /** The byte of the digit 0. */
 const zero = 0x30;
 
-/** Now and then a value takes several datagrams. */
+/** The share of values that are close to `requestBytesMax`, and so may need several datagrams. */
 const largeShare = 0.03;
 
 /** Whether a machine only reads. Each machine has its own source of randomness, which identifies it here. */
@@ -82,7 +82,7 @@ export const withAnyOperation =
   (random: Random): Uint8Array =>
     random.chance(1 / 3) ? operationCodec.encode(anyOperation(random)) : next(random);
 
-/** Some expire before the next request, and some outlast the run. */
+/** The TTLs that clients use. Some end before the next request, and some outlast the run. */
 const ttlsMs = [0, 5, 50, 500, 60_000];
 
 const otherThan = (key: Uint8Array): Uint8Array => (key === keys[0] ? keys[1] : keys[0]) as Uint8Array;

@@ -143,7 +143,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
     const recorded = this.#recorder.recorded();
     const acknowledgements = recorded.filter(({ outcome }) => outcome === 'ok').map(({ output }) => output);
     const acknowledged = acknowledgements.length;
-    // Each increment has a number of its own.
+    // No two acknowledged increments may return the same count.
     const distinct = new Set(acknowledgements).size;
     const unknown = recorded.filter(({ outcome }) => outcome === 'unknown').length;
     if (distinct === acknowledged && acknowledged <= count && count <= acknowledged + unknown) return holds;

@@ -24,7 +24,7 @@ export interface VersionDefect {
 /** The share of commands that use versions. */
 const versionShare = 0.3;
 
-/** Versions that clients remember: few, so that some are still current. */
+/** How many recent key versions clients remember. The number is small, so that some of them are still current. */
 const rememberedMax = 3;
 
 const decoded = (operation: Uint8Array, reply: Uint8Array): readonly [KvOperation, KvOperationReply] | undefined => {
@@ -34,7 +34,7 @@ const decoded = (operation: Uint8Array, reply: Uint8Array): readonly [KvOperatio
 
 /** The versions of one run. */
 export class KeyVersions {
-  /** Goals of a campaign. */
+  /** How often the run reached each coverage goal. */
   readonly counts = { 'key version issued': 0, 'unchanged version accepted': 0, 'changed version refused': 0 };
   /** The first wrong reply. */
   defect: VersionDefect | undefined;
@@ -44,12 +44,15 @@ export class KeyVersions {
   readonly #issued = new Set<number>();
   readonly #endsAtMs = new Map<string, number>();
 
-  /** `next`, with commands on versions among its commands. Some come before the switch, and must be refused. */
+  /**
+   * Mixes `versions` and `allIf` commands into the generator `next`. Some are sent before the switch to protocol
+   * version 2, and must be refused.
+   */
   mixedInto(next: (random: Random) => Uint8Array, keys: readonly Uint8Array[]): (random: Random) => Uint8Array {
     return (random) => (random.chance(versionShare) ? operationCodec.encode(this.#draw(random, keys)) : next(random));
   }
 
-  /** A client got a reply. */
+  /** Remembers the versions in a reply, for use in later `allIf` commands. */
   answered(operation: Uint8Array, reply: Uint8Array): void {
     const [command, answer] = decoded(operation, reply) ?? [];
     if (command?.tag !== 'versions' || answer?.tag !== 'versions') return;

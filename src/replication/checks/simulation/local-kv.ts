@@ -1,6 +1,7 @@
 /**
- * Commands on one copy of the key-value application. Clients of a cluster send no malformed command, rarely watch an
- * expired key, and seldom hold enough key versions for a state transfer in several pieces.
+ * Runs commands on a single instance of the key-value application, to cover cases that cluster runs miss. Their clients
+ * send no malformed command, rarely watch an expired key, and seldom hold enough key versions for a state transfer in
+ * several pieces.
  */
 import type { Random } from '../../../checks/simulator/random.js';
 import { E } from '../../../spec/prelude.js';
@@ -11,7 +12,7 @@ import type { KvModelCheck } from './kv-model.js';
 
 const commands = 200;
 
-/** More than the sweep before a command removes. */
+/** More keys than one command's expiry sweep removes, so that `versions` finds expired keys that are still stored. */
 const keys = Array.from({ length: 32 }, (_, i) => Uint8Array.of(i));
 
 const watchOfExpiredKeys: readonly KvOperation[] = [
@@ -23,7 +24,7 @@ const watchOfExpiredKeys: readonly KvOperation[] = [
   { tag: 'versions', keys },
 ];
 
-/** More than these keys need. It ends a transfer whose cursor does not advance. */
+/** Ends a transfer whose cursor does not advance. A correct transfer of these keys needs fewer pieces. */
 const piecesMax = 100;
 
 /** The copy that a state transfer makes. If the transfer fails, the model finds the copy incomplete. */
@@ -39,7 +40,7 @@ const transferred = (state: KvState, bytesMax: number): KvState => {
   return copy;
 };
 
-/** Shows each step to `model`. */
+/** Runs random commands, and passes each step to `model` for checking. */
 export const runLocalKv = (random: Random, model: KvModelCheck): void => {
   let before: KvState = kv.upgraded(kv.initial);
   if (random.chance(0.5)) before = kv.quota.set(before, random.pick([600, 1e9]));

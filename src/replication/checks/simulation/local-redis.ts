@@ -18,7 +18,7 @@ import type { KvModelCheck } from './kv-model.js';
 /** A group of connections needs a few simulated seconds at most. */
 const durationMsMax = 60_000;
 
-/** Its sessions delay and fail requests in the ways that those of a cluster can. */
+/** A stand-in for a cluster. Its sessions delay and fail requests as a real cluster's can. */
 class LocalKv {
   state: KvState = kv.upgraded(kv.initial);
   readonly #loop: SimulatedLoop;

@@ -15,7 +15,10 @@ import { operationsIn, readName } from '../../spec.js';
 import type { KeyVersions } from './key-versions.js';
 import type { Recording } from './recording.js';
 
-/** The slots per log position. The first half is for the reads that precede its batch. */
+/**
+ * Each log position gets this many slots in the linearization order. The first half is for the reads that precede its
+ * batch, and the second half for the batch's operations.
+ */
 const placesPerOpn = 2 ** 21;
 
 /** A batch that a message proposes for a position. */
@@ -55,7 +58,10 @@ export class LogOrder {
   #opn = 0;
   /** The batches proposed for each operation number, with the time of their first proposal. */
   readonly #proposed = new Map<number, { readonly batch: Uint8Array; readonly since: number }[]>();
-  /** When each position's order was fixed. It never decreases, since a later proposal may fill an earlier gap. */
+  /**
+   * For each position, the time at which its batch and all earlier batches had been proposed. This can be later than
+   * its own proposal, because a gap in the log may be filled afterwards.
+   */
   readonly #since: number[] = [];
   /** The number of slots assigned to reads, by operation number. */
   readonly #reads = new Map<number, number>();
@@ -104,7 +110,7 @@ export class LogOrder {
           operationsIn(read.value),
           operationsIn(m.value),
         ];
-        // Such a reply must not depend on the time.
+        // A read that bypasses the log must not depend on the time, so the model may use any time.
         this.onStep?.({ before: app, after: app, operations, replies, timeMs: 0 });
       }
     }

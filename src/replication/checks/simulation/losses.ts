@@ -36,7 +36,8 @@ export class MemberLosses implements Losses<ServiceReplica> {
   canSpare(host: EndPoint, stateOf: (host: EndPoint) => ServiceReplica): boolean {
     const survives = (other: EndPoint): boolean => other !== host && !this.isLost(other);
     const membershipOf = (other: EndPoint) => stateOf(other).executor.machine.membership;
-    // Only lost hosts may know the decisions after this configuration, so the survivors must be able to redo them.
+    // The latest configuration that a survivor has reached. Later decisions may be known only to lost hosts, so the
+    // survivors need a majority in this configuration and in every later one.
     const known = Math.max(...this.#hosts.filter(survives).map((other) => membershipOf(other).configuration));
     const present = this.#hosts.map(membershipOf).flatMap(({ configuration, members, awaited }) =>
       prospectsOf(

@@ -29,7 +29,7 @@ import { ownStateOf } from '../../service/state.js';
 import type { AnyApplication } from '../../shared/application.js';
 import { BrokenContract } from '../../shared/contract.js';
 
-/** One character for each byte: equal for equal bytes, and words stay readable. */
+/** Decodes bytes as latin1, which is lossless and keeps ASCII text readable. */
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 
 interface RequestCall extends Call {

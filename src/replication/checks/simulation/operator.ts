@@ -63,7 +63,7 @@ export class Operator implements ClientProgram<ServiceMessage> {
 
   start(io: ClientIo<ServiceMessage>): void {
     this.#io = io;
-    // Few runs are long enough to get to five by chance.
+    // Aim for five members from the start in half of the runs. Few runs are long enough to reach that size by chance.
     if (io.random.chance(0.5)) this.#size = sizes[2];
     io.after(io.random.between(0, this.#parts.pauseMsMax), () => this.#look(io));
   }
@@ -128,7 +128,8 @@ export class Operator implements ClientProgram<ServiceMessage> {
   ): void {
     const told = this.#membershipIn(latest);
     const objection = objectionTo(told, change);
-    // Replicas cannot know which hosts are up, and would execute this command. They must ignore the other invalid ones.
+    // Withhold a command that would leave no running majority. Replicas cannot know which hosts are up, and would
+    // execute it. Other invalid commands are sent, to check that replicas ignore them.
     if (objection === 'standstill') {
       this.book.withheld(objection);
       return;

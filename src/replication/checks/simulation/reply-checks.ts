@@ -18,7 +18,10 @@ import { runLocalRedis } from './local-redis.js';
 
 type Cluster = SimulatedCluster<ServiceTypes>;
 
-/** Each makes about 150 commands. A bug in one command may show in only one of twenty, so light runs make more. */
+/**
+ * The number of `runLocalRedis` calls per simulated run. Each sends about 150 commands. A bug in one command may show
+ * in only one call of twenty, so light runs make more calls.
+ */
 const localRuns = { full: 6, light: 24 };
 
 const activeIn = (state: ServiceTypes['state'] | undefined): number => (state ? versionOf(membershipOf(state)) : 1);
@@ -29,7 +32,7 @@ const backendOf = ({ hosts, constants: { parameters } }: Cluster, drawing: Rando
   isInProcess: false,
   hasVersions: (states) => [...states.values()].some((state) => activeIn(state) >= 2),
   open: ({ me, transport, timeoutMs, retries, random }, states) => {
-    // The tokens of unauthorized senders are odd.
+    // Use even tokens, so that they never match the odd tokens of unauthorized senders.
     const chosen = { replicas: hosts, ...retries, membersMs: 100, token: () => 2 * random.int(0, 2 ** 50) };
     const sizeOf = (key: Uint8Array): number =>
       (states.get(me)?.executor.machine.app as KvState | undefined)?.values.get(stateKey(key))?.length ?? 0;

@@ -38,7 +38,7 @@ export class RsmScheduledClients implements ScheduledClients<ServiceMessage> {
   readonly #history: RsmClientHistory;
   readonly #known = new Map<string, Known>();
   readonly #isKv: boolean;
-  /** The history has no call that removes every key, so it cannot explain the replies after one. */
+  /** Whether a client has sent `clear`. The per-key history cannot record it, so later replies are not checked. */
   #isCleared = false;
 
   constructor(configuration: Configuration) {

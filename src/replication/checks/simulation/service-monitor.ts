@@ -135,7 +135,10 @@ class ServiceMonitor {
     }
   }
 
-  /** `sinceMs` is a real time before the execution. */
+  /**
+   * Checks an execution, and records the earliest firing time of each timer that it set. `sinceMs` is a lower bound on
+   * the real time of the execution.
+   */
   #executed(executed: Executed, sinceMs = -Infinity, isMigration = false): void {
     for (const { key, timer } of executed.timerChanges ?? [])
       this.#notBeforeMs.set(key, sinceMs + (timer?.afterMs ?? 0));
@@ -150,7 +153,10 @@ class ServiceMonitor {
 
 type Cluster = SimulatedCluster<ServiceTypes>;
 
-/** `cluster` with these checks. Nodes that have a short start run no rollout, so the switch is offered to them. */
+/**
+ * Adds the service monitor to `cluster`. It also injects the command that switches the service's version, because some
+ * simulated nodes start without version agreement, and would never issue that command themselves.
+ */
 export const withServiceMonitor = (cluster: Cluster, latest: Definition, random: Random): Cluster => {
   const { constants, clients, tally, progress, judgeTiming } = cluster;
   const monitor = new ServiceMonitor(constants, latest);

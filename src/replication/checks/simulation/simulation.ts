@@ -116,7 +116,7 @@ const clientsOf = (scenario: Scenario, c: Configuration, random: Random, parts: 
   return { clients, misusers };
 };
 
-/** Sessions that most runs have. */
+/** Unauthorized senders guess session IDs below this number, which most runs have opened. */
 const sessionsGuessed = 4;
 
 /**
@@ -146,16 +146,16 @@ export interface SimulatedEngine<T extends EngineTypes>
   readonly hasExactTtls?: boolean;
   /** Usually `drawServiceParameters`, and the engine's own. */
   readonly drawParameters: (random: Random) => T['constants']['parameters'];
-  /** It helps the linearizability check to guess when a request took effect. */
+  /** Extracts a message's proposals. The linearizability check uses them to guess when a request took effect. */
   readonly proposedIn: ProposedIn<T['message']>;
   /**
-   * The same, for an engine whose leader may append a batch long before it sends it. The client can give up in between,
-   * and the guess would then miss its request.
+   * Like `proposedIn`, for an engine whose leader may append a batch long before it sends it. If the client gave up in
+   * between, a guess based on the send time would miss its request.
    */
   readonly appendedIn?: AppendedIn<T['state']>;
   /** Whether a replica's health names it as the leader, so that it serves watches. By default, all replicas do. */
   readonly leads?: Leads<T['state']>;
-  /** By default `serviceProgress`. */
+  /** The progress that the cluster must make after the faults heal. The default is `serviceProgress`. */
   readonly progress?: (
     constants: T['constants'],
     clients: readonly Resting[],
@@ -178,8 +178,8 @@ export interface SimulatedEngine<T extends EngineTypes>
 const readersWorkload = 4;
 
 /**
- * A client that writes soon times out at a deposed leader, and leaves it. One that only reads stays for as long as it
- * gets replies, and so exposes stale reads.
+ * A scenario that exposes stale reads. A writing client soon times out at a deposed leader, and moves on. A client that
+ * only reads stays with that leader for as long as it gets replies.
  */
 const withReaders: Scenario = {
   app: 'kv',
@@ -202,7 +202,10 @@ const withRedis: Scenario = {
   parameters: { sessionsMax: 64, requestBytesMax: defaultServiceParameters.requestBytesMax },
 };
 
-/** If nothing was chosen, one light seed in six has readers. These seeds check no liveness, and draw no bounds. */
+/**
+ * Picks a scenario by seed, unless the caller chose any setting. One light run in six uses `withReaders`. Those seeds
+ * are multiples of three, for which the simulator neither checks liveness nor sets parameters to their extremes.
+ */
 const scenarioOf = (chosen: Scenario, options: DrawOptions): Scenario => {
   const { tier, seed = 1, workloadVersion = readersWorkload } = options;
   if (Object.values(chosen).some((value) => value !== undefined)) return chosen;
@@ -224,7 +227,7 @@ const requestsFor = (
   return versions.mixedInto(hasProductionSettings(options) ? withAnyOperation(plain) : plain, keys);
 };
 
-/** Few runs are long enough to shrink to one member and grow again, so some start with one. */
+/** Whether the cluster may start with one member. Few runs are long enough to shrink to one and then grow again. */
 const mayStartAlone = (engine: SimulatedEngine<ServiceTypes>, wanted: RsmSteering, options: DrawOptions): boolean => {
   const { tier, seed = 0, forgets } = options;
   const byDefault = tier === 'light' && seed % 4 === 3 && engine.changes !== false && hasProductionSettings(options);

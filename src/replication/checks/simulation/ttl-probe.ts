@@ -34,7 +34,7 @@ const leftMsIn = (exported: unknown, key: string): number | undefined => {
   return endsAtMs === undefined ? undefined : Math.max(0, endsAtMs - time);
 };
 
-/** `cluster` with the probe. */
+/** Adds the TTL probe to `cluster`: a client that sets keys with a TTL, and checks when they expire. */
 export const probed = (
   cluster: SimulatedCluster<ServiceTypes>,
   parts: MachineParts,

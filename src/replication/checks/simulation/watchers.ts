@@ -52,7 +52,7 @@ export const watchableRequests = (application: AnyApplication): readonly Uint8Ar
   });
 };
 
-/** A read that breaks its contract is reported when a replica executes it. */
+/** A read's result, or its error as text. A broken contract is reported later, when a replica executes the read. */
 const resultIn = (state: State, request: Uint8Array): string =>
   E.toUnion(E.tryCatch(() => textOf(watchedIn(state).read(request)), String));
 
@@ -68,7 +68,7 @@ const timersOf = (io: Io): Timers => ({
 });
 
 class Watchers implements ClientProgram<ServiceMessage> {
-  /** Set when the faults heal. */
+  /** The hosts that are running after the faults heal; `undefined` until then. */
   running: readonly EndPoint[] | undefined;
   changes = 0;
   /** Renewals since a read was last in flight. */
@@ -134,7 +134,10 @@ class Watchers implements ClientProgram<ServiceMessage> {
     this.#servers.get(host)?.wake();
   }
 
-  /** Timers may keep changing a result, so each watcher only has to get one that is current now or later. */
+  /**
+   * Returns a function that lists the watchers that are still behind. Timers may keep changing a result, so a watcher
+   * has caught up once it has any result that was current since this call.
+   */
   catchingUp(): () => readonly string[] {
     const late = new Map([...this.#values.keys()].map((request) => [request, new Set<string | undefined>()]));
     let evaluated: State | undefined;
@@ -153,7 +156,10 @@ class Watchers implements ClientProgram<ServiceMessage> {
     };
   }
 
-  /** Simulated clients have no side channel. This one loses, duplicates and reorders messages until the faults heal. */
+  /**
+   * Delivers a watch message. Real ones use a side channel of the transport, which simulated clients lack. This
+   * stand-in loses, duplicates and reorders messages until the faults heal.
+   */
   #carry({ random, after }: Io, host: EndPoint, deliver: () => void): void {
     if (this.running !== undefined) {
       if (this.running.includes(host)) after(1, deliver);
@@ -165,7 +171,7 @@ class Watchers implements ClientProgram<ServiceMessage> {
     const { hosts: replicas, constants, clientHistory } = this.#cluster;
     const { requestBytesMax, sessionWindow: window } = constants.parameters;
     const waiting = new Map<number, (outcome: Outcome) => void>();
-    // The tokens of unauthorized senders are odd.
+    // Use even tokens, so that they never match the odd tokens of unauthorized senders.
     const drawn = { random: () => io.random.next(), token: () => 2 * io.random.int(0, 2 ** 50) };
     const timing = { retryMs: 60, retryMsMax: 200, membersMs: 100, paced: io.productionSettings === true };
     const core: ClientCore = new ClientCore(

@@ -120,7 +120,7 @@ const membersAfter = (m: Membership, r: MembersRequest): Membership | undefined 
 class Operation {
   readonly taken: Taken[] = [];
   readonly #c: Configuration;
-  /** Includes the limits from before the batch. */
+  /** The cluster's parameters, with the session limits that were in effect before the batch. */
   readonly #parameters: ServiceParameters;
   #fold: Fold;
 

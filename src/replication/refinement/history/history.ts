@@ -1,4 +1,7 @@
-/** The ghost history that every engine keeps: the committed log, and the states of the service that it folds to. */
+/**
+ * The ghost history that every engine keeps for the checks: the committed log, and the service's state after each
+ * prefix of that log. Such a state is called a fold.
+ */
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import type { Change, Cluster, Tagged } from '../../../refinement/cluster/cluster.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
@@ -14,7 +17,7 @@ export interface Asked {
   readonly executions: number;
 }
 
-/** An engine extends this class with its own ghosts, and calls `append` for each position that becomes committed. */
+/** An engine extends this class with its own ghost state, and calls `append` for each newly committed position. */
 export class ServiceHistory {
   readonly configuration: Configuration;
   /** The committed batch of each folded position, as chosen in that position's own configuration. */
@@ -31,7 +34,7 @@ export class ServiceHistory {
   readonly reads = new Map<string, Asked>();
   /** By `requestName`, the values of all requests that were executed. */
   readonly executed = new Map<string, Uint8Array>();
-  /** Operations that the last change added to the fold. */
+  /** The number of batches that the cluster's last step committed. */
   appended = 0;
   #executions = 0;
   readonly #sessionsBytes = new Map<number, Uint8Array>();
@@ -50,13 +53,13 @@ export class ServiceHistory {
     if (host !== undefined && after !== undefined) this.rememberPosition(host, after);
   }
 
-  /** A client sends a read, perhaps again. */
+  /** Records the committed prefix when a client first sends a read. Retries are ignored. */
   ask(client: EndPoint, m: Message<'read'>): void {
     const name = readName(client, m);
     if (!this.reads.has(name)) this.reads.set(name, { opn: this.folds.length - 1, executions: this.#executions });
   }
 
-  /** `next` is committed at the position after the last one. */
+  /** Appends the committed batch `next` to the log, and executes it. */
   append(next: Uint8Array): void {
     const opn = this.folds.length - 1;
     const before = this.folds[opn] as Fold;
@@ -67,7 +70,7 @@ export class ServiceHistory {
     this.folds.push(fold);
     this.steps.push(taken);
     for (const { step } of taken) {
-      // Each adds a state of the application, as an execution does.
+      // Upgrades and ticks count too, because each adds an application state to the spec's `apps`.
       if (step.tag === 'upgrade' || step.tag === 'tick') this.#executions++;
       if (step.tag !== 'execute') continue;
       this.#executions++;

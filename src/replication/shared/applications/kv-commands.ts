@@ -85,13 +85,16 @@ export type KvReply =
 
 const bounds = { keyBytes: keyBytesMax, valueBytes: valueBytesMax };
 
-/** The commands of protocol version 2. Until the switch they are `MALFORMED`, as on a replica of version 1. */
+/**
+ * The commands that protocol version 2 added. Until the cluster switches to that version, replicas refuse them as
+ * `MALFORMED`, just as a build of version 1 does.
+ */
 export type KvVersionCommand =
   /** Gives each key a version, unless it has one. */
   | {
       readonly tag: 'versions';
       readonly keys: readonly Uint8Array[];
-      /** From protocol version 4 on: long keys count by their `versionWeight`. */
+      /** From protocol version 4 on: a long key counts as several entries toward the version table's limit. */
       readonly weighted?: boolean;
     }
   /** An `all` that also requires each of `versions` to be current. */

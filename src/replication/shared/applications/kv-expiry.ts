@@ -16,7 +16,10 @@ export interface Swept {
   readonly quota?: Quota;
 }
 
-/** Keys with a TTL that one tick inspects. Changing it changes what a log executes to, and needs a protocol version. */
+/**
+ * The number of keys with a TTL that one tick inspects. Changing it requires a new protocol version, because replicas
+ * with different values would reach different states from the same log.
+ */
 const sweptPerTick = 1024;
 
 const sampledKeys = 32;
@@ -45,7 +48,10 @@ const without = <V>(map: PersistentMap<string, V>, keys: ReadonlySet<string>): P
     for (const key of keys) draft.delete(key);
   });
 
-/** Like Redis's active expiry, it works through the keys with a TTL, and hurries while many of them have expired. */
+/**
+ * Scans the keys with a TTL in rotation, like Redis's active expiry. While a sample contains many expired keys,
+ * `hasBacklog` makes the leader tick more often.
+ */
 export const kvExpiry: Expiry<Swept> = {
   isPending: ({ ends }) => ends.size > 0,
   hasBacklog: (state, timeMs) => {

@@ -49,7 +49,10 @@ const trimmed = (watched: Watched, weight: number): Watched => {
   return { versions, issued, swept: next ?? 0 };
 };
 
-/** The version of `key`, and the table that has it. A new entry ages the others by `weight`. */
+/**
+ * Returns the version of `key` and the updated table. A key without a version gets `issued + weight`. An entry's age is
+ * its distance from `issued`, so a higher weight makes the other entries eligible for eviction sooner.
+ */
 export const withVersion = (
   watched: Watched,
   key: string,

@@ -46,7 +46,10 @@ export interface KvState {
   readonly values: PersistentMap<string, Uint8Array>;
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
-  /** Absent until protocol version 2: replicas of older builds compare their digests of the state with ours. */
+  /**
+   * The key versions. The field is absent until protocol version 2, so that the state has the same digest as on a
+   * replica of an older build.
+   */
   readonly watched?: Watched;
   /** Absent until the log sets one, from protocol version 3 on. */
   readonly quota?: Quota;
@@ -67,7 +70,7 @@ const stateOf = (
 /** The key under which the state holds `key`. */
 export const stateKey = textOfKey;
 
-/** Values that the state keeps. */
+/** Allocates the copies of values that are stored in the state. */
 const pool = new BytePool();
 
 /**
@@ -79,7 +82,10 @@ const kept = (value: Uint8Array, values: KvState['values']): Uint8Array => {
   return value.buffer.byteLength > 2 * value.length ? pool.copy(value) : value;
 };
 
-/** A draft keeps up to 1,024 replaced values in memory, so longer values are written at once. */
+/**
+ * The longest value that is stored with `put`. That method defers its writes, and keeps up to 1,024 replaced values in
+ * memory meanwhile. Longer values are therefore written at once.
+ */
 const draftedBytesMax = 1024;
 
 /** The reply to every successful `set`, encoded once. */
@@ -110,8 +116,8 @@ const storedAt = (state: KvState, key: string, endsBefore: number, made: Applied
 const isBlind = (command: KvOperation): boolean => command.tag === 'set' && command.when === 'always';
 
 /**
- * The state after an unconditional Set of a short value that fits, while no key has a TTL; otherwise `undefined`.
- * Consecutive Sets share one draft of the map.
+ * The fast path for an unconditional `set` of a short value. Returns `undefined` for any other command, if any key has
+ * a TTL, or if the quota would be exceeded. `put` lets the map apply consecutive writes in one batch.
  */
 const afterPlainSet = ({ values, ends, swept, watched, quota }: KvState, command: KvOperation): KvState | undefined => {
   if (command.tag !== 'set' || !isBlind(command) || ends.size > 0 || command.value.length > draftedBytesMax)
@@ -151,7 +157,10 @@ const malformed = (state: KvState): Executed => ({
   timeless: true,
 });
 
-/** An expired key is removed first. Otherwise its later removal, which no client can see, would count as a change. */
+/**
+ * Issues a version for each key. An expired key is removed first. Otherwise its later removal, which no client can see,
+ * would invalidate the new version.
+ */
 const applyVersions = (
   before: KvState,
   { keys, weighted }: KvOperation & { tag: 'versions' },
@@ -178,7 +187,7 @@ const applyVersions = (
   return { state, reply: { tag: 'versions', versions }, timeless };
 };
 
-/** A key that has expired has changed, even while it is still stored. */
+/** Runs a transaction if its key versions are current. An expired key counts as changed, even if it is still stored. */
 const applyAllIf = (before: KvState, command: Extract<KvOperation, { tag: 'allIf' }>, timeMs: number): Executed => {
   const { watched = nothingWatched, ends } = before;
   let timeless = true;
@@ -193,7 +202,7 @@ const applyAllIf = (before: KvState, command: Extract<KvOperation, { tag: 'allIf
   return { ...told, timeless: timeless && told.timeless };
 };
 
-/** As in Redis, an absent key keeps its version: nothing happened to it. */
+/** Removes all keys. As in Redis, a watched key that was already absent has not changed, so it keeps its version. */
 const cleared = ({ values, watched, quota }: KvState): KvState => {
   if (watched === undefined) return initial;
   const versions = watched.versions.withMutations((draft) => {
@@ -282,7 +291,7 @@ const applyCommand = (state: KvState, command: KvOperation, timeMs: number): Exe
   }
 };
 
-/** A transaction counts by its net growth, and is refused as a whole. */
+/** Refuses a command that would exceed the quota. For a transaction, only the net growth of all its commands counts. */
 const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number): Executed => {
   const told = applyCommand(state, command, timeMs);
   return exceeds(state.quota, told.state.quota) ? { state, reply: outOfMemory(command), timeless: false } : told;
@@ -292,7 +301,7 @@ const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number):
 const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: number): AppliedMany<KvState> => {
   const replies: Uint8Array[] = [];
   let state = before;
-  // Plain Sets come first, because they can also share their draft with other requests.
+  // Try the `set` fast path first, because it also batches writes across calls. The draft below lasts for one call.
   for (const request of requests) {
     const command = operationCodec.decode(request);
     // Not simulated: the clients of a cluster send no malformed command.
@@ -450,7 +459,8 @@ export const kv = {
     const command = operationCodec.decode(request);
     if (E.isLeft(command)) return answer(malformed(state));
     const { right } = command;
-    // Before the sweep: a replica of version 1 cannot decode these, and leaves its state as it is.
+    // Refuse these commands before sweeping expired keys. A build of version 1 cannot decode them and so does not
+    // sweep, and all replicas must reach the same state.
     if (state.watched === undefined && (right.tag === 'versions' || right.tag === 'allIf'))
       return answer(malformed(state));
     const after = afterPlainSet(state, right);
