@@ -167,7 +167,10 @@ class Forgetting {
     return forgetReads(retained.history, spec, reads);
   }
 
-  /** Only cached replies are resent, and the spec's floors reject older requests, so those need no ghost state. */
+  /**
+   * Prunes the spec's record of executed requests whose replies are no longer cached. Only cached replies are resent,
+   * and the sessions' floors keep older requests from executing again.
+   */
   #forgetSteps({ history, spec }: RsmRetained, floor: number): RsmSpec {
     const from = this.#executed;
     const [before, fold] = [history.folds[from], history.folds[floor]];

@@ -98,7 +98,7 @@ export class Election {
     const order = ballotOrd.compare(message.view, this.view);
     if (order > 0) this.#enterView(message.view, message.suspicious ? [sender] : []);
     else if (order === 0 && message.suspicious) this.#suspect(sender);
-    // A withdrawn suspicion must not add up with later ones to a quorum.
+    // Clear a withdrawn suspicion. Otherwise it could form a quorum with later ones, and depose a working leader.
     else if (order === 0) this.#trust(sender);
   }
 

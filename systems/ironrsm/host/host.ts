@@ -148,8 +148,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /**
-   * Each peer sends at most one heartbeat per step. Reserving room for those leaves `receiveMax` for other packets, as
-   * long as this replica steps as fast as its peers.
+   * The most packets that one step receives. Each peer sends at most one heartbeat per step. Reserving room for those
+   * leaves `receiveMax` for other packets, as long as this replica steps as fast as its peers.
    */
   get #packetsMax(): number {
     return this.#cluster.parameters.receiveMax + this.#cluster.others.length + this.members.outsiders.size;
@@ -205,7 +205,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       { name: 'heartbeat', run: () => this.#heartbeat() },
       { name: 'checkProgress', run: () => this.#progress.run() },
     ];
-    // A replica with more to do asks to be called again at once.
+    // If actions are still enabled after `roundsMax` rounds, `wakeAtMs` requests another step at once.
     return new Scheduler(inOrder, this.#cluster.sizes.roundsMax, () => this.#drain());
   }
 
@@ -264,7 +264,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
         this.acceptor.on2a(sender, message);
         break;
       case '2b':
-        // Another configuration's vote is either void, or follows a part of the log that this replica lacks.
+        // Ignore votes from other configurations. An earlier one cannot decide positions after its end, and a later one
+        // follows a part of the log that this replica lacks.
         if (this.executor.awaits(message.opn) && this.members.hold(message.ballot)) this.learner.on2b(sender, message);
         break;
       case 'batchRequest':
@@ -346,7 +347,10 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     if (this.members.hold(message.view)) this.election.onHeartbeat(sender, message);
   }
 
-  /** Handles a non-voter's `join`. Returns `false` if it is ahead, as when only it knows of its own removal. */
+  /**
+   * Handles a non-voter's `join`. Returns `false` if the sender is in a later configuration, for example because only
+   * the sender knows of its own removal.
+   */
   #onJoin(source: EndPoint, message: Message<'join'>): boolean {
     if (message.configuration > this.members.current.configuration) {
       this.transfer.isAhead(source);
@@ -363,7 +367,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     if (isOfClient(request) && !isMine && view.proposer !== this.#cluster.myIndex) {
       this.#scope.send(request.client, { tag: 'redirect', view });
     }
-    // The queue needs its own limit: a request executed from another leader's proposal is released but stays queued.
+    // The queue needs its own limit. If another leader's batch executes a request, the request leaves the election's
+    // tables but stays in this queue.
     if (isMine && !this.proposer.hasRoomFor(request)) return;
     if (this.election.hold(request) && isMine) this.proposer.enqueue(request);
   }
@@ -397,7 +402,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
 
   #execute(): boolean {
     const before = this.members.current;
-    // With a quorum above one, a peer has received the proposal, so the proposer's own vote is already on disk.
+    // Replies need not wait for the disk if the quorum includes a peer. That peer has received the proposal, which was
+    // sent only after the proposer's own vote was synced.
     const isSettled = this.#cluster.quorum > 1;
     const requests = this.executor.execute(this.acceptor.lowestCheckpoint, isSettled);
     if (requests === undefined) return false;

@@ -183,8 +183,8 @@ export class Proposer {
     return this.phase === 'phase1' ? this.#resend1a() : this.#resend2a();
   }
 
-  // A batch costs every replica a step, a refinement check and a sync, however small it is. A batch with room therefore
-  // keeps filling while the requests in flight outnumber its own by more than `pipelineMax`.
+  // Whether to delay a batch of `count` requests, so that it can fill. Even a small batch costs every replica a step, a
+  // refinement check and a sync. A batch with room waits while more than `count + pipelineMax` requests are in flight.
   #letsFill(count: number): boolean {
     const { batchRequestsMax, pipelineMax } = this.#cluster.parameters;
     if (this.nextOpn <= this.#executed() || count < this.queue.length || count === batchRequestsMax) return false;

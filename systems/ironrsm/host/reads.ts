@@ -112,7 +112,7 @@ export class Reads {
     if (this.queue.length === 0 || !this.#roles.proposer.leading()) return false;
     const confirmed = this.#confirmedRound();
     if (!this.#isFirstReady(confirmed)) return false;
-    // The step ends as unfinished, so the next one follows at once.
+    // Report progress without answering. The scheduler then runs out of rounds, and requests another step at once.
     // Not simulated: a run is too small to reach this limit.
     if (this.#service.hasAnsweredEnough) return true;
     this.#scope.record(actions.answerReads);

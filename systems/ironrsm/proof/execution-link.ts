@@ -1,6 +1,7 @@
 /**
- * Maps execution, state transfer and replies to the actions of Execution.tla. The module's application is a table of
- * what the first replica to reach each slot computed, so the link checks which requests run, and not their results.
+ * Maps execution, state transfer and replies to the actions of Execution.tla. In that module, the application is a
+ * lookup table of the results from the first replica to execute each slot. The link therefore checks which requests
+ * run, but not whether the application's results are correct.
  */
 import type { Transition } from '../../../src/refinement/host/transition.js';
 import { batchIn, ran } from '../../../src/replication/protocol/machine.js';
@@ -89,7 +90,7 @@ const slotsOf = (transitions: readonly Step[]): Slot[] => {
   return slots;
 };
 
-/** The application's state is the number of its steps. */
+/** The constants of Execution.tla for one run. An application state is represented by its number in execution order. */
 const constantsOf = ({ hosts, transitions }: LinkedRun<RsmTypes>, slots: readonly Slot[]): Record<string, unknown> => {
   const items = slots.flatMap(({ items }, slot) => items.map((item, i) => ({ ...item, at: { slot, item: i + 1 } })));
   const steps = items
@@ -153,7 +154,10 @@ export class ExecutionLink {
     this.#positions.set(host, opsComplete);
   }
 
-  /** Takes each of `replies` right after its request, because a later request may drop it from the cache. */
+  /**
+   * Replays one batch in the module. Each `Answer` action directly follows its request, because a later request in the
+   * batch may drop the reply from the cache.
+   */
   #execute(host: string, decision: { slot: number; val: string }, replies: object[]): void {
     const { slot, val } = decision;
     const { items } = this.#slots[slot] as Slot;

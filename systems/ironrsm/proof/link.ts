@@ -77,7 +77,7 @@ class Consensus {
     }
   }
 
-  /** Keeps the order of ballots. Those of earlier configurations are negative, which the module refuses. */
+  /** Maps ballots to integers, in order. Those of earlier configurations become negative, which the module refuses. */
   #number({ seqno, proposer }: Ballot): number {
     return (seqno - this.#firstSeqno) * replicasMax + proposer;
   }

@@ -6,7 +6,7 @@ import { inConfiguration } from './configurations.js';
 import { owedOnly } from './election.js';
 import { addressOf, type Effect, type Inbound, indexOf, nothing, type Replica, withRoles } from './state.js';
 
-/** The library copies a state with a spread. This gives it the one shape that `withRoles` maintains. */
+/** Restores the single V8 object shape that `withRoles` maintains, after the library has copied a state by spread. */
 const reshaped = (before: Replica, { state, sends }: Effect): Effect => ({
   state: state === before ? state : withRoles(state, {}),
   sends,
@@ -28,7 +28,7 @@ export const catchUpContinued = (s: Replica): Effect | undefined => {
   return effect && reshaped(s, effect);
 };
 
-/** `source` is in a later configuration, and so has executed more. */
+/** Makes an idle replica catch up from `source`, which is in a later configuration and so has executed more. */
 export const newsHeard = (s: Replica, source: EndPoint): Replica =>
   reshaped(s, nothing(transfer.newsHeard(s, source))).state;
 

@@ -53,7 +53,7 @@ export const merged = (into: Requests, from: Requests): Requests => {
   });
 };
 
-/** Whether `held` is this request, or a later one of its key. */
+/** Whether `held` is the request `r`, or has the same key and a higher seqno. */
 const covers = (held: Request | undefined, r: Request): boolean =>
   held !== undefined && (r.tag !== 'execute' || (held.tag === 'execute' && held.seqno >= r.seqno));
 
@@ -168,7 +168,7 @@ export const viewAfter = (replicas: number, view: Ballot): Ballot =>
     ? { seqno: view.seqno, proposer: view.proposer + 1 }
     : { seqno: seqnoAfter(view.seqno), proposer: 0 };
 
-/** An epoch ended. */
+/** Ends an election epoch. The replica suspects the leader if a request has waited for the whole epoch. */
 export const viewTimeoutChecked = (before: Replica, now: number): Effect => {
   const s = withRoles(before, { transfer: outboundAged(before.transfer) });
   const me = indexOf(s);
@@ -200,7 +200,7 @@ export const handedOver = (s: Replica, now: number, to: number): Effect | undefi
   };
 };
 
-/** `undefined` without a quorum of suspicions. */
+/** Moves to the next view. Returns `undefined` unless a quorum suspects the current leader. */
 export const suspicionsChecked = (s: Replica, now: number): Effect | undefined => {
   const e = s.election;
   if (e.suspectors.length < quorumOf(s)) return undefined;

@@ -4,7 +4,7 @@ import { inConfiguration } from './configurations.js';
 import { forgetting } from './election.js';
 import { type Effect, packetTo, type Replica, withRoles } from './state.js';
 
-/** `undefined` unless the next operation is decided. */
+/** Executes the next batch. Returns `undefined` if it is not decided yet. */
 export const executed = (s: Replica): Effect | undefined => {
   const { decided, opsComplete } = s.executor;
   const execution = decided === null ? undefined : execute(s, Math.min(...s.acceptor.checkpoints));

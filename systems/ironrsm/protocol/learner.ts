@@ -14,7 +14,8 @@ const withSlot = (s: Replica, opn: number, slot: Slot): Replica =>
   withRoles(s, { learner: { maxBal: s.learner.maxBal, slots: s.learner.slots.set(opn, slot) } });
 
 export const process2b = (s: Replica, sender: number, m: Message<'2b'>): Replica => {
-  // Another configuration's vote is either void, or follows a part of the log that this replica lacks.
+  // Ignore votes from other configurations. An earlier one cannot decide positions after its end, and a later one
+  // follows a part of the log that this replica lacks.
   if (!isCurrent(s, m.ballot)) return s;
   const { opsComplete, decided } = s.executor;
   const { logLengthMax } = s.constants.configuration.parameters;
@@ -65,7 +66,7 @@ const next = (s: Replica): Decided | undefined => {
   return supplied === undefined ? undefined : { ballot: null, batch: supplied };
 };
 
-/** `undefined` unless the next operation's batch is known to be chosen. */
+/** Decides the next operation. Returns `undefined` if it is already decided, or its chosen batch is not known yet. */
 export const decided = (s: Replica): Effect | undefined => {
   const known = s.executor.decided === null ? next(s) : undefined;
   if (known === undefined) return undefined;

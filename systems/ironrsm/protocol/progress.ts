@@ -88,7 +88,10 @@ const stalled = (s: Replica, now: number, { fetchFrom, askFrom }: Asked): Effect
   return fetches && asks && { state: asks.state, sends: [...again, ...fetches, ...asks.sends] };
 };
 
-/** Returns `undefined` if `asked` is not a valid choice. */
+/**
+ * Retransmits and asks peers for batches, if nothing was executed since the last check. Returns `undefined` if `asked`
+ * is not a valid choice of peers.
+ */
 export const checkProgress = (s: Replica, now: number, asked: Asked): Effect | undefined => {
   const { opsComplete } = s.executor;
   const isStalled = opsComplete === s.timers.opsAtLastCheck;

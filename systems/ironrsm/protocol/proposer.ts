@@ -65,7 +65,8 @@ export const held = (s: Replica, r: Request): Effect => {
   const sends: readonly Packet<RsmMessage>[] =
     elsewhere && isOfClient(r) ? [packetTo(s, r.client, { tag: 'redirect', view })] : [];
   const key = keyOf(r, s.constants.configuration.parameters.sessionWindow);
-  // The queue needs its own limit: a request executed from another leader's proposal is released but stays queued.
+  // The queue needs its own limit. If another leader's batch executes a request, the request leaves the election's
+  // tables but stays in this queue.
   if (heldOrFull(s, key, r) || (mine && isQueueFull(s, r))) return { state: s, sends };
   const { queue } = s.proposer;
   return { state: holding(s, s.election.fresh.set(key, r), mine ? appended(queue, r) : queue), sends };
@@ -75,7 +76,7 @@ export const held = (s: Replica, r: Request): Effect => {
 export const processAdmitted = (s: Replica, source: EndPoint, m: AdmittedMessage): Effect => {
   const { answer, request } = admit(s, source, m);
   if (answer !== undefined) return { state: s, sends: [packetTo(s, source, answer)] };
-  // The leader's own node offers the quota.
+  // A follower drops quotas and service commands, because only those from the leader's own node count.
   if (m.tag === 'upgrade' && (m.quotaBytes ?? m.command) !== undefined && !isMine(s)) return nothing(s);
   // A follower drops a `close`, because a pending close must not make it suspect the leader. If the close is lost, the
   // idle session can be evicted later.
@@ -118,7 +119,7 @@ const queueAnew = (s: Replica): Queue<Request> => {
   );
 };
 
-/** `undefined` unless the view is this replica's and above its ballot. */
+/** Starts phase 1. Returns `undefined` unless this replica is a member, and the proposer of a view above its ballot. */
 export const newViewEntered = (s: Replica, now: number): Effect | undefined => {
   const { view } = s.election;
   if (view.proposer !== indexOf(s) || !ballotBefore(s.proposer.ballot, view) || !isMember(s)) return undefined;
@@ -134,7 +135,7 @@ export const newViewEntered = (s: Replica, now: number): Effect | undefined => {
   return { state: withRoles(s, { proposer, reads }), sends: toAll(s, { tag: '1a', ballot: view, sentMs: now }) };
 };
 
-/** `undefined` without promises of a quorum. */
+/** Starts phase 2. Returns `undefined` unless the proposer is in phase 1 and a quorum has promised. */
 export const phase2Entered = (s: Replica): Effect | undefined => {
   const p = s.proposer;
   if (p.phase !== 'phase1' || p.promises.size < quorumOf(s)) return undefined;
@@ -178,7 +179,10 @@ const batchOf = (s: Replica, count: number, now: number): Uint8Array | undefined
 export const nextProposal = ({ proposer, acceptor }: Replica): number =>
   Math.max(proposer.nextOpn, acceptor.truncationPoint);
 
-/** Returns `undefined` if the proposal is not allowed. */
+/**
+ * Proposes a batch for the next position: the highest vote that the promises report, or else the first `count` queued
+ * requests. Returns `undefined` if the proposal is not allowed.
+ */
 export const nominated = (s: Replica, now: number, count: number): Effect | undefined => {
   const p = s.proposer;
   const { truncationPoint } = s.acceptor;

@@ -79,11 +79,14 @@ const processFromMember = (
   }
 };
 
-/** The sender may be ahead: a removed replica can be the only one to know of its removal. */
+/** Handles a `join`. Its sender may be ahead, because a removed replica can be the only one to know of its removal. */
 const processJoin = (s: Replica, source: EndPoint, m: Message<'join'>): Effect =>
   m.configuration > membershipOf(s).configuration ? nothing(newsHeard(s, source)) : processAdmitted(s, source, m);
 
-/** Either the outsider or this replica may be behind, and the lagging side must find out. */
+/**
+ * Handles a packet from a known replica that is not a member. If the sender is in a later configuration, this replica
+ * catches up from it. Otherwise a member answers its heartbeat or `join` with a heartbeat, so that it can catch up.
+ */
 const processFromOutsider = (s: Replica, { source, message: m }: Packet<RsmMessage>): Effect => {
   if (m.tag !== 'join' && m.tag !== 'heartbeat') return processTransfer(s, source, m);
   const { configuration } = membershipOf(s);

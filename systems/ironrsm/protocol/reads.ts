@@ -43,7 +43,10 @@ export const processRead = (s: Replica, client: EndPoint, m: Message<'read'>): E
   return nothing(withReads(s, appended(q, read)));
 };
 
-/** `undefined` unless this replica leads, and a read has arrived since the last round began. */
+/**
+ * Asks all members to confirm the leader's ballot. Returns `undefined` unless this replica leads, and a read has
+ * arrived since the last round began.
+ */
 export const roundBegun = (s: Replica): Effect | undefined => {
   const { round, queue } = s.reads;
   if (queue.items.size === 0 || !isLeading(s)) return undefined;

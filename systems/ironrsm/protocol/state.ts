@@ -83,7 +83,7 @@ export interface Acceptor {
   readonly votes: PersistentMap<number, Vote>;
   readonly voteBytes: number;
   readonly truncationPoint: number;
-  /** By replica index. */
+  /** The highest `opsComplete` that each replica has reported, by replica index. */
   readonly checkpoints: readonly number[];
   readonly clock: LogClock;
 }

@@ -8,7 +8,10 @@ import { heldOrFull, keyOf } from './election.js';
 import { held, isLeading, isMine } from './proposer.js';
 import { type Effect, membershipOf, type Replica } from './state.js';
 
-/** `undefined` before version 2, for a position other than the next one, or if the replica cannot hold another tick. */
+/**
+ * Holds a tick request. Returns `undefined` before protocol version 2, on a non-member, if `opn` is not the next
+ * position, or if the replica cannot hold another tick.
+ */
 export const ticked = (s: Replica, opn: number): Effect | undefined => {
   if (versionOf(membershipOf(s)) < 2 || !isMember(s) || opn !== s.executor.opsComplete) return undefined;
   const r: TickRequest = { tag: 'tick', opn };
@@ -16,7 +19,10 @@ export const ticked = (s: Replica, opn: number): Effect | undefined => {
   return heldOrFull(s, key, r) || (isMine(s) && isQueueFull(s, r)) ? undefined : held(s, r);
 };
 
-/** The tick positions of a replica without host code. It has no tick timer, so it uses the last batch's age. */
+/**
+ * Decides whether a replica without host code ticks: returns the next log position if a tick is due, and otherwise
+ * nothing. The protocol has no tick timer, so it uses the last batch's age.
+ */
 export const tickPositions = (s: Replica, _: unknown, nowMs: number): readonly number[] => {
   if (!awaitsTime(s)) return [];
   const { machine, opsComplete } = s.executor;

@@ -77,7 +77,10 @@ export interface PaxosStep {
   readonly journal: ConfigurationJournal;
   /** The ballot that the replica had last prepared before this step. */
   readonly prepared: Ballot;
-  /** The batches that were sent to it as executed, in any configuration. An unauthorized sender's may differ. */
+  /**
+   * The batches that the replica received in `catchUpSupply` messages, by position, in any configuration. A position
+   * can have several, because an unauthorized sender's batch may differ from the real one.
+   */
   readonly supplied: ReadonlyMap<number, readonly Uint8Array[]>;
   /** The reads that the step answers; `undefined` for one that did not arrive in this ballot. */
   readonly answered: readonly (Arrival | undefined)[];

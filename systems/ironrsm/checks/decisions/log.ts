@@ -9,7 +9,10 @@ const ironfleet = 'IronFleet, SOSP 2015, section 5.1';
 const reconfiguring = 'Lamport, Malkhi and Zhou, Reconfiguring a State Machine';
 const reading = 'Ongaro, 2014, section 6.4';
 
-/** A proposal implies a truncation point, because a proposer stays within the log's length. */
+/**
+ * Whether the received packets justify truncating to `point`. A 2a can, because its proposer stays less than
+ * `logLengthMax` ahead of its own truncation point.
+ */
 const mayTruncateTo = ({ before, received: m, journal }: PaxosStep, point: number): boolean => {
   if (m?.tag === '1b') return point <= m.truncationPoint;
   if (m?.tag === '2a') return point <= m.opn + 1 - before.constants.configuration.parameters.logLengthMax;

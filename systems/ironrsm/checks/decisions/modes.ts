@@ -1,4 +1,7 @@
-/** The temporary modes of a replica. Their bounds hold under every fault, because none needs an answer from a peer. */
+/**
+ * The states that a replica must leave or act on within a time limit. The limits hold under every fault, because none
+ * depends on an answer from a peer.
+ */
 import type { TemporaryMode } from '../../../../src/checks/simulator/checkers/decisions.js';
 import type { Replica } from '../../protocol/state.js';
 import { isSuspected } from './ballots.js';
@@ -77,7 +80,7 @@ export const paxosModes: readonly TemporaryMode<PaxosStep>[] = [
     isActiveAfter: ({ after }) => after.transfer.inbound !== null,
     isRenewedBy: (step) => advances(step) || step.before.transfer.inbound?.at !== step.after.transfer.inbound?.at,
     periodMs: progressCheckMs,
-    // One check notices the stall, one waits for the last piece's successor, and one gives up.
+    // Besides the retries, one check notices the stall, one waits for the next piece, and one gives up.
     periods: (step) => parametersOf(step).transferTriesMax + 3,
   },
   {

@@ -5,13 +5,13 @@
  */
 import { type ActionModel, always, sometimes } from '../../../../src/checks/explorer/index.js';
 
-/** `c`: the change; `x` and `y`: anything else. */
+/** A log entry: `c` is the membership change, and `x` and `y` are ordinary batches. */
 type Value = 'c' | 'x' | 'y';
 
 /** A configuration's voting state. Arrays are indexed by member, or by place: `ballot * operations + operation`. */
 interface Voting {
   readonly proposed: readonly (Value | null)[];
-  /** The highest ballot that a member promised or voted in. The first needs no promise: none lies below it. */
+  /** The highest ballot that each member promised or voted in. Ballot 0 needs no promise, since none is lower. */
   readonly promised: readonly number[];
   readonly voted: readonly (readonly boolean[])[];
 }

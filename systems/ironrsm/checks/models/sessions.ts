@@ -157,7 +157,7 @@ const clientStep = (s: SessionsState, action: ClientAction, seqnos: number): Ses
       const high = s.highs.find(({ id }) => id === session)?.high;
       if (high === undefined || open.length === 0) return undefined;
       const again = action.known ? open.filter(({ seqno }) => seqno > high) : [];
-      // It asks for nothing more in this session.
+      // Setting `next` above `seqnos` keeps the client from sending new requests in the ended session.
       return withClient({ next: seqnos + 1, open: [], waiting: [...again.map(({ value }) => value), ...waiting] });
     }
     default: {

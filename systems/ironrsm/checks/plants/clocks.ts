@@ -11,7 +11,10 @@ const wrongDates: RsmHunt = {
   systemOptions: { app: 'kv', changes: false },
 };
 
-/** Delayed requests arrive after their clients gave up. With one replica, every lost millisecond stays lost. */
+/**
+ * Settings in which delayed requests arrive after their clients gave up. There is only one replica, so no peer can
+ * correct a clock that has lost time.
+ */
 export const impatientClients: RsmHunt = {
   runs: 100,
   steps: 1500,

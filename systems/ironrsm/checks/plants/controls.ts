@@ -2,7 +2,7 @@
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { control, host, hostFile, library } from './places.js';
 
-/** Their hunts are short, because each control must pass all of its runs. */
+/** The controls. They get few runs, because a control never fails early and so always uses all of them. */
 export const controlPlants: readonly Plant[] = [
   {
     id: 'C1',

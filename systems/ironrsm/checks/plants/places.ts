@@ -3,9 +3,9 @@ import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
 import type { RsmSteering } from '../../../../src/replication/checks/simulation/steering.js';
 import type { Parameters } from '../../shared/configuration.js';
 
-/** A hunt whose parameters and options are IronRSM's. */
+/** The simulation settings that search for a plant (an injected bug), with IronRSM's parameters and options. */
 export type RsmHunt = Hunt<Parameters, RsmSteering>;
-/** A plant with such a hunt. */
+/** A plant whose search uses those settings. */
 export type RsmPlant = Plant<RsmHunt>;
 
 /** A file of the host's roles. */
@@ -49,14 +49,14 @@ export const manyDelays = { strengthFactors: { delay: 5 } } satisfies Partial<Rs
 export const manyLosses = { strengths: { loss: 1.6 } } satisfies Partial<RsmHunt>;
 
 /**
- * The invariants that every state is the fold of the chosen operations imply correct execution, so they would report
- * first. Without them, the service refinement must catch the bug on its own.
+ * Turns off the invariants that compare each state with a replay of the chosen operations. They would report an
+ * execution bug first. Without them, the service refinement must catch the bug on its own.
  */
 export const withoutFolds = {
   withoutInvariants: [
     "a replica's application state, sessions and kept replies are the fold of the chosen operations before its position",
     'a state transfer chunk and its digest match the state after the chosen operations',
   ],
-  // No disk justifies a wrong reply, so it would be reported as sent too early before the service sees it.
+  // The durability check would otherwise report a wrong reply first, because no state on disk justifies it.
   withoutChecks: ['early replies'],
 } satisfies Partial<RsmHunt>;

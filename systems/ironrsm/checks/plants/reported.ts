@@ -6,7 +6,7 @@ const etcdDefaults: RsmHunt = { ...defaults, application: 'etcd' };
 const stateFile = 'src/storage/state-file.js';
 const history = 'src/etcd/store/history.js';
 
-/** These plants measure the default settings, so none is steered. PB1 and PB2 are among Raft's plants. */
+/** These plants measure what the default settings find, so none has its own. PB1 and PB2 are among Raft's plants. */
 export const reportedPlants: readonly RsmPlant[] = [
   {
     id: 'PB3',

@@ -1,4 +1,4 @@
-/** Bugs of elections and of the shell around the protocol. */
+/** Bugs in elections, and in the I/O code around the protocol. */
 import { defaults, host, hostFile, live, protocol, quick, type RsmPlant } from './places.js';
 
 const elections: readonly RsmPlant[] = [

@@ -5,7 +5,7 @@ import type { RsmHunt, RsmPlant } from './places.js';
 /** The recovered state is not compared with the state before the crash, so the bug must show in the cluster. */
 const notCompared: Partial<RsmHunt> = { withoutChecks: ['recovered state'] };
 
-/** A hole in the unsynced writes keeps the node from recovering, which could be reported first. */
+/** Turns off torn writes. A hole in the unsynced WAL would fail recovery, which could be reported before the bug. */
 const noHoles: Partial<RsmHunt> = { withoutChecks: ['torn writes'] };
 
 /** Disks fail in every run, and a power failure soon shows what they hold. */

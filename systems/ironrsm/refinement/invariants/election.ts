@@ -9,7 +9,7 @@ import { type RsmHistory, sameBallot } from '../history/history.js';
 
 type Invariant = ClusterInvariant<Replica, RsmMessage, RsmHistory>;
 
-/** A request has one key in all these tables: the place of its seqno in its session's window. */
+/** The keys whose entries changed in `fresh`, `waiting` or `done`. A request has the same key in all three tables. */
 function* changedKeys(before: Replica, { election: { fresh, waiting }, executor }: Replica) {
   const [was, done] = [before.executor.machine.sessions.done, executor.machine.sessions.done];
   if (fresh !== before.election.fresh) yield* fresh.diff(before.election.fresh);

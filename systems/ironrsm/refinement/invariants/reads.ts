@@ -40,7 +40,7 @@ const confirmedIsNotOutbid: Invariant = {
 
 const service = namedServiceInvariants<Replica, RsmMessage, RsmHistory>();
 
-/** Weakest first. */
+/** The invariants on reads, the weakest first. */
 export const readInvariants: readonly Invariant[] = [
   countedConfirmationsWereSent,
   confirmedIsNotOutbid,

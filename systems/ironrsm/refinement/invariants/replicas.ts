@@ -128,7 +128,7 @@ const slotsAreBacked: Invariant = everyEntry(
 
 const service = namedServiceInvariants<Replica, RsmMessage, RsmHistory>();
 
-/** Weakest first. */
+/** The invariants on replicas' states, the weakest first. */
 export const replicaInvariants: readonly Invariant[] = [
   quorumsIntersect,
   ballotsNeverDecrease,

@@ -31,7 +31,7 @@ export interface LearnerRole {
   readonly executor: Executor;
 }
 
-/** The cluster of the model: periods of 0, since time only guards steps, and batches of one request. */
+/** The model's cluster. Batches hold one request, and timer periods are 0, since time only enables steps. */
 export const boundedConfiguration = (acceptors: number): Configuration => ({
   replicas: Array.from({ length: acceptors }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`)),
   app: counter,

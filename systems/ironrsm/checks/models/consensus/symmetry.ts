@@ -1,7 +1,7 @@
 /**
- * The acceptors of the bounded model are interchangeable: an acceptor's steps depend on its index only in the source of
- * what it sends, and proposers and learner are roles apart from it. A permutation renames acceptors in the packets to
- * and from them, in the promises that proposers hold, and in the senders that the learner counts.
+ * Symmetry reduction for the bounded model. Acceptors are interchangeable: an acceptor's index affects only the source
+ * address of its packets, and proposers and the learner are separate roles. A permutation renames acceptors in the
+ * packets to and from them, in the promises that proposers hold, and in the senders that the learner counts.
  */
 import { PersistentMap } from '../../../../../src/protocol/maps/persistent-map.js';
 import type { EndPoint } from '../../../../../src/spec/endpoint.js';
