@@ -4,7 +4,7 @@ import { Ord } from '../../spec/prelude.js';
 import { ballotSpan, replicasMax } from './requests.js';
 
 /**
- * A ballot: ordered by seqno, then by the proposer's index (IronFleet, SOSP 2015, section 5.1.1). The seqno names the
+ * A ballot: ordered by seqno, then by the proposer's index (as in IronFleet's IronRSL). The seqno names the
  * configuration too, so that every ballot of a later one is higher.
  */
 export interface Ballot {

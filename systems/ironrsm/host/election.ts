@@ -1,6 +1,6 @@
 /**
  * Leader election: the current view, the replicas that suspect it, and the requests that it has yet to execute
- * (IronFleet, SOSP 2015, section 5.1.3).
+ * (IronFleet, SOSP 2015, section 4.4).
  */
 
 import { bytesOfRequest, HeldRequests, hasRoom } from '../../../src/replication/host/capacity.js';

@@ -1,5 +1,5 @@
 /**
- * IronRSM's imperative host, built on native maps and arrays (IronFleet, SOSP 2015, section 5.1.4). It is written from
+ * IronRSM's imperative host, built on native maps and arrays (IronFleet, SOSP 2015, section 5.1.3). It is written from
  * README.md, independently of the protocol. `refinement/host.ts` maps it to the protocol.
  */
 import { afterOthers, type Host } from '../../../src/host/host.js';

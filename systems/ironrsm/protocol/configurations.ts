@@ -1,6 +1,6 @@
 /**
  * Membership in a configuration, and the transition to the next (README.md, "Configurations"; Lamport, Malkhi and Zhou,
- * Reconfiguring a State Machine, 2010, section 3.2).
+ * Reconfiguring a State Machine, 2010).
  */
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import { wasRemoved } from '../../../src/replication/protocol/members.js';

@@ -1,6 +1,6 @@
 /**
  * Views and suspicion (README.md, "heartbeat", "checkViewTimeout", "checkSuspicions"; IronFleet, SOSP 2015, section
- * 5.1.2).
+ * 4.4).
  */
 
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';

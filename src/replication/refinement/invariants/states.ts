@@ -1,4 +1,4 @@
-/** Invariants about what replicas have executed (IronFleet's RSL proof: Execution and StateMachine). */
+/** Invariants about what replicas have executed (IronFleet's RSL proof: Chosen and Execution). */
 import { type ClusterInvariant, type Evidence, everyEntry, everyHost } from '../../../refinement/cluster/cluster.js';
 import { changedEqual, firstDifference } from '../../../refinement/values/index.js';
 import { equalBytes } from '../../../spec/bytes.js';
@@ -23,7 +23,7 @@ const notChosen = (opn: number, batch: Uint8Array, c: ServiceCluster): Evidence 
 
 export const decidedWasChosen: Invariant = everyHost(
   'a decided operation was chosen, and so was every operation before it',
-  'IronFleet RSL, Execution: DecidedOperationWasChosen',
+  'IronFleet RSL, Chosen: DecidedOperationWasChosen',
   (s, _host, c: ServiceCluster) => {
     const { opsComplete, decided } = s.executor;
     if (opsComplete >= c.history.folds.length) return { opsComplete, chosen: c.history.folds.length - 1 };
@@ -100,7 +100,7 @@ const foldDifference = (s: ServiceReplica, c: ServiceCluster, before?: ServiceRe
 
 const statesFromScratch: Invariant = everyHost(
   "a replica's application state, sessions and kept replies are the fold of the chosen operations before its position",
-  'IronFleet RSL, StateMachine: app state is the fold; ReplyCache: cached replies are those of chosen requests',
+  'IronFleet RSL, Execution: AppStateAlwaysValid, ReplyInReplyCacheIsAllowed',
   (s, _host, c: ServiceCluster) => foldDifference(s, c),
 );
 

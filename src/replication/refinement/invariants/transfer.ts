@@ -16,7 +16,7 @@ const senderOf = (p: Packet<unknown>, c: ServiceCluster): EndPoint | undefined =
 
 export const suppliedOperationsWereChosen: Invariant = everyPacket(
   'the batches of a catch-up were chosen, and its sender executed no more than was chosen',
-  'src/replication/README.md, "catchUpRequest"; IronFleet RSL, Execution: DecidedOperationWasChosen',
+  'src/replication/README.md, "catchUpRequest"; IronFleet RSL, Chosen: DecidedOperationWasChosen',
   'catchUpSupply',
   (p, c) => {
     const sender = senderOf(p, c);
@@ -58,7 +58,7 @@ interface FoldedPiece {
 
 export const piecesAreOfTheFold: Invariant = everyPacket(
   'a state transfer chunk and its digest match the state after the chosen operations',
-  'IronFleet RSL, StateMachine: TransferredStatesAreConsistent; src/replication/README.md, "The state on the wire"',
+  'IronFleet RSL, Execution: TransferredStateAlwaysValid; src/replication/README.md, "The state on the wire"',
   'statePiece',
   (p, c) => {
     const sender = senderOf(p, c);

@@ -31,7 +31,7 @@ export const isSuspected = ({ before, journal }: PaxosStep): boolean =>
 export const ballotRules: readonly DecisionRule<PaxosStep>[] = [
   {
     name: 'a view advances only if a majority suspects it, its leader leaves, or a peer has a later one',
-    source: 'IronFleet, SOSP 2015, section 5.1',
+    source: 'IronFleet, SOSP 2015, section 4.4; README.md, "heartbeat" and "handOver"',
     brokenBy: (step) => {
       const { action, received: m, journal } = step;
       const [from, to] = [step.before.election.view, step.after.election.view];
@@ -141,7 +141,7 @@ export const ballotRules: readonly DecisionRule<PaxosStep>[] = [
   },
   {
     name: "a proposal lies at or above every promise's truncation point, and within the log's length",
-    source: 'IronFleet, SOSP 2015, section 5.1',
+    source: 'IronFleet RSL, Proposer: LProposerCanNominateUsingOperationNumber',
     brokenBy: (step) =>
       proposalThat(step, ({ opn }) => {
         const { acceptor, constants } = step.before;

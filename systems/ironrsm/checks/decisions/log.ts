@@ -5,7 +5,6 @@ import { equalBytes } from '../../../../src/spec/bytes.js';
 import { digestOf } from '../../shared/messages.js';
 import { compare, isMajority, membershipIn, type PaxosStep, reconfigures } from './journal.js';
 
-const ironfleet = 'IronFleet, SOSP 2015, section 5.1';
 const reconfiguring = 'Lamport, Malkhi and Zhou, Reconfiguring a State Machine';
 const reading = 'Ongaro, 2014, section 6.4';
 
@@ -52,7 +51,7 @@ export const logRules: readonly DecisionRule<PaxosStep>[] = [
   },
   {
     name: 'an acceptor truncates only operations that a majority has executed',
-    source: ironfleet,
+    source: 'IronFleet RSL, Acceptor: IsLogTruncationPointValid',
     brokenBy: (step) => {
       const [from, to] = [step.before.acceptor.truncationPoint, step.after.acceptor.truncationPoint];
       if (from === to || reconfigures(step) || (from < to && mayTruncateTo(step, to))) return false;
@@ -61,7 +60,7 @@ export const logRules: readonly DecisionRule<PaxosStep>[] = [
   },
   {
     name: 'a heartbeat reports only operations that the replica has executed',
-    source: ironfleet,
+    source: 'IronFleet RSL, LogTruncationPoint: HeartbeatMessagesReflectOpsComplete',
     brokenBy: ({ sent, after: { executor } }) => {
       const heartbeat = sent.find((m) => m.tag === 'heartbeat' && m.opsComplete > executor.opsComplete);
       return heartbeat && { heartbeat, executed: executor.opsComplete };
@@ -69,7 +68,7 @@ export const logRules: readonly DecisionRule<PaxosStep>[] = [
   },
   {
     name: "a replica assembles a state from one supplier's pieces, in order",
-    source: ironfleet,
+    source: 'src/replication/README.md, "statePiece"',
     brokenBy: (step) => {
       const [was, is] = [step.before.transfer.inbound, step.after.transfer.inbound];
       return is !== null && is.at !== was?.at && !receivesNextPiece(step) && { opn: is.opn, at: is.at };
@@ -77,7 +76,7 @@ export const logRules: readonly DecisionRule<PaxosStep>[] = [
   },
   {
     name: 'a replica installs only a complete state that is ahead of its own',
-    source: ironfleet,
+    source: 'IronFleet RSL, Replica: LReplicaNextProcessAppStateSupply',
     brokenBy: (step) => {
       const [was, is, m] = [step.before.executor, step.after.executor, step.received];
       if (m?.tag !== 'statePiece' || was === is) return false;

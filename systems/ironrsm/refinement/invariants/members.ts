@@ -1,5 +1,5 @@
 /**
- * Only members may act in a configuration (README.md, "Configurations"; Lamport, Malkhi and Zhou, 2010, section 3.2).
+ * Only members may act in a configuration (README.md, "Configurations"; Lamport, Malkhi and Zhou, 2010).
  */
 import type { ClusterInvariant, Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import { holds, violated } from '../../../../src/spec/check.js';

@@ -39,7 +39,7 @@ const indexOf = (p: Packet<{ readonly ballot: Ballot }>, c: RsmCluster): number 
 
 export const ballotsNameTheirProposer: Invariant = everyPacket(
   "a 1a's ballot carries its sender's index",
-  'IronFleet RSL, Packets and CommonProof: ballots are unique to their proposer',
+  'IronFleet RSL, MaxBallotISent1a: MaxBallotISent1aHasMeAsProposer',
   '1a',
   (p, c) => {
     const sender = indexOf(p, c);
@@ -77,7 +77,7 @@ const hiddenVote = (promised: Promised, opn: number, history: RsmHistory): Evide
 
 const promisesConstrainVotes: Invariant = everyPacket(
   "a 1b reports its sender's votes below its ballot",
-  'IronFleet RSL, Message1b invariants: OneBPacket constrains 2b',
+  'IronFleet RSL, Message1b: 1bMessageWithOpnImplicationsFor2b, 1bMessageWithoutOpnImplicationsFor2b',
   '1b',
   (p, c) => {
     const sender = indexOf(p, c);
@@ -92,7 +92,7 @@ const promisesConstrainVotes: Invariant = everyPacket(
 
 const votesRespectPromises: Invariant = everyPacket(
   'no acceptor votes below a ballot that it promised, unless the 1b reports the vote',
-  'IronFleet RSL, Message1b invariants: OneBPacket constrains 2b',
+  'IronFleet RSL, Message1b: 1bMessageWithOpnImplicationsFor2b, 1bMessageWithoutOpnImplicationsFor2b',
   '2b',
   (p, c) => {
     const sender = indexOf(p, c);

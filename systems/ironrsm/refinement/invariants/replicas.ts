@@ -1,5 +1,5 @@
 /**
- * Invariants about the replicas' states (IronFleet's RSL proof: Quorum, Learner, LogTruncationPoint, Execution,
+ * Invariants about the replicas' states (IronFleet's RSL proof: Quorum, LearnerState, LogTruncationPoint, Execution,
  * StateMachine files).
  */
 
@@ -45,7 +45,7 @@ const ballotsNeverDecrease: Invariant = everyStep(
 
 const positionsOnlyGrow: Invariant = everyStep(
   'executed operations and the truncation point only grow',
-  'IronFleet RSL, Execution: OpsCompleteMonotonic; LogTruncationPointMonotonic',
+  'IronFleet RSL, LogTruncationPoint: OpsCompleteMonotonic; LogTruncationPointMonotonic',
   (before, after) => {
     const was = [before.executor.opsComplete, before.acceptor.truncationPoint] as const;
     const is = [after.executor.opsComplete, after.acceptor.truncationPoint] as const;
@@ -55,7 +55,7 @@ const positionsOnlyGrow: Invariant = everyStep(
 
 const countedPromisesWereSent: Invariant = everyEntry(
   "the 1b's that a proposer counts are for its ballot, from distinct replicas",
-  'IronFleet RSL, Received1b: Received1bPacketsAreFromMaxBallotISent1a',
+  'IronFleet RSL, MaxBallotISent1a: Received1bPacketsAreFromMaxBallotISent1a',
   (s: Replica) => s.proposer.promises,
   (_promise, sender, s, _host, c: RsmCluster) => {
     const sent = c.history.promises.get(ballotText(s.proposer.ballot)) ?? [];
@@ -65,7 +65,7 @@ const countedPromisesWereSent: Invariant = everyEntry(
 
 const votesAreBelowMaxBal: Invariant = everyEntry(
   "a vote's ballot does not exceed the acceptor's maxBal",
-  'IronFleet RSL, Message2b: VotePrecedesMaxBal',
+  'IronFleet RSL, MaxBallot: VotePrecedesMaxBal',
   (s: Replica) => s.acceptor.votes,
   (vote, opn, s) =>
     ballotOrder(vote.ballot, s.acceptor.maxBal) <= 0 && opn >= s.acceptor.truncationPoint
@@ -111,7 +111,7 @@ const checkpointsWereExecuted: Invariant = everyHost(
 
 const slotsAreBacked: Invariant = everyEntry(
   "a learner's slot is backed by 2b's that were sent, and its batch has their digest",
-  'IronFleet RSL, LearnerState: Received2bMessageSendersAlwaysValidReplicas, LearnerTuple is backed',
+  'IronFleet RSL, LearnerState: Received2bMessageSendersAlwaysValidReplicas, GetSent2bMessageFromLearnerState',
   (s: Replica) => s.learner.slots,
   (slot, opn, s, _host, c: RsmCluster) => {
     const { maxBal } = s.learner;

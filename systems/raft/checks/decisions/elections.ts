@@ -83,7 +83,7 @@ export const electionRules: readonly DecisionRule<RaftStep>[] = [
   },
   {
     name: "a pre-vote changes neither the voter's vote nor its timer",
-    source: 'Ongaro, 2014, section 9.6',
+    source: 'implied by Ongaro, 2014, section 9.6',
     brokenBy: ({ received, before, after }) => {
       if (received?.tag !== 'preVote') return false;
       const changed = (['votedFor', 'role', 'heardMs'] as const).find((f) => !equalValues(before[f], after[f]));
@@ -102,7 +102,7 @@ export const electionRules: readonly DecisionRule<RaftStep>[] = [
   },
   {
     name: 'a learner or a removed server does not campaign',
-    source: 'Ongaro, 2014, section 4.2',
+    source: 'implied by Ongaro, 2014, sections 4.2.1 and 4.2.2',
     brokenBy: (step) => {
       if (!campaigns(step)) return false;
       const voters = step.before.configs.flatMap(({ members }) => members.voters.map(nameOf));

@@ -29,7 +29,7 @@ export const snapshotRules: readonly DecisionRule<RaftStep>[] = [
   },
   {
     name: 'a follower neither fetches nor installs a snapshot whose last entry it has',
-    source: 'Ongaro, 2014, figure 5.3',
+    source: 'adapted from Ongaro, 2014, figure 5.3, step 6',
     brokenBy: (step) => {
       const { before, after } = step;
       const begun = after.inbound?.index === before.inbound?.index ? null : after.inbound;
@@ -39,7 +39,7 @@ export const snapshotRules: readonly DecisionRule<RaftStep>[] = [
   },
   {
     name: 'a follower fetches an offered snapshot, unless it can acknowledge its last entry',
-    source: 'Ongaro, 2014, figure 5.3',
+    source: 'adapted from Ongaro, 2014, figure 5.3',
     isDuty: true,
     brokenBy: (step) => {
       const { received: m, before, after } = step;
