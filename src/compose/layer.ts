@@ -10,6 +10,7 @@ import type { Component } from '../refinement/host/host-refinement.js';
 import type { Transition } from '../refinement/host/transition.js';
 import type { HostOf, HostTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
+import type { Packet } from '../spec/packet.js';
 import { innerPacket } from './envelope.js';
 import { innerSteps, type ProtocolLayer, type Wrapped } from './protocol.js';
 
@@ -52,6 +53,17 @@ export interface Layer<T extends HostTypes, OS extends Wrapped<T['state']>, OM e
   /** The most packets that this node has numbered for one target. Models are bounded by it. */
   readonly sentMax: (state: OS) => number;
 }
+
+/**
+ * Whether a step passed its packet on to the inner system. A layer that declines a packet which it could deliver
+ * returns the same state object.
+ */
+export const wasDelivered = <T extends HostTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
+  layer: Layer<T, OS, OM, OH>,
+  before: OS,
+  packet: Packet<OM>,
+  after: OS,
+): boolean => before !== after && layer.delivers(before, packet);
 
 /** Returns the function from a transition to the inner one: `undefined` for the layer's own actions. */
 export const innerTransitions = <T extends HostTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(

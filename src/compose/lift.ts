@@ -10,7 +10,7 @@ import { clusterModelOf, type TypedSystem } from '../system/define-system.js';
 import { liftedCluster } from './cluster.js';
 import { innerPacket } from './envelope.js';
 import { liftedExplorations } from './exploration.js';
-import { innerTransitions, type Layer, type Lifted } from './layer.js';
+import { innerTransitions, type Layer, type Lifted, wasDelivered } from './layer.js';
 import { claimsOf } from './needs.js';
 import type { InnerView } from './projection.js';
 import { liftedProtocol, type Wrapped } from './protocol.js';
@@ -113,8 +113,7 @@ export const lift = <
     cluster: (constants) =>
       liftedCluster(cluster(constants), {
         ...projection,
-        // A layer that declines a packet which it could deliver returns the very state that it had.
-        delivered: (before, packet, after) => before !== after && layer.delivers(before, packet),
+        delivered: (before, packet, after) => wasDelivered(layer, before, packet, after),
       }),
     // Migrations and the switchover are written for the inner state. Files that need a migration fail clearly.
     ...(versions && { versions: { current: versions.current, earlier: unchangedVersions(versions) } }),

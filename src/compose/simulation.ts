@@ -2,7 +2,12 @@
 
 import { inheritedClocks } from '../checks/simulator/clock-bound.js';
 import { inheritedExceptions } from '../checks/simulator/exceptions.js';
-import type { ClientProgram, SimulatedCluster, SimulatedSystem } from '../checks/simulator/simulated-system.js';
+import type {
+  ClientHistory,
+  ClientProgram,
+  SimulatedCluster,
+  SimulatedSystem,
+} from '../checks/simulator/simulated-system.js';
 import { type PacketKey, packetKeyBy } from '../protocol/global-state.js';
 import type { Tagged } from '../refinement/cluster/cluster.js';
 import type { SystemTypes } from '../refinement/system-types.js';
@@ -11,7 +16,7 @@ import { successor } from '../spec/nat.js';
 import type { Packet } from '../spec/packet.js';
 import type { SimulationParts } from '../system/define-system.js';
 import { innerPacket } from './envelope.js';
-import { innerTransitions, type Layer, type Lifted } from './layer.js';
+import { innerTransitions, type Layer, type Lifted, wasDelivered } from './layer.js';
 import { outerName } from './names.js';
 import { ownNames, type Wrapped } from './protocol.js';
 
@@ -53,33 +58,45 @@ const liftedClient = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM 
   },
 });
 
+const liftedHistory = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
+  history: ClientHistory<T['message'], T['state']>,
+  layer: Layer<T, OS, OM, OH>,
+): Required<ClientHistory<OM, OS>> => ({
+  strangerSent: (outer) => {
+    const packet = innerPacket(layer.unwrap, outer);
+    if (packet !== undefined) history.strangerSent(packet);
+  },
+  handled: ({ host, before, after, consumed, sends }) => {
+    if (before === undefined || after === undefined) return;
+    history.handled?.({
+      host,
+      before: before.inner,
+      after: after.inner,
+      consumed:
+        consumed && wasDelivered(layer, before, consumed, after) ? innerPacket(layer.unwrap, consumed) : undefined,
+      sends: sends.flatMap((packet) => innerPacket(layer.unwrap, packet) ?? []),
+    });
+  },
+  judge: (evenClocks) => history.judge(evenClocks),
+  spoil: () => history.spoil(),
+  selfTests: history.selfTests,
+});
+
+/** Fields that are not named here carry over unchanged, so that no check of the inner cluster is lost. */
 const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
-  {
-    constants,
-    hosts,
-    roles,
-    clients,
-    progress,
-    history,
-    losses,
-    tally,
-    judgeTiming,
-    selfTests,
-    handsOver,
-    isolatesLeader,
-  }: SimulatedCluster<T>,
+  { clients, progress, history, losses, tally, onProcess, ...same }: SimulatedCluster<T>,
   layer: Layer<T, OS, OM, OH>,
   retryKey: PacketKey<T['message']> | undefined,
 ): SimulatedCluster<Lifted<T, OS, OM, OH>> => {
   const innerTransition = innerTransitions(layer);
   return {
-    constants,
-    hosts,
-    roles,
-    judgeTiming,
-    selfTests,
-    handsOver,
-    isolatesLeader,
+    ...same,
+    // A transformer drops the parts that these need: groups, libraries and the switch between versions.
+    groups: undefined,
+    libraries: undefined,
+    hasQuotas: undefined,
+    inputAfter: undefined,
+    onProcess: (process) => onProcess?.({ ...process, state: () => process.state().inner }),
     clients: clients.map((client) => liftedClient(client, layer, numbering(retryKey))),
     ...(progress && {
       progress: ({ running, stateOf }) => progress({ running, stateOf: (host) => stateOf(host).inner }),
@@ -95,17 +112,7 @@ const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM ex
         if (transition !== undefined) tally.observe(transition, isPartitioned);
       },
     },
-    ...(history && {
-      history: {
-        strangerSent: (outer) => {
-          const packet = innerPacket(layer.unwrap, outer);
-          if (packet !== undefined) history.strangerSent(packet);
-        },
-        judge: (evenClocks) => history.judge(evenClocks),
-        spoil: () => history.spoil(),
-        selfTests: history.selfTests,
-      },
-    }),
+    ...(history && { history: liftedHistory(history, layer) }),
   };
 };
 

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { firstTimer } from '../../src/replication/service/timers.js';
 import { ironrsm } from '../../systems/ironrsm/index.js';
+import { wormpaxos } from '../../systems/wormpaxos/index.js';
 import { sized } from '../campaign-size.js';
 import { firstFound, goodRuns } from '../transformers/runs.js';
 
@@ -24,10 +25,10 @@ const withApplication = (change) => ({
 const withSweep = (sweep) =>
   withApplication(({ expiry }) => ({ expiry: { ...expiry, sweep: (app, nowMs) => sweep(expiry.sweep, app, nowMs) } }));
 
-it('the job queue fires timers and switches its version', async () => {
+it.each([ironrsm, wormpaxos])('the job queue fires timers and switches its version on $name', async (engine) => {
   expect(
     Object.keys(
-      await goodRuns(await ironrsm.simulated(jobs), sized(1, 60), sized([], faultNames), { steps: sized(200, 1000) }),
+      await goodRuns(await engine.simulated(jobs), sized(1, 60), sized([], faultNames), { steps: sized(200, 1000) }),
     ),
   ).toEqual(expect.arrayContaining(['timer fired', 'switch to version 2 of the service']));
 });

@@ -59,12 +59,16 @@ const drawLower = (
 
 const observers = (
   stack: Stack,
-  { hosts, libraries = [], progress, history, losses, tally }: SimulatedCluster<AnyLayer>,
+  { hosts, libraries = [], progress, history, losses, tally, onProcess, inputAfter }: SimulatedCluster<AnyLayer>,
 ): Partial<SimulatedCluster<AnyStack>> => {
   const { routes } = stack;
   const seen = (packet: Packet<Tagged>): readonly Packet<Tagged>[] => [routes.seenBy('upper', packet) ?? []].flat();
   const isUpperHost = (host: EndPoint): boolean => hosts.includes(host) || libraries.includes(host);
   return {
+    onProcess: (process) => {
+      if (isUpperHost(process.host)) onProcess?.({ ...process, state: () => process.state().upper });
+    },
+    inputAfter: inputAfter && (({ upper }) => inputAfter(upper)),
     ...(progress && {
       progress: ({ running, stateOf }) =>
         progress({ running: running.filter(isUpperHost), stateOf: (host) => stateOf(host).upper }),

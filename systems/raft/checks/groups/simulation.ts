@@ -2,9 +2,9 @@
 
 import {
   arbitraryOf,
-  type ClientHistory,
   type DrawOptions,
   drawNumbers,
+  hasProductionSettings,
   type Random,
   type SimulatedCluster,
   type SimulatedSystem,
@@ -13,19 +13,19 @@ import {
 } from '../../../../src/checks/index.js';
 import type { Schema, SimulationParts } from '../../../../src/index.js';
 import { type EndPoint, endPoint } from '../../../../src/protocol/index.js';
-import type { ActionTypes, Change, SystemTypes, Transition } from '../../../../src/refinement/index.js';
-import { entryApplied, type Inner, InnerRun, type InnerStep } from '../../protocol/groups/entries.js';
+import type { ActionTypes, SystemTypes, Transition } from '../../../../src/refinement/index.js';
+import type { Inner } from '../../protocol/groups/entries.js';
 import type { GroupMemberState as Member } from '../../protocol/groups/member.js';
 import type { ReplicatedTypes } from '../../refinement/groups/types.js';
 import { votersIn } from '../../refinement/history.js';
 import type { Group, GroupParameters } from '../../shared/groups/constants.js';
-import { envelopeOf, type InnerMessage, type ReplicatedMessage } from '../../shared/groups/messages.js';
-import type { Entry } from '../../shared/messages.js';
+import { envelopeOf, type InnerMessage } from '../../shared/groups/messages.js';
 import { raftDecisions } from '../decisions/decisions.js';
 import { drawCoreParameters } from '../draw.js';
 import { reachedBy } from '../goals.js';
 import { RoutedClient } from './clients.js';
 import { memberObligations } from './conduct.js';
+import { innerStepsOf, replicatedHistory, replicatedTally } from './observers.js';
 import { GroupOperator, type Wish } from './operator.js';
 import { everyVoterLed, groupsRecovered, innerHealed, replicatedProgress } from './progress.js';
 
@@ -98,53 +98,6 @@ const drawGroups = (random: Random, hosts: readonly EndPoint[], joined: readonly
   return { groups, wishes };
 };
 
-/** The inner steps of an `apply` or an `answerRead`. */
-const innerStepsOf = (inner: Inner, before: Member, after: Member, sends: number): readonly InnerStep[] => {
-  const steps: InnerStep[] = [];
-  const { group, machine, raft, reads } = before;
-  const read = reads.items.get(reads.first);
-  if (after.raft.log === raft.log && after.raft.applied > raft.applied) {
-    const entry = raft.log.entries.get(raft.applied + 1) as Entry;
-    entryApplied(inner, group.address, machine, entry, (step) => steps.push(step));
-  } else if (read !== undefined && after.reads.first > reads.first && sends > 0) {
-    const timeMs = Math.max(read.time, machine.time);
-    new InnerRun(inner, group.address, machine.inner, timeMs, (step) => steps.push(step)).take(
-      read.source,
-      read.message,
-    );
-  }
-  return steps;
-};
-
-/** The inner history, which is told of each entry when a member first applies it. */
-const replicatedHistory = (
-  inner: Inner,
-  groups: readonly Group[],
-  history: ClientHistory<InnerMessage>,
-): ClientHistory<ReplicatedMessage, Member> => {
-  const applied = new Map<string, number>();
-  return {
-    strangerSent: ({ source, target, message: outer }) => {
-      const message = inner.envelope.unwrap(outer);
-      const group = groups.find(({ nodes }) => nodes.includes(target));
-      if (message !== undefined && group !== undefined)
-        history.strangerSent({ source, target: group.address, message });
-    },
-    handled: ({ before, after, sends }: Change<Member, ReplicatedMessage>) => {
-      if (history.handled === undefined || before === undefined || after === undefined) return;
-      if (after.raft.applied > before.raft.applied) {
-        if (after.raft.applied <= (applied.get(after.group.name) ?? 0)) return;
-        applied.set(after.group.name, after.raft.applied);
-      }
-      for (const step of innerStepsOf(inner, before, after, sends.length))
-        history.handled({ ...step, consumed: step.step.packet });
-    },
-    judge: (evenClocks) => history.judge(evenClocks),
-    spoil: () => history.spoil(),
-    selfTests: history.selfTests,
-  };
-};
-
 /** A group that is being founded, or that removes a member before its successor votes, can spare no node. */
 const lossesWith = (wishes: readonly Wish[]): Cluster['losses'] => ({
   canSpare: (host) =>
@@ -183,7 +136,8 @@ const drawCluster = (
     store: drawn.store && { ...drawn.store, groupOf: (host) => groups.find(({ nodes }) => nodes.includes(host))?.name },
     hasQuotas: drawn.hasQuotas,
     handsOver: (options.workloadVersion ?? simulated.workloadVersion ?? 1) > 1 && random.chance(0.2),
-    tally: { observe: () => undefined, counts: () => counts },
+    // A tally can steer the inner clients, so runs that were saved without it must replay without it.
+    tally: replicatedTally(inner, hasProductionSettings(options) ? drawn.tally : undefined, counts),
     progress: (healed) => {
       if (groups.every(({ nodes }) => nodes.some((node) => !healed.running.includes(node)))) counts[everyGroupLost] = 1;
       const rotates = drawn.store !== undefined && options.wrongDates === true;
