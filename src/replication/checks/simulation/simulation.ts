@@ -4,7 +4,7 @@ import type { PlainConstants } from '../../../checks/counterexamples/plain-const
 import { hasRedisClients } from '../../../checks/redis/cluster.js';
 import { arbitraryOf } from '../../../checks/simulator/arbitrary.js';
 import { drawsProbe } from '../../../checks/simulator/checkers/probed-cluster.js';
-import type { Healed, Progress } from '../../../checks/simulator/checkers/progress.js';
+import { followedBy, type Healed, type Progress } from '../../../checks/simulator/checkers/progress.js';
 import { drawsQuotas } from '../../../checks/simulator/quota-offers.js';
 import type { Random } from '../../../checks/simulator/random.js';
 import type { DrawOptions, SimulatedCluster, SimulatedSystem } from '../../../checks/simulator/simulated-system.js';
@@ -25,6 +25,7 @@ import { serviceOf } from '../../service/application.js';
 import type { AnyApplication } from '../../shared/application.js';
 import { counter } from '../../shared/applications/counter.js';
 import { kv } from '../../shared/applications/kv.js';
+import { encodeCommand } from '../../shared/applications/kv-commands.js';
 import { type Configuration, defaultServiceParameters, type ServiceParameters } from '../../shared/configuration.js';
 import type { ServiceMessage } from '../../shared/messages.js';
 import { servicePlain } from '../plain-constants.js';
@@ -34,6 +35,7 @@ import { drawLimits, drawSizes, increment, keys, kvCommands, requestsOf, withAny
 import { FaultyClient } from './faulty-client.js';
 import { RsmClientHistory } from './history.js';
 import { KeyVersions } from './key-versions.js';
+import { LimitProbe } from './limit-probe.js';
 import type { AppendedIn, ProposedIn } from './log-order.js';
 import { MemberLosses } from './losses.js';
 import { dependsOnLog, simulatedApplication } from './module-application.js';
@@ -112,7 +114,7 @@ const clientsOf = (scenario: Scenario, c: Configuration, random: Random, parts: 
     );
   });
   const misuses = scenario.alwaysMisused === true || (random.chance(0.6) && scenario.wellBehaved !== true);
-  const misusers = misuses ? [new FaultyClient(parts, c.parameters, random.chance(0.5))] : [];
+  const misusers = misuses ? [new LimitProbe(new FaultyClient(parts, c.parameters, random.chance(0.5)), parts)] : [];
   return { clients, misusers };
 };
 
@@ -238,6 +240,19 @@ const mayStartAlone = (engine: SimulatedEngine<ServiceTypes>, wanted: RsmSteerin
 const drawOperatorPauseMs = (random: Random, options: DrawOptions): number =>
   options.tier === 'light' && hasProductionSettings(options) ? random.int(2, 40) : random.int(20, 400);
 
+/** The probe needs a short operation, which only the built-in applications are known to have. */
+const withLimitProbe = (
+  recovered: Progress,
+  client: LimitProbe | undefined,
+  app: AnyApplication,
+  options: DrawOptions,
+): Progress => {
+  const isWanted = options.tier !== 'light' && hasProductionSettings(options) && (app === kv || app === counter);
+  if (client === undefined || !isWanted) return recovered;
+  const operation = app === kv ? encodeCommand({ tag: 'get', key: keys[0] as Uint8Array }) : Uint8Array.of(0);
+  return followedBy(recovered, () => client.probe(operation));
+};
+
 const withServiceChecks = (cluster: Cluster, random: Random): Cluster => {
   const { app } = cluster.constants;
   const service = serviceOf(app);
@@ -304,13 +319,14 @@ const drawCluster = (
     isolatesLeader: scenario === withReaders,
     progress: (healed) => {
       if (operator !== undefined) operator.running = healed.running;
-      return (engine.progress ?? serviceProgress)(
+      const recovered = (engine.progress ?? serviceProgress)(
         constants,
         [...clients, ...operators],
         history,
         healed,
         operator?.book,
       );
+      return withLimitProbe(recovered, misusers[0], application, options);
     },
     tally: {
       observe: ({ after }, isPartitioned) => operator?.book.observe(after.executor.machine.membership, isPartitioned),
