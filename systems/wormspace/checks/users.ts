@@ -109,12 +109,21 @@ export class User implements ClientProgram<WormMessage> {
   #pause(): void {
     this.#io.after(this.#io.random.between(0, 6), () => {
       if (this.#isFinishing) return;
-      const call = this.#randomCall();
+      const call = this.#writeWithFreshToken() ?? this.#randomCall();
       if (call.op !== 'listen' || !call.patient) return this.#call(call, () => this.#pause());
       this.#patientListens++;
       this.#call(call, () => this.#patientListens--);
       this.#pause();
     });
+  }
+
+  /** The latest token seldom covers a random address, so some writes go to the register that it was captured for. */
+  #writeWithFreshToken(): Call | undefined {
+    const { productionSettings, random } = this.#io;
+    const address = this.#workload.tokens.at(-1)?.address;
+    if (!productionSettings || address === undefined || this.#workload.taken.has(address) || random.chance(0.5))
+      return undefined;
+    return { op: 'write', address, value: Uint8Array.of(this.#number), token: this.#tokenFor(address, 'tokenWrite') };
   }
 
   #randomCall(): Call {
