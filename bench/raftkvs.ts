@@ -1,6 +1,11 @@
 /**
  * The evaluation of PGo (Hackett et al., ASPLOS 2023), repeated for examples/mpcal/raftkvs. It prints each result, and
- * writes the plots of examples/mpcal/raftkvs/README.md, which lists the flags.
+ * writes the plots of examples/mpcal/raftkvs/README.md to `--out`.
+ *
+ * `--only` selects parts: workloads (`--workloads`, and workload A on `--nodes`), latency (`--clients`), failover and
+ * growth (`--records`). `--seconds` is the length of a run or a failover phase. `--etcd` also runs workload A on three
+ * etcd nodes, and needs Debian's etcd-server, golang-go and golang-etcd-server-dev. `--durable` keeps the data of both
+ * systems in the working directory. After a failed measurement the others still run, and the exit code is 1.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
