@@ -95,7 +95,8 @@ const processAsk = (s: Member, i: number, m: Message<'ask'>, drawn: number | nul
   const isSilent = s.refused !== null || (s.constants.forgotten && s.birth === null);
   if (isSilent) return drawn === null ? nothing(alike) : undefined;
   const known: Member = { ...alike, asked: put(s.asked, i, m.question) };
-  // After an empty answer to the founder's new question, a member must not adopt a record from a delayed answer.
+  // A member that tells the founder that it has no record must not then adopt one from a delayed answer. It therefore
+  // changes its own question number whenever the founder's question is new.
   const isNew = s.birth === null && i === 0 && m.question !== s.answered;
   if (isNew !== (drawn !== null)) return undefined;
   const state = drawn === null ? known : askingAnew({ ...known, answered: m.question }, drawn);

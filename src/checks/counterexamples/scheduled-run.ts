@@ -73,7 +73,7 @@ export interface Execution {
 /** Options for executing a schedule. */
 export interface ExecutionOptions<T extends SystemTypes> {
   readonly onStep?: (step: ExecutedStep<T>) => void;
-  /** `onStep` gets `sides` from this step on, counted from 0. They copy the host's whole state twice per step. */
+  /** The first step, counted from 0, for which `onStep` gets `sides`. Each such step copies the host's state twice. */
   readonly sidesFrom?: number;
   /**
    * The checks to make. `changes` compares only the changed parts of each host, and `changes of hosts` also skips the

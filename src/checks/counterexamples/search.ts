@@ -87,7 +87,7 @@ export class Search<K> {
     return this.#steps >= this.#limits.stepsMax || this.#limits.nowMs() >= this.#endMs;
   }
 
-  /** Runs a candidate, and keeps what happened in it if it fails in the same way. */
+  /** Runs a candidate. If it has the same kind of violation, its executed steps become the best schedule. */
   try(schedule: Schedule, cluster: K = this.#best.cluster): boolean {
     if (this.spent) return false;
     this.#attempts++;

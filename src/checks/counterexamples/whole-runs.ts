@@ -186,7 +186,7 @@ const placeAfter = (schedule: Schedule, count: number, hosts: ReadonlySet<EndPoi
 /** The last steps of an execution, and the states before them. */
 class Window<T extends SystemTypes> {
   readonly steps: ExecutedStep<T>[] = [];
-  /** Hosts that stepped before the window. */
+  /** Each host's state at the start of the window. A host that took no earlier step has no entry. */
   readonly before = new Map<EndPoint, T['state']>();
   readonly #size: number;
   #specBefore: T['spec'] | undefined;

@@ -19,7 +19,7 @@ export class ModelFault extends Error {
   }
 }
 
-/** The sentence for a step that cannot be repeated. */
+/** The error message for a step that gives a different state when it is repeated. */
 export const elsewhere = 'the model is not deterministic: a step led to a different state when it was repeated';
 
 /** Whether the runtime says that an array or a map can be no larger. */

@@ -27,7 +27,7 @@ export abstract class Explorer {
 export class OwnThread extends Explorer {
   readonly index = 0;
   readonly #share: Share;
-  /** The deadline spans commands, or a series of short levels would starve the event loop. */
+  /** When to yield next. A new command does not reset it, or a series of short levels would starve the event loop. */
   #untilMs = performance.now() + sliceMs;
 
   constructor(share: Share) {

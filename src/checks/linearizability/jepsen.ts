@@ -70,7 +70,7 @@ export const readEdnHistory = (scanner: Scanner, keyed: boolean | undefined): Re
   for (let char = reader.peek(); char !== ''; char = reader.peek()) {
     if (char === '[' || char === '(') reader.forEachItem(add);
     else {
-      // A vector with a tag is read whole.
+      // This form is one event, or a collection behind an EDN tag, which is read whole instead of item by item.
       const form = reader.form();
       for (const event of form.tag === 'vector' || form.tag === 'list' ? form.items : [form]) add(event);
     }

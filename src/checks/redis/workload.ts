@@ -6,7 +6,7 @@ import { SimulatedGateway } from './gateway.js';
 import { Group } from './group.js';
 import { SimulatedLoop } from './simulated-loop.js';
 
-/** The store under test. */
+/** The dependencies of a `RedisWorkload`, including the store under test. */
 export interface WorkloadParts {
   readonly loop: SimulatedLoop;
   readonly random: Random;

@@ -172,8 +172,8 @@ export class Router {
         this.#parts.send(datagram, port, address);
       },
     });
-    // Clients send no envelope. Their name for a server may not be the server's own, and a server of an earlier release
-    // cannot read envelopes.
+    // A client sends no envelope, unless its own address is a host name. Its name for a server may not be the server's
+    // own, and a server of an earlier release cannot read envelopes.
     const isPlain = !this.#parts.isMember && this.#ownTag === noTag;
     const route = { host, envelope: isPlain ? undefined : this.#envelopeTo(tagOf(name)) };
     this.#routes.set(name, route);

@@ -11,8 +11,9 @@ const budgetDefault = 600;
 const sortedSizeMax = 1_000;
 
 /**
- * Formats `value` as printable ASCII. The text depends only on the value's contents, and is truncated with `...` after
- * `budget` characters. Anything that is not a protocol value is shown as its type name.
+ * Formats `value` as printable ASCII, truncated with `...` after `budget` characters. Equal values give the same text,
+ * except that a very large map is shown in its iteration order. Anything that is not a protocol value is shown as its
+ * type name.
  */
 export const showValue = (value: unknown, budget: number = budgetDefault): string => {
   const page = new Page(budget);

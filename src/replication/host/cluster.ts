@@ -43,7 +43,7 @@ export class Cluster<P extends ServiceParameters = ServiceParameters> {
   }
 }
 
-// Not simulated: Raft does not call this; other engines do.
+// Not simulated: only IronRSM calls this.
 /** Inserts `index` into a sorted list, in place. Returns whether it was new. */
 export const insertAscending = (list: number[], index: number): boolean => {
   let i = list.length;

@@ -199,7 +199,7 @@ export class Sessions {
   /** The least recently used session, if it was idle for long enough. */
   #idleAt(time: number): number | undefined {
     const id = this.#byUse.first();
-    // Not simulated: this is called only while the table of sessions is full.
+    // Not simulated: `id` is never `undefined`, because this is called only while the table of sessions is full.
     const session = id === undefined ? undefined : this.live.get(id);
     const isIdle = session !== undefined && time - session.usedAt > this.limits.sessionIdleMs;
     return isIdle ? id : undefined;

@@ -324,7 +324,7 @@ export const batchIn = (bytes: Uint8Array): Batch => E.getOrElse(() => noBatch)(
 /** The part of the gap between the machine's time and `stamp` that does not count for the application. */
 const skippedMs = ({ time, membership }: Machine, stamp: number, measured: Measurement | undefined): number => {
   const gapMs = stamp - time;
-  // Not simulated: runs rarely pause for a minute before version 3.
+  // Not simulated: runs at protocol version 2 rarely have a one-minute gap between batches.
   if (measured === undefined) return gapMs > batchGapMsMax && versionOf(membership) >= 2 ? gapMs : 0;
   // A proposer that missed the previous batch measured from an earlier one. Counting that time would shorten the TTLs
   // that the previous batch set.

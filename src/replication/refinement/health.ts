@@ -22,7 +22,7 @@ export interface HealthParts {
   readonly sessionsMissed?: number;
   /** Reads that were answered without the log. Only host code counts them. */
   readonly readsAnswered?: number;
-  /** The application and its state, for the replica's size. */
+  /** The application, which reports the size, quota and metrics of its state `app`. */
   readonly application?: Pick<AnyApplication, 'sizeOf' | 'quota' | 'healthFigures'>;
   readonly app?: unknown;
 }

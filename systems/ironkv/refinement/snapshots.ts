@@ -198,7 +198,7 @@ const imported = (initial: HostState, then: Carried): HostState => {
   const table = initial.table.withMutations((draft) => {
     for (const [key, value] of then.table) if (ownerOf(map, key) === index) draft.set(key, value);
   });
-  // A snapshot of release 0.1.0 has expiry times instead of remaining TTLs, so the old host's uptime extends its TTLs.
+  // A snapshot of release 0.1.0 holds expiry times. Read as remaining TTLs, they are too long by the old host's uptime.
   const ends = initial.ends.withMutations((draft) => {
     for (const [key, endsAtMs] of then.ends) if (table.has(key)) draft.set(key, endsAtMs);
   });

@@ -23,7 +23,7 @@ export interface StoreUnderTest {
   /** A key's remaining TTL in an exported snapshot; `undefined` if the key is absent. */
   readonly leftMsIn: (exported: unknown, key: string) => number | undefined;
   readonly parameters: WrittenCluster['parameters'];
-  /** Whether the keys are partitioned among hosts or groups. A restore then declares shards without a snapshot lost. */
+  /** Whether the keys are partitioned among hosts or groups. On restore, a shard with no snapshot counts as lost. */
   readonly isSharded: boolean;
   /** Absent if the hosts are not replicated. */
   readonly groupOf?: (host: EndPoint) => string | undefined;

@@ -15,7 +15,7 @@ import { crash, disk, forget, jump, jumpMsMax, pause, power, restart, skew } fro
 import { clog, oneWay, partition } from './links.js';
 import { reboot } from './reboots.js';
 
-/** The values of `RunOptions.faults`. Programs enumerate them, so a new fault goes into `allFaultNames`. */
+/** The values of `RunOptions.faults`. Users' code may rely on this exact list, so add new faults to `allFaultNames`. */
 export const faultNames = [
   'loss',
   'duplicate',

@@ -6,7 +6,7 @@ import type { SourceLine, Sources } from './source-map.js';
 export interface Place {
   readonly line: number;
   readonly endLine: number;
-  /** Its beginning, without types and comments. */
+  /** The start of the source text, without types and comments. */
   readonly text: string;
   readonly kind: 'unreached' | 'defensive' | 'explained';
   /** The text of its `Not simulated:` comment. */

@@ -25,7 +25,7 @@ import type { ObservedStep } from './accepted-request.js';
 import type { ClientParts } from './service.js';
 import type { Ending } from './simulated-users.js';
 
-/** Times count the events of the run. */
+/** A reply to a request. `at` is a logical time: a count of the run's events. */
 interface Reply {
   readonly at: number;
   readonly result: Result;

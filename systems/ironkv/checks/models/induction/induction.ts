@@ -75,8 +75,8 @@ const constants: Configuration = {
 };
 
 /**
- * A stream from one host to the other: the ranges of its bodies, and how far it was accepted, acked, and settled. The
- * bodies that settle it are left out.
+ * A stream from one host to the other: the key range of each piece, and how many pieces were received, acked and
+ * settled. The model omits the `settle` messages.
  */
 interface Stream {
   readonly settled: number;
