@@ -95,6 +95,19 @@ describe('the state', () => {
     expect(codeOf(node.step([from(4)]))).toBe('STEP_INVARIANT');
   });
 
+  it("checks the step invariants on each protocol step of an understudy's step", () => {
+    const { judge } = new TallyNode();
+    const record = { step: 1, events: [], actions: [], touches: [] };
+    const hears = (from: number, to: number) => {
+      const [before, after] = [from, to].map((heard) => ({ ...judge.state, heard }));
+      return { host: me, before, step: { tag: 'announce' }, after, sends: [] } as const;
+    };
+    expect(codeOf(judge.judgeOwn(record, [hears(0, 5)]))).toBeUndefined();
+    const verdict = judge.judgeOwn(record, [hears(5, 7), hears(7, 6), hears(6, 8)]);
+    expect(verdict).toMatchObject({ left: { code: 'STEP_INVARIANT', kind: 'INV' } });
+    expect([judge.state.heard, judge.stepsChecked]).toEqual([5, 1]);
+  });
+
   it('reports a step in which a number of the protocol would pass the safe integers', () => {
     const node = new TallyNode();
     expect(codeOf(node.step([add(Number.MAX_SAFE_INTEGER)]))).toBeUndefined();

@@ -11,7 +11,7 @@ import { E } from '../../spec/prelude.js';
 import type { HostTypes } from '../system-types.js';
 import { ComponentComparison } from './component-comparison.js';
 import type { HostRefinement, ServiceCheck } from './host-refinement.js';
-import { type Judged, refineStep } from './macro-step.js';
+import { checkStepInvariants, type Judged, refineStep } from './macro-step.js';
 import type { Transition } from './transition.js';
 
 export type { Judged } from './macro-step.js';
@@ -124,13 +124,17 @@ export class HostJudge<T extends HostTypes> {
   }
 
   /**
-   * Checks a step in which the protocol itself ran in place of a host, against the spec only. `taken` lists its
-   * protocol steps in order.
+   * Checks a step in which the protocol itself ran in place of a host, against the spec and the step invariants.
+   * `taken` lists its protocol steps in order.
    */
   judgeOwn(record: StepRecord<T['action']>, taken: readonly Transition<T>[]): Check {
     this.#earlier.append(this.#state, bytesOfStep(record));
     const allowed = this.#allowed(taken);
     if (E.isLeft(allowed)) return allowed;
+    for (const { before, after } of taken) {
+      const kept = checkStepInvariants(this.#refinement.stepInvariants, before, after);
+      if (E.isLeft(kept)) return kept;
+    }
     this.#state = taken.at(-1)?.after ?? this.#state;
     this.#stepsChecked++;
     return holds;

@@ -13,7 +13,7 @@ import type { Packet } from '../../spec/packet.js';
 import { E, O } from '../../spec/prelude.js';
 import type { HostTypes } from '../system-types.js';
 import { showValue } from '../values/index.js';
-import type { HostRefinement, StepContext } from './host-refinement.js';
+import type { HostRefinement, StepContext, StepInvariant } from './host-refinement.js';
 import { reductionObligation } from './obligation.js';
 import { underOtherClock } from './other-clock.js';
 import { type OnSame, sendsDiffer } from './sends.js';
@@ -48,6 +48,15 @@ export const refineStep = <T extends HostTypes>(
   if (E.isLeft(decoded)) return decoded;
   const step = new MacroStep(refinement, me, decoded.right, onSame);
   return underOtherClock(() => step.run(from, record.actions, taken));
+};
+
+/** Checks one protocol step against `invariants`, and returns the first violation. */
+export const checkStepInvariants = <S>(invariants: readonly StepInvariant<S>[], before: S, after: S): Check => {
+  for (const invariant of invariants) {
+    const check = invariant.check(before, after);
+    if (E.isLeft(check)) return ofKind('INV', check);
+  }
+  return holds;
 };
 
 const decode = <M>(events: readonly StepEvent[], me: EndPoint, codec: Codec<M>): E.Either<Violation, Decoded<M>> => {
@@ -172,10 +181,8 @@ class MacroStep<T extends HostTypes> {
       });
     }
     const { state: after, sends } = next.value;
-    for (const invariant of stepInvariants) {
-      const check = invariant.check(before, after);
-      if (E.isLeft(check)) return ofKind('INV', check);
-    }
+    const kept = checkStepInvariants(stepInvariants, before, after);
+    if (E.isLeft(kept)) return kept;
     // An indexed loop, because this site sees many array kinds, and V8 would allocate for each iterator result.
     for (let i = 0; i < sends.length; i++) {
       const packet = sends[i] as (typeof sends)[number];
