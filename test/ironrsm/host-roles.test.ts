@@ -4,7 +4,17 @@ import { describe, expect, test } from 'vitest';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { defaultParameters, firstLimits } from '../../systems/ironrsm/shared/configuration.js';
 import { ballotSpan, digestOf, type Message, type RsmMessage } from '../../systems/ironrsm/shared/messages.js';
-import { ballot, batchOf, execute, heartbeat, LoneReplica, messagesOf, open, request } from './lone-replica.js';
+import {
+  ballot,
+  batchAt,
+  batchOf,
+  execute,
+  heartbeat,
+  LoneReplica,
+  messagesOf,
+  open,
+  request,
+} from './lone-replica.js';
 import { clientAt, replicaAt } from './recorder.js';
 
 const empty = batchOf();
@@ -32,6 +42,22 @@ describe('the acceptor', () => {
     const [promise] = messagesOf('1b', io.sent);
     expect(promise?.ballot).toEqual(ballot(1, 2));
     expect(promise?.votes).toEqual([3, 5].map((opn) => ({ opn, ballot: ballot(1, 0), batch: batchOf(open(opn)) })));
+  });
+
+  test.each([
+    [3, { stamp: 100, atMs: 50 }],
+    [4, { stamp: 200, atMs: 10 }],
+  ])('at version %i, measures time from %o after repeated proposals', (version, lastBatch) => {
+    const lone = new LoneReplica();
+    lone.learn({ tag: 'upgrade', version });
+    lone.at(10);
+    for (const opn of [5, 6]) lone.take(0, accept(1, 0, opn, batchAt(100 * (opn - 4))));
+    lone.at(50);
+    lone.take(0, accept(1, 0, 6, batchAt(200)));
+    lone.take(2, accept(1, 2, 5, batchAt(100)));
+    expect(lone.host.acceptor.clock.lastBatch).toEqual(lastBatch);
+    lone.take(2, accept(1, 2, 6, batchAt(300)));
+    expect(lone.host.acceptor.clock.lastBatch).toEqual({ stamp: 300, atMs: 50 });
   });
 
   test('ignores a 1a below its promise, and one whose ballot is another proposer’s', () => {

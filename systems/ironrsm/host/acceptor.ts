@@ -7,9 +7,18 @@ import {
   measuredVersion,
   type SeenBatch,
 } from '../../../src/replication/shared/measured-time.js';
+import { equalBytes } from '../../../src/spec/bytes.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
-import { type Ballot, ballotOrd, digestOf, type Message, type ReportedVote, stampOf } from '../shared/messages.js';
+import {
+  type Ballot,
+  ballotOrd,
+  digestOf,
+  type Message,
+  managedVersion,
+  type ReportedVote,
+  stampOf,
+} from '../shared/messages.js';
 import { actions } from './action.js';
 import type { Cluster, StepScope } from './service.js';
 
@@ -109,8 +118,10 @@ export class Acceptor {
     // A delayed proposal must not set the estimate back.
     const stamp = stampOf(batch);
     if (stamp > this.logTime()) this.clock = { ...this.clock, stamp, atMs: this.#scope.now };
-    if (this.#members.version >= measuredVersion && sender !== this.#cluster.myIndex && before?.digest !== digest)
-      this.#measureFrom(stamp);
+    const { version } = this.#members;
+    // Restarting the measurement at a repeated proposal would make TTLs end late if this replica became the leader.
+    const isRepeated = version >= managedVersion && before !== undefined && equalBytes(before.digest, digest);
+    if (version >= measuredVersion && sender !== this.#cluster.myIndex && !isRepeated) this.#measureFrom(stamp);
     this.#scope.touch('acceptor');
     this.#tell({ tag: '2b', ballot, opn, digest });
   }

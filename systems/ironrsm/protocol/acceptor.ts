@@ -5,6 +5,7 @@
 
 import { clockAfter, clockAt } from '../../../src/replication/protocol/log-clock.js';
 import { measuredVersion } from '../../../src/replication/shared/measured-time.js';
+import { equalBytes } from '../../../src/spec/bytes.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { Ord } from '../../../src/spec/prelude.js';
 import {
@@ -12,6 +13,7 @@ import {
   ballotOrd,
   digestOf,
   type Message,
+  managedVersion,
   type ReportedVote,
   stampOf,
   versionOf,
@@ -104,6 +106,10 @@ const toLearners = (s: Replica, vote: Message<'2b'>): Effect['sends'] => {
   return [addressOf(s, proposer), s.constants.me].map((hearer) => packetTo(s, hearer, vote));
 };
 
+/** Before version 4, every proposal counts as new. The WALs of those versions must replay to the same clock. */
+const isRepeated = (s: Replica, earlier: Vote | undefined, vote: Vote): boolean =>
+  earlier !== undefined && versionOf(membershipOf(s)) >= managedVersion && equalBytes(earlier.digest, vote.digest);
+
 export const process2a = (s: Replica, sender: number, m: Message<'2a'>, now: number): Effect => {
   const a = s.acceptor;
   const { ballot, opn, batch } = m;
@@ -116,7 +122,7 @@ export const process2a = (s: Replica, sender: number, m: Message<'2a'>, now: num
   const maxBal = equals(ballot, a.maxBal) ? a.maxBal : ballot;
   const observed = clockAfter(a.clock, stampOf(batch), now);
   // A leader notes its own batches when it proposes them, and a repeated proposal must not restart the measurement.
-  const isNew = measuresTime(s) && sender !== indexOf(s) && a.votes.get(opn)?.digest !== vote.digest;
+  const isNew = measuresTime(s) && sender !== indexOf(s) && !isRepeated(s, a.votes.get(opn), vote);
   const clock = isNew ? withLastBatch(observed, batch, now) : observed;
   const { truncationPoint, checkpoints } = room;
   const acceptor = { maxBal, votes: room.votes.set(opn, vote), voteBytes, truncationPoint, checkpoints, clock };
