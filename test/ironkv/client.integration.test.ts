@@ -71,6 +71,41 @@ describe('a client of IronKV over real sockets', () => {
     expect(await client.all([set(a, '4'), noValue])).toMatchObject(E.left({ tag: 'BadArgument' }));
   });
 
+  it('fails a strict group of writes as a whole, and otherwise skips the failing write', async () => {
+    cluster = await LoopbackCluster.start(1, { valueBytesMax: 50 });
+    const client = await cluster.client({ valueBytesMax: 50 });
+    const strict = { strict: true, timeoutMs: patienceMs };
+    const set = { tag: 'set', key: 'a', value: 'text', when: 'always' } as const;
+    const increment = { tag: 'increment', key: 'b', by: 1 } as const;
+    const append = { tag: 'append', key: 'b', value: 'x'.repeat(50) } as const;
+    await client.set('b', 'text');
+    for (const [write, error] of [
+      [increment, 'NOT_AN_INTEGER'],
+      [{ ...increment, key: 'a' }, 'NOT_AN_INTEGER'],
+      [{ tag: 'add', key: 'b', by: bytes('1'), kind: 'decimal' }, 'NOT_A_NUMBER'],
+      [append, 'VALUE_TOO_LARGE'],
+      [{ tag: 'overwrite', key: 'b', at: 50, value: 'x' }, 'VALUE_TOO_LARGE'],
+    ] as const)
+      expect(await client.all([set, write], strict)).toMatchObject(E.left({ tag: 'Failed', error }));
+    const unaware = await cluster.client({ valueBytesMax: 100 });
+    expect(await unaware.all([set, append], strict)).toMatchObject(E.left({ tag: 'ValueTooLarge' }));
+    const expire = { tag: 'expire', key: 'b', ttlMs: 0, when: 'ending' } as const;
+    expect(await client.all([expire, increment], strict)).toMatchObject(E.left({ tag: 'BadArgument' }));
+    expect(right(await client.all([set, increment], { ...strict, expected: [{ key: 'b', value: '1' }] }))).toBe(false);
+    expect(right(await client.get('a'))).toBe(null);
+    expect(right(await client.all([set, increment]))).toBe(true);
+    expect(right(await client.length('a'))).toBe(4);
+  });
+
+  it('applies each of several concurrent strict groups once', async () => {
+    cluster = await LoopbackCluster.start(1);
+    const client = await cluster.client();
+    const add = (key: string, by: number) => ({ tag: 'increment', key, by }) as const;
+    const transfer = () => client.all([add('a', -1), add('b', 1)], { strict: true, timeoutMs: patienceMs });
+    expect(await Promise.all(Array.from({ length: 8 }, transfer))).toEqual(Array(8).fill(E.right(true)));
+    expect([right(await client.increment('a', 0)), right(await client.increment('b', 0))]).toEqual([-8, 8]);
+  });
+
   it('refuses a key and a value one byte above the limits, and stores nothing', async () => {
     cluster = await LoopbackCluster.start(1, { keyBytesMax: 10, valueBytesMax: 50 });
     const knowing = await cluster.client({ keyBytesMax: 10, valueBytesMax: 50 });

@@ -27,6 +27,7 @@ import {
   type KeyWrite,
   longestIn,
   type Outcome,
+  type Together,
   type When,
   wireMax,
 } from '../shared/commands.js';
@@ -35,6 +36,7 @@ import type { WithGroups } from './groups.js';
 import { type ClientError, type CommandFailure, commandFailure, type Settlement } from './outcome.js';
 import { type ClientOptions, ClientPort } from './port.js';
 import { fitsMessages, problemOf } from './requests.js';
+import { type StrictStore, writeStrictly } from './strict-writes.js';
 
 export type { BadArgument, Known } from '../../../src/client/failure.js';
 export {
@@ -166,15 +168,20 @@ export class KvStoreClient {
 
   /**
    * Applies `writes` atomically if every `expected` key has its value (null means absent), and otherwise none. Returns
-   * whether the expectations held. A write that fails, such as an increment of a non-integer, is skipped without an
-   * error. Fails with `KEYS_APART` if the keys are not on one host.
+   * whether the expectations held. Fails with `KEYS_APART` if the keys are not on one host.
+   *
+   * By default, a write that fails, such as an increment of a non-integer, is skipped without an error. With `strict`,
+   * the call returns that write's error and changes nothing. A strict call reads the keys first and retries if they
+   * change, so later requests may overtake it even on an `ordered` client.
    */
   all(
     writes: readonly [WithText<KeyWrite>, ...WithText<KeyWrite>[]],
-    options?: RequestOptions & { readonly expected?: readonly WithText<Expected>[] },
+    options?: RequestOptions & { readonly expected?: readonly WithText<Expected>[]; readonly strict?: boolean },
   ): Answer<boolean> {
     const { key } = writes[0];
-    return this.#ask({ tag: 'together', key, expected: options?.expected ?? [], commands: writes }, options, doneOf);
+    const given = { tag: 'together', key, expected: options?.expected ?? [], commands: writes } as const;
+    if (options?.strict !== true) return this.#ask(given, options, doneOf);
+    return this.#askStrictly(withBytes<Together>(given), options.timeoutMs ?? requestTimeoutMsDefault);
   }
 
   /**
@@ -213,6 +220,17 @@ export class KvStoreClient {
     if (keyBytes > this.#keyBytesMax) return keyTooLong(keyBytes);
     if (valueBytes > this.#valueBytesMax) return valueTooLarge(valueBytes);
     return fitsMessages(command) ? undefined : badArgument('the commands do not fit in one request');
+  }
+
+  async #askStrictly(request: Together, totalMs: number): Answer<boolean> {
+    const error = this.#errorIn(request, totalMs);
+    if (error !== undefined) return E.left(error);
+    const store: StrictStore = {
+      valueBytesMax: this.#valueBytesMax,
+      get: (key, timeoutMs) => this.get(key, { timeoutMs }),
+      commit: (command, timeoutMs) => this.#ask(command, { timeoutMs }, doneOf),
+    };
+    return writeStrictly(store, request, totalMs);
   }
 
   #ask<A>(
