@@ -26,8 +26,14 @@ export const valueText = (value: Value): string => {
   return typeof value === 'string' ? JSON.stringify(value) : String(value);
 };
 
-/** Reads whose null reply is shown as `nil`. Any other operation's null reply is shown as `ok`. */
+/** Operations that take no argument and return a value. */
 export const askingOps: ReadonlySet<string> = new Set(['read', 'get', 'length', 'dequeue']);
+
+/** Writes whose null reply is an acknowledgment, shown as `ok`. For any other operation, null may be a value. */
+const acknowledgedOps: ReadonlySet<string> = new Set([
+  ...['write', 'put', 'set', 'append', 'enqueue'],
+  ...['acquire', 'release', 'increment', 'incr', 'add'],
+]);
 
 /** Formats a call and its result for display; `undefined` means that the result is unknown. */
 export const callText = ({ op, key, args }: Call, result: Result | undefined): string => {
@@ -38,7 +44,7 @@ export const callText = ({ op, key, args }: Call, result: Result | undefined): s
 const answerText = (op: string, result: Result | undefined): string => {
   if (result === undefined) return '?';
   if (isError(result)) return `error ${result.error}`;
-  return result === null && !askingOps.has(op) ? 'ok' : valueText(result);
+  return result === null && acknowledgedOps.has(op) ? 'ok' : valueText(result);
 };
 
 /** Whether an object refused a call. */

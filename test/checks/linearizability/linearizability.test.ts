@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   type CheckLimits,
   type CounterCall,
+  callText,
   casRegisterModel,
   checkLinearizability,
   counterModel,
@@ -343,4 +344,10 @@ describe('a user-defined model', () => {
     expect(answerOf(coin, [look(0, 'heads'), look(2, 'heads')])).toBe('linearizable');
     expect(answerOf(coin, [look(0, 'heads'), look(2, 'tails')])).toBe('not');
   });
+});
+
+it('shows a null reply as nil, unless it acknowledges a write', () => {
+  const shown = (op: string): string => callText({ op, args: [] }, null);
+  for (const op of ['get', 'ttl', 'swap', 'holder', 'peek']) expect(shown(op)).toBe(`${op}() -> nil`);
+  for (const op of ['put', 'enqueue', 'release', 'incr']) expect(shown(op)).toBe(`${op}() -> ok`);
 });
