@@ -1,0 +1,29 @@
+/** How admin commands read the membership from nodes that answer late. */
+import { expect, it, vi } from 'vitest';
+import { type Membership, readMembership } from '../../src/cli/commands/admin.js';
+import { E } from '../../src/spec/prelude.js';
+import { UsageError } from '../../src/system/tools/outcome.js';
+
+const view = { members: [] };
+
+/** Reads from nodes that miss the first `misses` requests. Returns the view or the error, and each request's timeout. */
+const read = async (misses: number, timeout: number): Promise<readonly [unknown, readonly number[]]> => {
+  let asked = 0;
+  const ask = vi.fn(async (_config: unknown, _ms: number) => (++asked > misses ? E.right(view) : E.left('silent')));
+  const cluster = { config: {}, office: { ask } } as unknown as Membership;
+  const result = await readMembership(cluster, { config: 'cluster.yaml', timeout }, (why) => new UsageError(why)).then(
+    ({ told }) => told,
+    ({ message }: UsageError) => message,
+  );
+  return [result, ask.mock.calls.map(([, ms]) => ms)];
+};
+
+it('retries once, with twice the timeout, if no node answers', async () => {
+  expect(await read(0, 60_000)).toEqual([view, [1000]]);
+  expect(await read(1, 60_000)).toEqual([view, [1000, 2000]]);
+  expect(await read(2, 60_000)).toEqual(['silent', [1000, 2000]]);
+});
+
+it('does not retry if that would exceed --timeout', async () => {
+  expect(await read(1, 2999)).toEqual(['silent', [1000]]);
+});
