@@ -37,12 +37,15 @@ import { type Outcome, refusedAsTooLarge } from './outcome.js';
 import type { Asked } from './pending.js';
 import { batchFor, logFence } from './resp-batches.js';
 
-/** A replica of an earlier protocol version would refuse `weighted`, and diverge from those that execute it. */
+/** The first protocol version with `weighted`. An older build would refuse it, and diverge from the other replicas. */
 const weightedVersion = 4;
 
 const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { message } });
 
-/** The executed request may have been only a read or a failed commit of the Redis command, or refused by the quota. */
+/**
+ * `REPLY_GONE` proves that the request executed, but not that the Redis command took effect. The request may have been
+ * only the command's read or a failed commit, or the quota may have refused it.
+ */
 const replyGone = failed('REPLY_GONE: the reply is no longer stored; whether the command took effect is unknown');
 
 const sentences = {
@@ -110,7 +113,8 @@ const rsmSession = (
         settled(told.tag === 'failed' ? told : { tag: 'outcomes', outcomes: told.replies });
       });
     },
-    // The log decides whether the cluster has switched. This replica may lag behind it.
+    // Send the command even if the local replica is still at protocol version 1, because it may lag. A refusal means
+    // that the cluster does not support key versions yet.
     versions: (keys, settled) =>
       ask(versionsOf(keys), (reply) => {
         if (E.isRight(reply) && reply.right.tag === 'refused') settled({ tag: 'versions', versions: null });
@@ -124,7 +128,7 @@ const rsmSession = (
     randomKey: async () => {
       // Scans from a random position to the end, and then once more from the start.
       let from = Math.floor(eventLoop.random() * positions);
-      // Each search may cost a batch, so it widens quickly where keys have expired and are still stored.
+      // Each scan may go through the log. Raise `count` quickly, so that skipping many expired keys takes few scans.
       for (let ends = 0, count = 1; ends < 2; count = Math.min(32 * count, keysMax)) {
         const found = await keysFrom(from, count);
         if (found.tag === 'failed') return found.error.message;
@@ -169,13 +173,13 @@ export const rsmStoreOn = (
   };
 };
 
-/** The key-value application: each command is one operation, however many keys it has. */
+/** Opens the Redis gateway's store. Each store command is one operation, however many keys it has. */
 export const rsmRespStore = async <H extends ServiceRoles>(
   parts: RespStoreParts<ServiceTypes & { readonly host: H }>,
   loading: (host: H) => string | undefined,
 ): Promise<E.Either<string, RespStore>> => {
   const { config, constants, host, hostActs, guard, me, openDoor, timeoutMs } = parts;
-  // The founding members may all have been removed.
+  // Include the nodes that joined later, because the founding members may all have been removed.
   const cluster = { ...clientSocketFor(config), replicas: [...constants.replicas, ...(constants.joined ?? [])] };
   const opened = await openRsmGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
   if (E.isLeft(opened)) return opened;
@@ -185,7 +189,8 @@ export const rsmRespStore = async <H extends ServiceRoles>(
     (key: Uint8Array) => BytesMap.sizeAt((host.executor.app as KvState).values, stateKey(key))?.length ?? 0,
     undefined,
   );
-  // The understudy's progress is not visible here. Skipping the check is safe: the engine still orders commands.
+  // Once the protocol has taken over from the host, the host's state is stale, so skip the LOADING check. That is safe,
+  // because the engine still orders every command.
   const whyLoading = guard(() => (hostActs() ? loading(host) : undefined), undefined);
   const store = rsmStoreOn(opened.right, requestBytesMax, sizeOf, () => parts.activeVersion?.() ?? 1);
   return E.right({ ...store, loading: whyLoading });

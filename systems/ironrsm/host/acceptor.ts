@@ -69,7 +69,10 @@ export class Acceptor {
     return add(this.clock.stamp, elapsedMs - Math.floor(elapsedMs / lagPeriodMs));
   }
 
-  /** The measurement for a batch that this replica proposes now; `undefined` before version 3. Starts the next one. */
+  /**
+   * Returns the time measurement for a batch that this replica proposes now, and starts the next measurement. Returns
+   * `undefined` before protocol version 3.
+   */
   measure(stamp: number): Measurement | undefined {
     if (this.#members.version < measuredVersion) return undefined;
     const measured = measuredSince(this.clock.lastBatch, this.#scope.now);
@@ -108,7 +111,8 @@ export class Acceptor {
     // A vote below the promised ballot could let a second value be chosen.
     if (order < 0) return;
     if (order > 0) this.#raise(ballot);
-    // The proposer stays within its own log, so it knows that a quorum executed everything below this point.
+    // A proposer stays less than `logLengthMax` ahead of its truncation point. The proposal therefore proves that a
+    // quorum has executed everything below this point.
     this.truncateTo(opn - this.#cluster.parameters.logLengthMax + 1);
     const digest = digestOf(batch);
     const before = this.votes.get(opn);

@@ -50,7 +50,7 @@ export const truncatedTo = (a: Acceptor, point: number): Acceptor => {
       voteBytes -= vote.batch.length;
       draft.delete(opn);
     };
-    // Walks the shorter of the two: the gap that opens, or the votes that exist.
+    // Iterate over the truncated positions or over the stored votes, whichever are fewer.
     if (point - a.truncationPoint <= a.votes.size) for (let opn = a.truncationPoint; opn < point; opn++) drop(opn);
     else for (const opn of a.votes.keys()) if (opn < point) drop(opn);
   });
@@ -145,7 +145,10 @@ const reachedBy = (count: number, checkpoints: readonly number[]): number =>
     0,
   );
 
-/** `undefined` unless a quorum, and this replica itself, executed past the truncation point. */
+/**
+ * Drops the votes for operations that a quorum and this replica have executed. Returns `undefined` if the truncation
+ * point would not advance.
+ */
 export const truncated = (s: Replica): Effect | undefined => {
   const quorumCheckpoint = reachedBy(quorumOf(s), s.acceptor.checkpoints);
   const point = Math.min(quorumCheckpoint, s.executor.opsComplete);
