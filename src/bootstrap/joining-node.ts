@@ -40,7 +40,10 @@ export interface JoiningNodeParts {
   readonly onTake: (birth: BootstrapRecord) => void;
   /** Called when the system's host may start. */
   readonly onBegin: (birth: BootstrapRecord) => void;
-  /** Called if a contact has different cluster-wide settings. `by` is that contact's index. */
+  /**
+   * Called if the node has no stored cluster ID, and a contact has different cluster-wide settings. `by` is that
+   * contact's index.
+   */
   readonly onRefused: (refusal: Refusal) => void;
 }
 

@@ -26,7 +26,7 @@ export interface HostParts<M, W> {
   readonly codec: Codec<M>;
   /** Checks each step. `Right` allows its packets to be sent. */
   readonly judge: StepJudge<W>;
-  /** Whether the host's action records and declared changes are kept for the judge. */
+  /** Whether the host's action records and declared changes are kept for `judge` and `keep`. */
   readonly ghost: boolean;
   /** Writes each accepted step to a persistent journal. See `LoopParts.keep`. */
   readonly keep?: ((record: StepRecord<W>) => void) | undefined;

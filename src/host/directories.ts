@@ -40,7 +40,7 @@ export const refusalWords = (error: unknown): string => {
 export const reportsResourceFault = (message: string): boolean =>
   /\((ENOSPC|EDQUOT|EFBIG|EIO|EMFILE|ENFILE|ENOMEM)\)/.test(message);
 
-/** The mode of every file that holds users' data. */
+/** The mode of a node's WAL, checkpoints, audit journals and traces. */
 export const privateFileMode = 0o600;
 
 const privateDirectoryMode = 0o700;

@@ -10,7 +10,7 @@ import { afterOthers, type Host, StopNode } from './host.js';
 import type { Journal } from './journal/journal.js';
 import { PhaseError, type StepRecord } from './step/step-io.js';
 
-/** The part of the step I/O that only the main loop uses. */
+/** The part of the step I/O that the main loop uses, and the host does not see. */
 export interface LoopIo<M, W> {
   begin(step: number): Parameters<Host<M, W>['next']>[0];
   finish(): StepRecord<W>;

@@ -348,8 +348,8 @@ const advice = {
  * tries the actions in table order. A packet is delivered only to its target, so actions need not check that. If no
  * action can consume a packet, the built-in action `ignore` does. Throws if the table has an action of that name.
  *
- * A step throws if its action is not deterministic, or if its state cannot be stored. An in-memory node skips these
- * checks. docs/pure-steps.md also covers actions that modify their arguments.
+ * A step throws if its action is not deterministic, or if its state cannot be stored. `ironkeel serve --in-memory`
+ * skips these checks. docs/pure-steps.md also covers actions that modify their arguments.
  */
 export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageIn<S, T>>(
   name: string,

@@ -5,7 +5,7 @@
  */
 
 /**
- * The smallest leap, about 25 days. Two readings of one node's clock that are closer than this are from the same boot.
- * That does not hold for times from different nodes, because the difference of two leaps can have any size.
+ * The smallest leap, about 25 days. On a node whose clock leaps, two readings that are closer than this are from the
+ * same boot. That does not hold for times from different nodes, because the difference of two leaps can have any size.
  */
 export const clockLeapMsMin = 2 ** 31;

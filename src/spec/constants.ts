@@ -27,8 +27,9 @@ export const choicesOf = (parameter: Parameter): readonly string[] | undefined =
 
 /**
  * Gives a node-local parameter a second default, `served`, which a real node fills in if its configuration omits the
- * parameter. Use this to change a default after its release. A WAL lists only the parameters that were set, and is
- * replayed with the table's defaults for the others, so editing the table would change how old WALs replay.
+ * parameter, unless the node writes an audit journal. Use this to change a default after its release. A WAL lists only
+ * the parameters that were set, and is replayed with the table's defaults for the others, so editing the table would
+ * change how old WALs replay.
  */
 export const withServedDefault = <const P extends Parameter & { readonly 4: 'own' }>(served: number, parameter: P): P =>
   Object.defineProperty(parameter, 'served', { value: served });

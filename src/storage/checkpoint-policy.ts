@@ -15,7 +15,7 @@ export const smallStateBytesMax = 4 * recordBytesMin;
 /** The WAL size at which a small state is checkpointed, however recent the last checkpoint is. */
 export const recordBytesDefault = 4 * 1024 * 1024;
 
-/** The minimum interval before an early checkpoint. Even a tiny state costs four syncs and a file removal. */
+/** The minimum interval before an early checkpoint. Even a tiny state costs five syncs and two file removals. */
 const pauseMsMin = 1_000;
 
 /** The average write rate that early checkpoints may use: a fortieth of the speed measured for a 5 MB state. */

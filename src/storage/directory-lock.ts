@@ -43,7 +43,10 @@ export class DirectoryLock {
     this.#onUnlocked = onUnlocked;
   }
 
-  /** Creates the directory if needed, and locks it. Returns `false` only if another process holds the lock. */
+  /**
+   * Creates the directory if needed, and locks it. Returns `false` only if the lock is already held, by this process or
+   * another.
+   */
   take(directory: string): boolean {
     try {
       systemDisk.makeFolder(directory);

@@ -41,7 +41,7 @@ export interface DurableParts<T extends HostTypes> extends StoreParts<T> {
   readonly heldBytesMax?: number;
   /** See `JournalWriterOptions`. */
   readonly preallocatedBytes?: number;
-  /** Called once if the disk fails. The packets of unsynced steps are never sent. */
+  /** Called once if the disk fails. The packets that wait for a sync are never sent. */
   readonly onFailure: (error: Error) => void;
   /** Called when the steps up to `step` are durable, before their packets are sent. May throw `JournalWriteError`. */
   readonly onDurable?: (step: number) => void;

@@ -1,6 +1,7 @@
 /**
- * The file format of checkpoints and snapshots, in JSON lines. The first line has the state's shape, and each map entry
- * has its own line, so the file can be streamed. The last line is a digest of everything before it.
+ * The file format of checkpoints and snapshots, in JSON lines. The first line has the state's shape, and each entry of
+ * its maps has its own line, so the file can be streamed. Arrays and the values of maps are not split, even if they
+ * contain maps. The last line is a digest of everything before it.
  */
 
 import { createHash } from 'node:crypto';
@@ -15,7 +16,10 @@ import { toPlain } from '../protocol/values/plain.js';
 import { E } from '../spec/prelude.js';
 import { type Allocate, type Entry, LineBuffer, readEntry, readValue } from './entry-line.js';
 
-/** A state's structure. Each map is replaced by a number, to which the lines of its entries refer. */
+/**
+ * A state's structure. Each map that is not inside an array or another map is replaced by a number, to which the lines
+ * of its entries refer.
+ */
 type Shape =
   | { readonly fields: Readonly<Record<string, Shape>> }
   | { readonly map: number; readonly ordered: boolean }
@@ -32,7 +36,7 @@ const shapeOf = (value: unknown, maps: Entries[]): Shape => {
   return { fields: Object.fromEntries(Object.entries(value).map(([name, part]) => [name, shapeOf(part, maps)])) };
 };
 
-/** Pieces are small, so that writing one between steps does not stall the node. */
+/** A piece ends with the line that exceeds this size, so that the node can take steps during a large checkpoint. */
 const pieceBytes = 1 << 16;
 
 /** Serializes `head` and `state` in pieces. Each buffer is valid until the next is requested. */

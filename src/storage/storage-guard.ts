@@ -186,8 +186,8 @@ export class StorageGuard<T extends HostTypes> {
   }
 
   /**
-   * Raises the high-water mark to `step`. This runs before the step's packets are sent, so after a process crash the
-   * mark covers every acknowledged write.
+   * Raises the high-water mark to `step`. This runs before the step's held packets are sent, so after a process crash
+   * the mark covers every step whose held packets have left.
    */
   #advance(step: number): void {
     const progress = this.#progress;

@@ -64,7 +64,7 @@ export const bodyBytesMax = 2 ** 31;
 
 /**
  * The kinds of blocks. The packets of a `step` are sent once it is written, and those of a `queuedStep` once the WAL is
- * synced. The other kinds are called marks.
+ * synced, unless they are `settled`. The other kinds are called marks.
  *
  * `released` records in an audit journal that queued steps were sent. `durable` names the last block known to be
  * synced, and `recovered` the step from which a restarted node continues. `ended` closes the last file, and `rotated`

@@ -1,6 +1,7 @@
 /**
  * Writes a running node's journal to disk (docs/audit.md). Each step reaches the operating system before its packets
- * are sent, so the journal of a killed node has everything that it sent. A power failure may still lose the tail.
+ * are sent, so the journal of a killed node has everything that it sent. The exception is a WAL, which may lack the
+ * step of a `settled` reply. A power failure may still lose the tail.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -150,7 +151,7 @@ export class JournalWriter<W> {
 
   /**
    * Appends a step. If `released`, its packets are sent as soon as this returns, so a step with packets is flushed.
-   * Otherwise, its packets wait until the WAL is synced.
+   * Otherwise, all but its `settled` packets wait until the WAL is synced.
    */
   append(record: StepRecord<W>, released = true): void {
     if (this.#fileBytes + this.#end >= this.#fileBytesMax) this.#rotate(record.step);
@@ -172,8 +173,8 @@ export class JournalWriter<W> {
   }
 
   /**
-   * Marks a clean shutdown and closes the journal. Ignores a failed write, because every step that sent packets is
-   * already in the journal.
+   * Marks a clean shutdown and closes the journal. Ignores a failed write, because no packet that was sent depends on
+   * the buffered steps.
    */
   end(why: string): void {
     this.#mark(blockKinds.ended, this.#lastStep, Buffer.from(why));

@@ -1,6 +1,6 @@
 /**
  * Implements step I/O on a node's inbox, and enforces the phases of the reduction obligation (IronFleet, SOSP 2015,
- * section 3.6). Only the main loop begins and ends a step.
+ * section 3.6).
  */
 
 import type { Codec } from '../../network/codec/codec.js';
@@ -17,7 +17,9 @@ export interface StepIoParts<M> {
   readonly codec: Codec<M>;
   /** The clock in milliseconds; fractions are cut off. */
   readonly nowMs: () => number;
-  /** Whether to keep action records and declared changes. Turn it off if no judge reads them. */
+  /**
+   * Whether to keep action records and declared changes. Turn it off only if there is no judge, WAL or audit journal.
+   */
   readonly ghost: boolean;
 }
 

@@ -66,7 +66,7 @@ export interface StepIo<M, W> {
    * packets to itself.
    */
   deliverToSelf(message: M): number;
-  /** Reports a protocol action that the host has just taken. Only the judge reads it. */
+  /** Reports a protocol action that the host has just taken. The judge, WAL recovery and audits replay it. */
   record(action: W): void;
   /** Declares that the step changed a component of the host's state. For a table, `key` is the entry that changed. */
   touch(component: string, key?: string | number): void;

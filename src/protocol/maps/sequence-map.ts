@@ -16,7 +16,7 @@ const addRange = (keys: number[], from: number, to: number): void => {
 
 /**
  * An immutable map whose keys are the natural numbers from `first` up to `next`. It grows at the end and shrinks at the
- * start, without hashing, and holds no references to dropped values.
+ * start, without hashing, and holds no references to dropped values. A checkpoint restores it as a `PersistentMap`.
  */
 export class SequenceMap<V> extends MapValue<number, V> {
   /** The lowest key, or `next` if the map is empty. */

@@ -140,7 +140,7 @@ const storedTextDigest = (text: string, salt: number): number => {
   return lanes.digest;
 };
 
-/** The approximate limit on the map entries that one turn covers. */
+/** The approximate limit on the entries of each `PersistentMap` that one turn covers. */
 const entriesPerTurn = 1024;
 
 /** Equal maps of the same class return the same entries for a given turn. */

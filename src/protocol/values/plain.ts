@@ -55,7 +55,7 @@ const plainPrimitive = (value: Primitive): unknown => {
 /** The inverse of `toPlain`. Safe for untrusted JSON: it never throws, and `Left` describes the problem. */
 export const fromPlain = (plain: unknown): E.Either<string, unknown> => read(plain, depthMax);
 
-/** Deeper nesting is refused: no protocol value has it, and it would exhaust the stack. */
+/** Deeper nesting is refused, so that untrusted JSON cannot exhaust the stack. */
 const depthMax = 200;
 
 type Result = E.Either<string, unknown>;

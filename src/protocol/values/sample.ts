@@ -71,8 +71,8 @@ const collect = (into: unknown[], value: unknown, budget: number, turn: number):
 };
 
 /**
- * The sample of `value` for `turn`. Equal values have equal samples. Replicas compare digests of samples, so changing
- * the selection needs a new protocol version.
+ * The sample of `value` for `turn`. Equal values have equal samples, unless only one of two equal maps is an
+ * `OrderedMap`. Replicas compare digests of samples, so changing the selection needs a new protocol version.
  */
 export const sampleOf = (value: unknown, turn: number): readonly unknown[] => {
   const sample: unknown[] = [];

@@ -1,7 +1,8 @@
 /**
  * The judge: a node's runtime refinement checker. On every step, it runs the protocol on its own state and the received
  * packets, and compares the resulting packets and state with the host's (docs/reduction.md, "Macro step"; IronFleet,
- * SOSP 2015, section 3.5). It shares nothing mutable with the host.
+ * SOSP 2015, section 3.5). It shares nothing mutable with the host, except for the built-in stores' values with
+ * `sharesValues`.
  */
 import { bytesOfStep, StepWindow } from '../../host/journal/journal.js';
 import type { StepRecord } from '../../host/step/step-io.js';
@@ -22,7 +23,7 @@ export type { Judged } from './macro-step.js';
  */
 export const traceStepsMax = 64;
 
-/** The maximum total size of the messages in those `traceStepsMax` steps. */
+/** The maximum total size of the messages in those `traceStepsMax` steps. The last step is always retained. */
 export const traceBytesMax = 1 << 16;
 
 /**
@@ -32,8 +33,8 @@ export const traceBytesMax = 1 << 16;
 const serviceStepsMax = 256;
 
 /**
- * How much each step compares. `changed` covers the changes and a rolling slice. `full`, for simulation, also compares
- * the entire state, and both verdicts must agree.
+ * How much each step compares. `changed` covers the changes and a rolling slice. `full`, for simulation and the
+ * bootstrap, also compares the entire state, and both verdicts must agree.
  */
 export type Thoroughness = 'changed' | 'full';
 

@@ -60,7 +60,7 @@ interface Outcomes<S> {
 
 const byKey = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number => (a < b ? -1 : 1);
 
-/** Equal values have equal texts, whatever the order of their fields. */
+/** Equal values have equal texts, whatever the order of their fields, if their maps are of the same class. */
 export const canonicalText = (value: unknown): string =>
   JSON.stringify(toPlain(value), (_, item: unknown) =>
     typeof item === 'object' && item !== null && !Array.isArray(item)

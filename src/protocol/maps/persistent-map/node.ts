@@ -45,7 +45,7 @@ export const firstEntry = 3;
 /** The level at which the 32 bits of a hash are used up. */
 export const bucketLevel = 7;
 
-/** The root of every empty map. */
+/** The root of a new empty map. */
 export const emptyNode: Node<never, never> = [new Edit(false), 0, 0];
 
 /** The bits of `hash` that remain at `level`; 0 at the bucket level. */
