@@ -1,7 +1,7 @@
 /**
  * IronKV's guarantees to clients: there is one hash table, each write executes at most once, and each reply comes from
  * an execution. This file is trusted, so review it together with `src/key-value/applied.ts`. It follows IronFleet (SOSP
- * 2015, section 5.2.1), and adds exactly-once semantics and key expiry to the spec.
+ * 2015, section 5.2), and adds exactly-once semantics and key expiry to the spec.
  */
 import { applied, type Held } from '../../src/key-value/applied.js';
 import { entryBytes, outOfMemory } from '../../src/key-value/quota.js';

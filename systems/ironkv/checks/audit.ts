@@ -135,7 +135,7 @@ const specWithout = (spec: KvSpec, settled: readonly Execution[], spoken: Spoken
   }),
 });
 
-/** Drops everything that no host can refer to again. The rest is proportional to the hosts' own state. */
+/** Drops bodies, executions and commands that no host can refer to again. `rosters` and `takenBack` are not pruned. */
 const forget = ({ history, spec, hosts, keepFromOutside }: KvRetained): KvSpec => {
   const states = history.roster.hosts.map(({ address }) => hosts.get(address) as HostState);
   forgetBodies(history, states);

@@ -7,7 +7,7 @@ import { natMax } from '../../../src/spec/nat.js';
  */
 const lagPeriodMs = 1024;
 
-/** Lower bounds on the hosts' clocks. Clients that use the same clock can share an instance. */
+/** Lower bounds on the hosts' clocks. Clients that use the same clock and host numbers can share an instance. */
 export class HostTimes {
   /** By host: its last reported time, and when that report arrived. */
   readonly #told: number[] = [];

@@ -19,7 +19,10 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly hosts: readonly EndPoint[];
   /** Whether requests are executed in the order in which they were made. */
   readonly ordered: boolean;
-  /** The maximum number of requests in flight, up to the cluster's `sessionWindowMax`. Further requests queue. */
+  /**
+   * The maximum number of requests in flight per session, up to the cluster's `sessionWindowMax`. Further requests
+   * queue.
+   */
   readonly window: number;
   /** The age at which an active session is replaced, because hosts expire the oldest sessions first. */
   readonly renewMs: number;
@@ -41,15 +44,19 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly firstHost?: number;
   /**
    * Whether an ordered session sends a read as unordered once all earlier requests are settled. This preserves the
-   * order, because nothing follows a read until it is answered. A replicated group answers such a read without its log.
+   * order, because nothing follows a read over a lossy link until it is answered. A replicated group answers such a
+   * read without its log, unless it may change the state, as by removing an expired key.
    */
   readonly unorderedReads?: boolean;
   /** The cache of range owners. Clients may share it if they also share `directory`. */
   readonly ranges?: RangeCache;
   /** The addresses of the known hosts. */
   readonly directory?: HostDirectory;
-  /** Estimates of the hosts' clocks. Clients that use the same clock may share them. */
+  /** Estimates of the hosts' clocks. Clients may share them if they use the same clock and `directory`. */
   readonly times?: HostTimes;
-  /** The retry budget. Clients on one socket can share it, so that their combined retries do not overload a host. */
+  /**
+   * The retry budget. Clients with the same `directory` can share it, so that their combined retries do not overload a
+   * host.
+   */
   readonly repeats?: Repeats;
 }

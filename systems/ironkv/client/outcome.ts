@@ -8,7 +8,7 @@ export type ClientError =
   | KeyTooLong
   | ValueTooLarge
   | { readonly tag: 'OutOfWindow'; readonly message: string; readonly known: 'unknown' }
-  /** An earlier request of the ordered session was abandoned, which ended the session. */
+  /** Another request of the ordered session, earlier or later, timed out, which ended the session. */
   | { readonly tag: 'OrderLost'; readonly message: string; readonly known: 'unknown' };
 
 /** How a request ended. */
@@ -54,7 +54,7 @@ export const outOfWindow: ClientError = {
     "OUT_OF_WINDOW: the client's window is larger than the cluster's; whether the request was executed is unknown",
 };
 
-/** The ordered session ended because an earlier request was abandoned. */
+/** The ordered session ended because another of its requests timed out. */
 export const orderLost: ClientError = {
   tag: 'OrderLost',
   known: 'unknown',

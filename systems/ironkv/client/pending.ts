@@ -36,7 +36,7 @@ export interface Pending extends Retry, Request<Command> {
 /** A request probes another host each time this many attempts go unanswered, in case its key's owner has changed. */
 export const silencesPerHost = 3;
 
-/** Whether this attempt is a probe of a host other than the key's presumed owner. */
+/** Whether this attempt is a probe. Probes cycle through all known hosts, starting after the presumed owner. */
 export const isAstray = ({ silences }: Pending): boolean => silences > 0 && silences % silencesPerHost === 0;
 
 /** The outstanding requests of a session. */

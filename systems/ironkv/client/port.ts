@@ -20,7 +20,7 @@ import type { Settlement } from './outcome.js';
 
 /** How a client reaches a cluster. */
 export interface ClientOptions extends SessionClientOptions {
-  /** Every host, in the configuration's order. */
+  /** The hosts to contact first. The client discovers the others from their replies. */
   readonly hosts: readonly EndPoint[];
   /** For a replicated cluster: the nodes of each group. Then omit `hosts`, or give the groups' addresses. */
   readonly groups?: GroupMembers | undefined;

@@ -123,7 +123,7 @@ interface Gap {
 /**
  * Picks the best acceptable candidate. The ideal move brings the sender or the recipient to the mean load. If every
  * candidate moves more than that, as with hot keys, it picks the smallest, provided that is at most half of the
- * sender's load. A key with more than half of the load therefore stays, and the keys around it move.
+ * sender's load. A key whose load exceeds that half by more than `slack` therefore stays, and the keys around it move.
  */
 const bestOf = (
   candidates: readonly Candidate[],

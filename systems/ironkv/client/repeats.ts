@@ -5,7 +5,7 @@
 import { longestIn, type Outcome } from '../shared/commands.js';
 import type { Pending } from './pending.js';
 
-/** The budget of one retry round: the value bytes that its requests carry or are estimated to read. */
+/** The budget of one retry round: each request counts as its longest value, or as the estimated size of a read. */
 const repeatBytesMax = 1 << 20;
 
 /** The initial estimate of a read's size. It allows eight reads per round. */

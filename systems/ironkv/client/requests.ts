@@ -78,7 +78,10 @@ const togetherProblem = (together: Together): string | undefined => {
   return undefined;
 };
 
-/** Why `command` is malformed, if it is, ignoring its size. This also covers callers without type checking. */
+/**
+ * The first problem found in the command's arguments, ignoring their size. Some fields, such as `at`, `count` and the
+ * value of `setWithTtl`, are not checked.
+ */
 export const problemOf = (command: Command): string | undefined => {
   const problem = bytesProblem(command.key);
   if (problem !== undefined) return problem;

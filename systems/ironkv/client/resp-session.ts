@@ -282,7 +282,8 @@ const byText = (all: readonly { readonly key: Uint8Array }[]): ReadonlyMap<strin
 
 /**
  * The request that commits a draft unless one of `keys` has changed. It compares their `versions`, or else the values
- * that were read. Returns `undefined` if no commit is needed, because at most one read decided the result.
+ * that were read. Returns `undefined` if no commit is needed, because there is no key, or a single key that is only
+ * watched or (without versions) only read.
  */
 const commitOf = (
   { expected, writes: commands }: Draft,

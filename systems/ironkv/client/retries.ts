@@ -102,7 +102,7 @@ export class Retries implements Repeater {
 
   /**
    * Whether these requests may be retried now. Even a probe is charged to the presumed owner, because only replies
-   * release postponed retries, and the probed host may never reply.
+   * release postponed retries before their timers do, and the probed host may never reply.
    */
   #admits(together: readonly Pending[], nowMs: number): boolean {
     const owner = this.#effects.ownerOf(together[0] as Pending);

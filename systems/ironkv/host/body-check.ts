@@ -1,4 +1,7 @@
-/** Validates bodies from peers. A corrupted body, or one no correct host sends, is refused before it has any effect. */
+/**
+ * Validates bodies from peers before they have any effect. The digest covers a piece's range, pairs and TTLs. Session
+ * records and announcements are accepted as they are.
+ */
 import { unreachable } from '../../../src/spec/prelude.js';
 import { type Delegate, digestOf } from '../shared/delegate.js';
 import type { Body } from '../shared/messages.js';

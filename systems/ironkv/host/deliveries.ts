@@ -68,7 +68,7 @@ const bodyBytes = (body: Body): number => {
 
 /** The streams to and from all other hosts. */
 export class Deliveries {
-  /** By index, ascending. */
+  /** By index. */
   readonly peers = new Map<number, Peer>();
   readonly #cluster: Cluster;
   readonly #scope: StepScope;

@@ -83,7 +83,10 @@ export class Intake {
     }
   }
 
-  /** An upper bound on the value's size when the step reads it, or 0 if it is short. */
+  /**
+   * Estimates the value's size when the step reads it, or returns 0 if it is short. The estimate misses values from
+   * earlier pieces that the step settles or takes back.
+   */
   #asked(key: Uint8Array): number {
     // The table is searched only if something in it may be long enough.
     const carried = this.#carried + this.#appended;

@@ -149,7 +149,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     return { keys, bytes };
   }
 
-  // Not simulated: only the snapshots of replicated IronKV call this.
+  // Not simulated: only the snapshots of replicated IronKV and counterexample reports call this.
   *keys(): Generator<string, undefined> {
     for (const { keys } of this.#chunks) yield* keys;
     return undefined;

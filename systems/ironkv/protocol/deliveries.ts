@@ -41,7 +41,7 @@ const hasWrongHorizons = (s: HostState, from: number, horizons: readonly number[
   horizons.length > s.horizons.length ||
   (horizons.length < s.horizons.length && (s.peers.get(from)?.knows ?? 0) >= s.roster.version);
 
-/** Whether the body is invalid: it is corrupted, or no correct host would send it next. */
+/** Whether the body is malformed, conflicts with this host's state, or is a piece that does not match its digest. */
 const isWrong = (s: HostState, from: number, body: Body): boolean => {
   switch (body.tag) {
     case 'announce':
@@ -91,7 +91,10 @@ const peerAt = (s: HostState, source: EndPoint): { readonly index: number; reado
   return peer && { index, peer };
 };
 
-/** Handles a message of a peer's stream. Messages from unknown senders are ignored. */
+/**
+ * Handles a message of a peer's stream. Unknown senders are ignored, except one that gives a joining host its first
+ * roster (`broughtIn`).
+ */
 export const processDeliver = (
   before: HostState,
   { source, message }: Packet<Message<'deliver'>>,

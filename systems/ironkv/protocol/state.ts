@@ -1,4 +1,4 @@
-/** The state of an IronKV host in the protocol (README.md, "A host's state"; IronFleet, SOSP 2015, section 5.2.2). */
+/** The state of an IronKV host in the protocol (README.md, "A host's state"; IronFleet, SOSP 2015, section 5.2.1). */
 
 import type { Quota } from '../../../src/key-value/quota.js';
 import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';

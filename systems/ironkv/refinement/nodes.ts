@@ -1,4 +1,4 @@
-/** The definition of an IronKV node without host code: its protocol, and the checks that every node runs. */
+/** The definition of an IronKV node without host code: its protocol, and its runtime checks. */
 
 import { quotaVersion } from '../../../src/key-value/quota.js';
 import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../../src/refinement/definition.js';
@@ -14,7 +14,7 @@ import type { KvTypes } from './types.js';
 
 const rule = 'the sequence numbers, session horizons and bounds of a host never decrease';
 
-/** Checked on every step of every node. */
+/** Checked on each step that a node judges. */
 const stepInvariants: readonly StepInvariant<HostState>[] = [
   {
     name: rule,

@@ -52,8 +52,8 @@ export const specStepsOf = (
   const packet = executedIn(change);
   const reply = replyIn(change);
   if (packet !== undefined && reply !== undefined) return ofRequest(change, packet, reply);
-  // Any other step that consumes a packet maps to no spec step. This includes a read that is repeated at the same clock
-  // reading: its reply equals the earlier one, so the spec already has its outcome.
+  // Any other step that consumes a packet maps to no spec step here (`cluster.ts` maps joins). This includes a read
+  // that is repeated at the same clock reading: its reply equals the earlier one, so the spec already has its outcome.
   const { before, after, consumed } = change;
   if (before === undefined || after === undefined || consumed !== undefined) return { keys: [], steps: [] };
   const keys = before.map === after.map ? after.ends.diff(before.ends).filter((key) => !after.ends.has(key)) : [];

@@ -36,7 +36,7 @@ export const replicatedKv = replicated(ofGroups, {
     draw: (random, options) => ({
       ...options,
       nodes: options.nodes ?? random.pick([2, 2, 2, 3]),
-      // No gateways: a simulated gateway never retries a request to its own host, but a Raft group may lose requests.
+      // No gateways: a simulated gateway has no retry timer for its own host, but a Raft group may lose requests.
       systemOptions: {
         changingShare: 0.25,
         busyAdministrators: random.chance(0.5),

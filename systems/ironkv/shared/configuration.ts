@@ -104,7 +104,7 @@ const mistakesInParameters = (chosen: Readonly<Record<string, number>>): readonl
   return mistakes;
 };
 
-/** The maximum number of write records in one message between hosts. Each takes up to 14 bytes. */
+/** The maximum number of write records in one message between hosts. */
 const recordsPerMessageMax = 1 << 19;
 
 /** The maximum bytes of keys in one status. It equals the largest value size. */
@@ -126,7 +126,7 @@ export const kvConfiguration = (
 };
 
 /**
- * A host that has keys with a TTL takes a step at least this often. Each step logs its clock reading in the WAL, so
- * after a reboot the host knows, to within this period, how much of each TTL had elapsed.
+ * From protocol version 2 on, a host that has keys with a TTL takes a step at least this often. Each step logs its
+ * clock reading in the WAL, so after a reboot the host knows, to within this period, how much of each TTL had elapsed.
  */
 export const tickPeriodMs = 1000;

@@ -189,7 +189,7 @@ export interface KvCounters {
   readonly strangers: number;
   /** Invalid or corrupted bodies from peers, and any `deliver` from the host's own address. All are ignored. */
   readonly delegatesRefused: number;
-  /** Unauthorized and refused `shard` commands. Retries of a refused command do not count. */
+  /** Unauthorized and refused `shard` commands. A retry counts again only if its sender is unauthorized. */
   readonly shardsRefused: number;
   /** Refused requests, except those refused with `TOO_LATE`, which clients routinely use to learn the host's time. */
   readonly requestsRefused: number;
@@ -302,7 +302,10 @@ export type KvMessage =
 /** The message type with the tag `T`. */
 export type Message<T extends KvMessage['tag']> = Extract<KvMessage, { tag: T }>;
 
-/** The kinds that clients and administrators send. Any other kind from a sender that is not a host is forged. */
+/**
+ * The kinds that clients and administrators send. `upgrade` comes from the node's runtime, and the other kinds come
+ * from hosts.
+ */
 export const clientKinds: readonly KvMessage['tag'][] = [
   'request',
   'open',

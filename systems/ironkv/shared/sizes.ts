@@ -15,13 +15,13 @@ export const defaultSizes = {
   logSlack: 1024,
   /** The number of keys sampled per period for load reports. */
   sampleMax: 2048,
-  /** The number of keys that one step checks for expiry. */
+  /** The number of keys that an ordinary step checks for expiry. A sweep checks a multiple of this. */
   lookedAtMax: 8,
   /** The size of a slab, a buffer that small values share. */
   slabBytes: 4096,
   /** The longest value stored in a slab. This bounds the space wasted at a slab's end. */
   slabValueBytesMax: 512,
-  /** The number of key versions to keep before the oldest are dropped. */
+  /** The number of key versions to keep before the oldest are dropped. A long key counts as several. */
   versionsKept,
 } as const;
 

@@ -1,7 +1,8 @@
 /**
  * A model of sessions. Two hosts keep one session each, and keys move between them. The first host opens two sessions,
- * and the second session needs an announcement. An ordered session's requests arrive at either host, in any order and
- * any number of times. As in `moves.ts`, the clock always reads 0 and `resend` is omitted.
+ * and the second session needs an announcement. An ordered session's first request goes to the first host, and the
+ * others to both. They arrive in any order and any number of times. As in `moves.ts`, the clock always reads 0 and
+ * `resend` is omitted.
  *
  * Each retry of an ordered read gives its session a new stamp, so states beyond a stamp bound are pruned.
  */

@@ -70,7 +70,7 @@ const hostFaults: readonly Plant[] = [
   },
 ];
 
-/** Makes the judge copy the host's state after every step, except for the table, which is too large. */
+/** Makes the judge copy the host's map, sessions, streams and moves after every step. */
 const copyOfTheHost = `const after = ((s, h) => ({
     ...s,
     map: h.map.entries(),

@@ -2,8 +2,8 @@
 import { control, defaults, host, hostFile, hunt, type KvHunt, type KvPlant, live, protocol } from './places.js';
 
 /**
- * Clusters that always have a session forger, with very large announced blocks and room for two sessions per host. All
- * commands are valid writes, because other requests may be answered regardless of their session.
+ * Clusters that always have a session forger, with very large announced blocks and room for two sessions per host.
+ * Ordinary clients send only valid writes, because other requests may be answered regardless of their session.
  */
 const attacked = {
   nodes: 2,

@@ -28,7 +28,7 @@ export class KeyVersions {
 
   /**
    * Mixes version commands into `next` once any host has switched to protocol version 2. A gateway waits until its own
-   * host (`beside`) has switched: it never resends to that host, so an ignored request would wait forever.
+   * host (`beside`) has switched: it has no retry timer for that host, so an ignored request would wait forever.
    */
   mixedInto(
     next: (random: Random) => Command,

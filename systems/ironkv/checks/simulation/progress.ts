@@ -1,4 +1,4 @@
-/** IronKV's liveness goal once the faults have healed (README.md, "Liveness"; IronFleet, SOSP 2015, section 5.2.4). */
+/** IronKV's liveness goal once the faults have healed (README.md, "Liveness"; IronFleet, SOSP 2015, section 5.2.1). */
 import type { Healed, Progress } from '../../../../src/checks/simulator/checkers/progress.js';
 import { answersTo, type Resting } from '../../../../src/checks/simulator/users/simulated-users.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';

@@ -1,7 +1,7 @@
 /**
  * The ghost history of an IronKV cluster: executions, stream bodies, opened sessions and admin commands. It is derived
- * from packets and state changes, and shares no code with the protocol. Its values are immutable, so a shallow copy is
- * enough.
+ * from packets and state changes, without calling the protocol. Outcomes come from the spec, which shares
+ * `src/key-value` with the protocol. The history holds immutable values, so a shallow copy is enough.
  */
 
 import { outOfMemory } from '../../../../src/key-value/quota.js';
@@ -199,7 +199,7 @@ const rememberTime = (
   let time = h.times.get(me) ?? -1;
   for (const { message: m } of sends) if ('time' in m && m.time > time) time = m.time;
   if (time > (h.times.get(me) ?? -1)) h.times = h.times.set(me, time);
-  // An unordered read has no effect, so it has no deadline.
+  // An unordered read changes no live value or session, so it has no deadline.
   if (executed === undefined || (!executed.ordered && !isWrite(executed.command)) || time < executed.until) return;
   const { session, seqno, until } = executed;
   h.lateConflict ??= { host: index, session, seqno, until, time };

@@ -1,6 +1,6 @@
 /**
- * The size limits that the parameters imply for a host's tables (README.md, "A host's state"). No other invariant
- * detects a table that only grows. Keys and ranges are exempt, because clients and administrators control them.
+ * The size limits that the parameters imply for a host's tables (README.md, "A host's state"). Keys and ranges are
+ * exempt, because clients and administrators control them. The number of key versions is not checked either.
  */
 import type { Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import { receiveMax as receivedByProtocol } from '../../../../src/refinement/run/protocol-runner.js';

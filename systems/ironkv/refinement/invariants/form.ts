@@ -1,4 +1,4 @@
-/** Helpers for stating IronKV's invariants. They share no code with the protocol. */
+/** Helpers for stating IronKV's invariants. From the protocol, they use only the format of `unackedKey`. */
 
 import type { ClusterInvariant, Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import type { Check } from '../../../../src/spec/check.js';
@@ -64,7 +64,7 @@ export const indexOf = (cluster: KvCluster, { constants }: HostState): number =>
 /** Whether the roster in `state` shows this host as left, so that its streams are closed. */
 export const isGoneFor = ({ roster }: HostState, index: number): boolean => roster.hosts[index]?.standing === 'left';
 
-/** The index of a packet's sender, or `undefined` if it is not a host. The invariants ignore such senders. */
+/** The index of a packet's sender, or `undefined` if it is not a host. */
 export const senderOf = (packet: Packet<unknown>, cluster: KvCluster): number | undefined =>
   cluster.history.places.get(packet.source);
 
