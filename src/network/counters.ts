@@ -1,4 +1,4 @@
-/** A transport's counters, which accumulate from when it is opened. Each reason for a drop has its own. */
+/** A transport's counters, which accumulate from when it is opened. */
 
 /** The reasons for dropping a whole datagram. */
 export type DatagramDrop =
@@ -80,7 +80,7 @@ type Other =
    * Bundled and reassembled messages: the sum of `messagesReceived`, `droppedInvalidMessage` and `droppedInboxFull`.
    */
   | 'messagesArrived'
-  /** Messages that entered the inbox. */
+  /** Messages for which the inbox had room, including those that an `Inbox.filter` then discarded. */
   | 'messagesReceived'
   | 'droppedInvalidMessage'
   | 'droppedInboxFull'

@@ -12,7 +12,7 @@
  *     aside:  one control-channel message, such as for bootstrap, which is accepted with any cluster ID
  *
  * A client's incarnation ID is always 0. Its other two sender fields are 0 until it adopts those of a server.
- * A frame's source is the address that its datagram came from.
+ * A frame has no source address. That comes from the socket, a host name's envelope or a relay message.
  */
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';

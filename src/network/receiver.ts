@@ -244,7 +244,7 @@ export class Receiver<M> {
       counters.droppedInvalidMessage++;
       return false;
     }
-    // A client drains its inbox after each datagram, so it needs no estimate.
+    // A client that turns `readsBytes` off drains its inbox after each datagram, so it needs no estimate.
     const decodedBytes = this.#pools === undefined ? 0 : decodedBytesOf(message.right);
     if (!inbox.push({ packet: { source: seenAs, target: me, message: message.right }, bytes, decodedBytes })) {
       counters.droppedInboxFull++;

@@ -428,7 +428,7 @@ export class Transport<M> {
     if (this.#membership !== undefined) this.#membership.onOlderVersion = callback;
   }
 
-  /** Drops all further messages from clients. Their acks are still handled, so replies in flight can complete. */
+  /** Drops further protocol messages from clients. Their acks are still handled, so replies in flight can complete. */
   turnClientsAway(): void {
     if (this.#membership !== undefined) this.#membership.isStopping = true;
   }

@@ -17,7 +17,7 @@ const textAt = 16;
 
 /** The result of a handshake. */
 export interface ChannelParts {
-  /** The other end of the channel. Frames from any other endpoint are rejected. */
+  /** The other end of the channel. Frames from any other endpoint are rejected, except quiet-port advertisements. */
   readonly peer: EndPoint;
   /** The peer's public key, in base64. */
   readonly key: string;

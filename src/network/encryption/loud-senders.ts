@@ -5,7 +5,8 @@
  * this node restarts and loses its session keys.
  *
  * All other senders count together as the "crowd". If the crowd is loud, the kernel admits only marked datagrams
- * (./marks.ts), and as many handshake requests (hellos) as the node can answer.
+ * (./marks.ts), those of known members and administrators, and as many handshake requests (hellos) as the node can
+ * answer.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';

@@ -39,7 +39,7 @@ export class Marks {
 
   /**
    * A filter that admits marked datagrams, `helloShare` of the unmarked hellos, and the `spared` senders: members and
-   * administrators. Two kinds of datagrams from members have no valid mark. A `lost` reply carries an index that this
+   * administrators. A member's datagram may lack a valid mark. For example, a `lost` reply carries an index that this
    * node did not issue, and the advertisement of a quiet port (./quiet-ports.ts) comes from another port.
    */
   sieve(spared: readonly EndPoint[], helloShare: number): Sieve {

@@ -1,5 +1,6 @@
 /**
- * The envelope around a datagram from or to a member that has a host name (docs/adr/0033-host-names.md).
+ * The envelope around a datagram that is sent from a host name, or by a member to a host name
+ * (docs/adr/0033-host-names.md).
  *
  *     0  magic 'IK'    2  version    3  kind 'N'    4  tag of the sender's name    12  tag of the target's name
  *     20  the datagram

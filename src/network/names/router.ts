@@ -1,7 +1,7 @@
 /**
  * Translates between the addresses by which a transport knows others, which may be host names, and the IP addresses of
- * its sockets (docs/adr/0033-host-names.md). Nothing above it sees the IP address of a host name. Between two IP
- * addresses it changes nothing.
+ * its sockets (docs/adr/0033-host-names.md). A sender whose name is unknown appears under its IP address, as does a
+ * server that a client addressed by IP. Between two IP addresses it changes nothing.
  */
 import { addressOf, type EndPoint, isHostName, portOf } from '../../spec/endpoint.js';
 import type { Shield } from '../direct/direct.js';
