@@ -2,9 +2,10 @@
  * Lets the connections of a gateway share requests, because a request's overhead is several times the cost of a short
  * command.
  *
- * A connection borrows a session only while it has commands in flight. Idle connections that each send a single command
- * in the same event-loop turn borrow one session together, and their commands form a batch. Nothing else enters that
- * session meanwhile, so a command never waits behind another connection's pipeline or slow command.
+ * A connection borrows a session only while it has commands in flight or owes a fence (see `Fence`). Idle connections
+ * that each send a single command in the same event-loop turn borrow one session together, and their commands form a
+ * batch. Nothing else enters that session meanwhile, so a command never waits behind another connection's pipeline or
+ * slow command.
  */
 
 import { eventLoop } from '../network/event-loop.js';
