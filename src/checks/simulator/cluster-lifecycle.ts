@@ -28,7 +28,10 @@ export interface LifecycleParts<T extends SystemTypes> {
   readonly stateOf: (host: EndPoint) => T['state'];
 }
 
-/** Refuses every fault that would exceed the failures which the system claims to tolerate. */
+/**
+ * Refuses a permanent crash if the bootstrap, a role or the cluster's `losses` cannot spare the node. The
+ * callers of `crash` must limit themselves to a minority of the hosts.
+ */
 export class ClusterLifecycle<T extends SystemTypes> {
   readonly births: BootstrapChecker;
   /** Absent unless disks lose durable data in this run. */
@@ -196,7 +199,7 @@ export class ClusterLifecycle<T extends SystemTypes> {
     return true;
   }
 
-  /** Returns the node if it may be killed. A node with in-process clients may not, as they would die with it. */
+  /** Returns the node if it may be restarted. A node with in-process clients may not, as they would die with it. */
   #endable(host: EndPoint): SimulatedNode<T> | undefined {
     const node = this.#nodes.get(host);
     const hasClients = this.#setup.cluster.clients.some(({ beside }) => beside === host);

@@ -8,7 +8,7 @@ import { type Mutation, ownSeedOf } from './guidance/mutation.js';
 /**
  * - `fullComparison`: compare all of the host's state with the protocol's after every step. Without it, the judge
  *   compares what changed and a rotating slice, as on a real node.
- * - `crashPoints`: test recovery at a sample of the disk calls. Without it, only nodes that restart are tested.
+ * - `crashPoints`: test recovery at a sample of the disk calls. Without it, only restarts replay a WAL.
  * - `differentialTests`: give restored hosts the input of faulty peers after the run.
  */
 export const expensiveChecks = ['fullComparison', 'crashPoints', 'differentialTests'] as const;
@@ -30,7 +30,10 @@ interface CheckOptions {
   readonly everyCrashPoint?: boolean | undefined;
 }
 
-/** Whether a run is checked against the proved modules: always, or with `drawChecks` in one seed per `drawPeriod`. */
+/**
+ * Whether the seed selects the check against the proved modules: always, or with `drawChecks` one seed per
+ * `drawPeriod`. A run's faults or steering can override this.
+ */
 export const checksProvedModules = (run: CheckOptions): boolean =>
   run.drawChecks !== true || ownSeedOf(run) % drawPeriod === expensiveChecks.length + 1;
 

@@ -5,6 +5,6 @@
  * - `detours`: the differential tests after a run.
  * - `early replies`: a reply that leaves before its step is on disk must be justified by what is on disk.
  * - `recovered state`: a restarted node must recover a state that it was in.
- * - `torn writes`: a node must recover from a power failure that keeps only some of its unsynced writes.
+ * - `torn writes`: crash points also test power failures that keep only some of the unsynced writes.
  */
 export type OptionalCheck = 'conduct' | 'detours' | 'early replies' | 'recovered state' | 'torn writes';

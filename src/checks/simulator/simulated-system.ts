@@ -32,7 +32,7 @@ import type { WithSystemOptions } from './system-options.js';
 export interface ClientIo<M> {
   readonly me: EndPoint;
   readonly random: Random;
-  /** Whether to use congestion control and batching, as real clients do. Runs saved up to 0.3.0 had neither. */
+  /** Whether to use the settings of real clients, such as congestion control. False in runs saved up to 0.3.0. */
   readonly productionSettings?: boolean | undefined;
   nowMs(): number;
   /** Returns false if the message was refused. Only the in-process host (`beside`) can refuse. */

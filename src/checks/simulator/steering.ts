@@ -28,7 +28,7 @@ export interface Steering<P = Record<string, number>, O = SystemOptions> extends
   readonly clients?: number;
   /** Further triggers for full runs. A trigger whose fault the run does not allow stays off. */
   readonly triggers?: readonly Trigger[];
-  /** The size of a simulated datagram; 1400 by default. */
+  /** The largest datagram that a node sends in a full run; 1400 by default. Clients keep the default. */
   readonly datagramBytesMax?: number;
   /** Names of cluster invariants that are not checked. Naming any also turns the system's `decisions` off. */
   readonly withoutInvariants?: readonly string[];

@@ -1,6 +1,7 @@
 /**
  * Checks a simulated key-value store against real time, and backs it up and restores it at random moments. It only
- * reads the hosts' states and has random choices of its own, so a run has the same trace with and without it.
+ * reads the hosts' states and has random choices of its own. It affects the run through `setExact`: while TTLs are
+ * exact, the probe writes further keys.
  */
 import type { SystemDefinition, WrittenCluster } from '../../../refinement/definition.js';
 import type { Transition } from '../../../refinement/host/transition.js';

@@ -28,7 +28,7 @@ const rareAfterSteps = 25;
 
 const epochStepsMin = 8;
 
-/** An epoch also ends after this much simulated time, because a stalled cluster takes no steps. */
+/** Each epoch but the first also ends after this much simulated time, because a stalled cluster takes no steps. */
 const epochMsMax = 1_500;
 
 /** What can happen to a victim, each listed as often as it should be chosen. */

@@ -1,4 +1,4 @@
-/** The checker self-tests: for each check, an injected bug that it must report. */
+/** Self-tests of the host's judge, the invariants, the spec, linearizability and liveness. Each injects a bug. */
 import type { StepIo } from '../../../host/step/step-io.js';
 import type { Successor } from '../../../protocol/protocol.js';
 import { isPlainObject } from '../../../protocol/values/kind.js';
