@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { faultNames, network, onSpec, simulate, stack } from '../../src/index.js';
+import { faultNames, network, onSpec, simulate, stack, systemOf } from '../../src/index.js';
 import { explored, firstFound, goodRuns, runOf } from '../transformers/runs.js';
-import { cellsWith, type VotingBug, votingWith } from './cells.js';
+import { cell, cellsWith, type VotingBug, votingWith } from './cells.js';
 
 const stacked = (bug?: VotingBug, overwrites = false) => stack(votingWith(bug), cellsWith({ overwrites })).simulated();
 
@@ -45,6 +45,17 @@ describe('a system on the spec of the object that it uses', () => {
   it('is explored completely, although it retries without a bound', async () => {
     expect(await explored(votingWith(), 'voting', [2])).toMatchObject({ complete: true, found: [] });
     expect(await explored(votingWith(), 'voting', [2], network.flaky)).toMatchObject({ complete: true });
+  });
+
+  it('meets a spontaneous step of a part that no call has changed', async () => {
+    const uses = {
+      ...cell,
+      init: 'empty',
+      happens: (s) => (s === 'empty' ? ['forgetful'] : []),
+      outcomes: (s, { value }) => [s === 'empty' ? [value, value] : [s, s === 'forgetful' ? value : s]],
+    };
+    const { found } = await explored(systemOf({ ...votingWith().parts, uses }), 'voting', [2]);
+    expect(found[0]?.rule).toContain('a round has one winner');
   });
 
   it('has a counterexample if it takes an unknown result for a win', async () => {

@@ -128,8 +128,13 @@ class ObjectExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecS
         if (returns.length === 0) yield effect;
         for (const one of returns) yield { ...one, effect };
       }
-    for (const choice of spontaneousStates(object, state.object).keys())
+    for (const choice of this.#spontaneousStates(state).keys())
       yield action(this.#parts.hosts[0] as EndPoint, { tag: 'object.happen', choice });
+  }
+
+  #spontaneousStates({ object, calls }: State<S, M, G>): readonly ObjectState[] {
+    const open = calls.map((pending) => pending.open);
+    return spontaneousStates(this.#object, object, open);
   }
 
   *#returns({ crashed, hosts }: State<S, M, G>, { host, id, open }: Pending): Iterable<HostStep<Step>> {
@@ -150,7 +155,7 @@ class ObjectExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecS
   #afterObject(state: State<S, M, G>, action: HostStep<Step>): State<S, M, G> | undefined {
     const { index, choice } = action.step as Tagged as ObjectStep;
     if (index === undefined) {
-      const object = spontaneousStates(this.#object, state.object)[choice];
+      const object = this.#spontaneousStates(state)[choice];
       return object && { ...state, object };
     }
     const pending = state.calls[index] as Pending;

@@ -61,9 +61,12 @@ const afterRange = (object: AtomicObject, whole: ObjectState, range: PartRange, 
   return next;
 };
 
+const firstPartOf = (where: number | string | PartRange): number | string =>
+  typeof where === 'object' ? where.from : where;
+
 const outcomesOf = (object: AtomicObject, whole: ObjectState, call: unknown): (readonly [ObjectState, unknown])[] => {
   const where = object.partOf(call);
-  const name = typeof where === 'object' ? where.from : where;
+  const name = firstPartOf(where);
   const before = partAt(object, whole, name);
   return object.outcomes(before, call).flatMap(([state, result]) => {
     if (typeof where !== 'object') return [[state === before ? whole : withPart(object, whole, name, state), result]];
@@ -99,8 +102,22 @@ export const resultOf = ({ batch }: AtomicObject, { call, results }: OpenCall): 
   return { result: batch?.calls(call) === undefined ? singles[0] : batch.result(call, singles) };
 };
 
-/** The states that the object can reach by one `happens` step. Only parts with an entry in `parts` take such steps. */
-export const spontaneousStates = (object: AtomicObject, whole: ObjectState): readonly ObjectState[] =>
-  [...whole.parts]
-    .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1))
-    .flatMap(([name, { state }]) => (object.happens?.(state) ?? []).map((next) => withPart(object, whole, name, next)));
+/**
+ * The states that the object can reach by one `happens` step. There are endlessly many parts, so only those take steps
+ * that have an entry, or that one of the `open` calls can observe. The latter come last, because saved counterexamples
+ * name a step by its index.
+ */
+export const spontaneousStates = (
+  object: AtomicObject,
+  whole: ObjectState,
+  open: readonly OpenCall[] = [],
+): readonly ObjectState[] => {
+  if (object.happens === undefined) return [];
+  const changed = [...whole.parts.keys()].sort((a, b) => (String(a) < String(b) ? -1 : 1));
+  const observed = open
+    .flatMap(({ call, results }) => singleCalls(object, call).filter((_, i) => results[i] === null))
+    .map((single) => firstPartOf(object.partOf(single)));
+  return [...new Set([...changed, ...observed])].flatMap((name) =>
+    (object.happens?.(partAt(object, whole, name)) ?? []).map((next) => withPart(object, whole, name, next)),
+  );
+};
