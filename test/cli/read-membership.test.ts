@@ -6,7 +6,7 @@ import { UsageError } from '../../src/system/tools/outcome.js';
 
 const view = { members: [] };
 
-/** Reads from nodes that miss the first `misses` requests. Returns the view or the error, and each request's timeout. */
+/** Reads from nodes that miss the first `misses` requests. Returns the view or error, and each request's timeout. */
 const read = async (misses: number, timeout: number): Promise<readonly [unknown, readonly number[]]> => {
   let asked = 0;
   const ask = vi.fn(async (_config: unknown, _ms: number) => (++asked > misses ? E.right(view) : E.left('silent')));
