@@ -39,7 +39,7 @@ const applicationIn = (exported: unknown): E.Either<string, AnyApplication> => {
 
 /**
  * Loads an application by name or by `PATH[#EXPORT]`. Except for etcd, each `copy` gets separate instances of the
- * module and its imports. Returns `Left` with the reason on failure.
+ * module and its imports, other than Ironkeel's and Node's. Returns `Left` with the reason on failure.
  */
 export const applicationApart = async (place: string, copy: string): Promise<E.Either<string, AnyApplication>> => {
   if (place === etcdApplication) return E.right((await import('../etcd/store/application.js')).etcd);

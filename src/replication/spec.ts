@@ -86,7 +86,7 @@ export type RsmStep =
   | { readonly tag: 'advance'; readonly time: number }
   /** The log's time moves past an outage or an unmeasured gap. The application's time stands still. */
   | { readonly tag: 'skip'; readonly time: number; readonly unmeasured?: boolean }
-  /** The application removes expired entries. */
+  /** The application removes expired entries, or fires timers. */
   | { readonly tag: 'tick' }
   /** An administrator changes the session limits. Live sessions stay, and clients are not notified. */
   | { readonly tag: 'limit'; readonly limits: Limits }

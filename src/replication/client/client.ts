@@ -40,8 +40,8 @@ interface Port extends Omit<ClientPort, 'another'> {
 }
 
 /**
- * One client with a session of its own, which is opened with the first request. Many requests may be outstanding; they
- * are executed in the order in which they were made only if the client was opened as `ordered`.
+ * One client with a session of its own, which is opened with the first request that needs the log. Many requests may be
+ * outstanding; they are executed in the order in which they were made only if the client was opened as `ordered`.
  */
 export class RsmClient implements Requester {
   readonly #client: TimedClient<Asked, Outcome>;

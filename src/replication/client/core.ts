@@ -402,7 +402,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     const again = this.#options.ordered ? outstanding : due;
     const silent = this.#leader.believed;
     if (opening?.target === silent || due.some((p) => p.target === silent)) this.#leader.isSilent();
-    // Broadcast: the leader may be dead, and only replicas that hold the request will suspect it.
+    // Broadcast: the leader may be dead, and an IronRSM replica suspects it only while holding a request.
     const { replicas } = this.#leader;
     this.#members.isNotServed();
     if (opening !== undefined) {

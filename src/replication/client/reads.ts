@@ -82,8 +82,8 @@ export class Reads {
   }
 
   /**
-   * Removes the reads whose retry is due. They are retried through the log, because only a replica that holds a request
-   * suspects a silent leader.
+   * Removes the reads whose retry is due. They are retried through the log, because an IronRSM replica suspects a
+   * silent leader only while it holds a request.
    */
   takeDue(nowMs: number): readonly Operation[] {
     const due = this.#asked.all().filter(({ retryAtMs }) => nowMs >= retryAtMs);

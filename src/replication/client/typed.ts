@@ -117,7 +117,10 @@ const bytesOf = (command: KvCommand): number =>
     0,
   );
 
-/** Byte strings by key. A string stands for its UTF-8 bytes. Each call is one operation, executed at most once. */
+/**
+ * Byte strings by key. A string stands for its UTF-8 bytes. Each call except `keys` is one operation, executed at most
+ * once.
+ */
 export class KvClient {
   readonly #client: Requester;
 

@@ -1,8 +1,11 @@
-/** The error that stops a replica whose application breaks its contract. */
+/** The error that host code throws when its application fails. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ExecuteRequest } from '../shared/messages.js';
 
-/** The application threw, so the node stops. Identifies the request, and has the original error as `cause`. */
+/**
+ * The application threw. Identifies the request, and has the original error as `cause`. If that is a `StopNode`, the
+ * node stops. Any other cause is handled as a fault of host code.
+ */
 export class ApplicationFailure extends Error {
   override readonly name = 'ApplicationFailure';
   readonly client: EndPoint;

@@ -17,7 +17,7 @@ export const hasRoom = (parameters: ServiceParameters, count: number, bytes: num
 export class HeldRequests extends TurnoverMap<number | string, Request> {
   #bytes = 0;
 
-  // Not simulated: Raft does not call this; other engines do.
+  // Not simulated: only IronRSM calls this.
   get bytes(): number {
     return this.#bytes;
   }

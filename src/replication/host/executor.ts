@@ -36,7 +36,7 @@ import type { Members } from './members.js';
 import { Sessions } from './sessions.js';
 import type { ServiceScope } from './step-scope.js';
 
-/** A decided batch. `ballot` is null if it was learned from a replica that had already executed it. */
+/** A decided batch. The proposer of `ballot` replies to its clients. If `ballot` is null, this replica does not. */
 export interface Decided {
   readonly ballot: Ballot | null;
   readonly batch: Uint8Array;
@@ -64,7 +64,7 @@ export class Executor {
   logBytes = 0;
   /** Counts the requests of sessions that had ended; only for monitoring. */
   endedAsked = 0;
-  /** Reads that this replica has answered without the log; only for monitoring. */
+  /** Answers to reads, including those that send the client to the log; only for monitoring. */
   readsAnswered = 0;
   readonly sessions: Sessions;
   readonly members: Members;
@@ -94,7 +94,7 @@ export class Executor {
     return this.time - (this.members.current.pausedMs ?? 0);
   }
 
-  // Not simulated: Raft asks this only about upgrades; other engines run the rest.
+  // Not simulated: Raft asks this only about upgrades; only IronRSM runs the rest.
   /** Whether this replica is responsible for getting `request` executed. */
   owes(request: Request): boolean {
     if (request.tag === 'open') return !this.sessions.tokens.has(request.token);
@@ -176,9 +176,9 @@ export class Executor {
    * Action: applies the decided batch and returns its requests, or `undefined` if none is decided. Only the proposer of
    * the batch's ballot answers, so that a client gets one reply.
    *
-   * All members have executed the first `executedByAll` operations, so the log may drop those. `isSettled` means that
-   * the batch stays committed even if this replica loses its unsynced steps, so replies need not wait for its disk.
-   * Throws `ApplicationFailure` and `StateDiffers`.
+   * No member will request the first `executedByAll` operations from `log`, so it may drop those. `isSettled` means
+   * that the batch stays committed even if this replica loses its unsynced steps, so replies need not wait for its
+   * disk. Throws `ApplicationFailure` and `StateDiffers`.
    */
   execute(executedByAll: number, isSettled = false): readonly Request[] | undefined {
     const { decided } = this;

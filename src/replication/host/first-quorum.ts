@@ -6,7 +6,7 @@
 import type { Cluster } from './cluster.js';
 import type { Executor } from './executor.js';
 
-// Not simulated: Raft does not call this; other engines do.
+// Not simulated: only IronRSM uses this.
 /** Waits for heartbeats of a quorum; the replica's own, which it sends in its first step, is one of them. */
 export class FirstQuorum {
   /** The highest `opsComplete` that was known when the quorum was first reached; `undefined` until then. */
@@ -26,7 +26,7 @@ export class FirstQuorum {
   }
 }
 
-// Not simulated: only the readiness probe of a real node calls this.
+// Not simulated: only the Redis gateway of a real node calls this.
 /** Why a replica has not caught up since its start. Once it has, the result stays `undefined`. */
 export const rsmLoading = ({
   firstQuorum,

@@ -80,13 +80,13 @@ export class Members {
     return this.#current.members[this.#cluster.myIndex]?.life === this.life;
   }
 
-  // Not simulated: Raft does not call this; other engines do.
+  // Not simulated: only IronRSM calls this.
   /** Whether a ballot belongs to this replica's current configuration. */
   hold(ballot: Ballot): boolean {
     return configurationOf(ballot) === this.#current.configuration;
   }
 
-  // Not simulated: Raft does not call this; other engines do.
+  // Not simulated: only IronRSM calls this.
   /** The request that makes `source` a voting member; `undefined` if it is ineligible or already is one. */
   requestOf(source: EndPoint, { configuration, life }: Message<'join'>): MembersRequest | undefined {
     const { members, awaited } = this.#current;

@@ -155,7 +155,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
     return value === null ? 0 : value.length;
   }
 
-  // Not simulated: Raft does not call this; other engines do.
+  // Not simulated: only IronRSM calls this.
   /** Asks every known replica to make this incarnation a voting member. */
   askToJoin(): void {
     const { current, life, outsiders } = this.members;

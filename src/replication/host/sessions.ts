@@ -96,7 +96,7 @@ export class Sessions {
     return id;
   }
 
-  // Not simulated: Raft does not call this; other engines do.
+  // Not simulated: only IronRSM calls this.
   /** Whether a session could be opened at `time` of the log. */
   hasRoomAt(time: number): boolean {
     return this.live.size < this.limits.sessionsMax || this.#idleAt(time) !== undefined;

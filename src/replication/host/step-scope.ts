@@ -42,7 +42,7 @@ export class StepScope<M, A> {
     this.answeredBytes = 0;
   }
 
-  // Not simulated: Raft does not call this; other engines do.
+  // Not simulated: only IronRSM calls this.
   /** Sends to every replica. This replica's own copy is delivered by `drainToSelf`, in the same step. */
   sendToAll(message: M): void {
     const io = this.#current();
@@ -81,7 +81,7 @@ export class StepScope<M, A> {
     this.#io?.touch(component, key);
   }
 
-  // Not simulated: Raft does not call this; other engines do.
+  // Not simulated: only IronRSM calls this.
   /** Passes the self-addressed packets to `consume`, oldest first, including those that `consume` sends. */
   drainToSelf(consume: (message: M, index: number) => void): void {
     if (this.#selfMessages.length === 0) return;

@@ -63,7 +63,7 @@ export class Ticker {
    * does, because it treats a late tick as an outage.
    */
   get regularWakeMs(): number {
-    // Not simulated: only applications with timers take this path.
+    // Not simulated: only the etcd application takes this path.
     return this.#application.expiry?.nextTickMs === undefined ? Infinity : this.timerWakeMs;
   }
 

@@ -59,7 +59,7 @@ const admitClose = (s: ServiceReplica, client: EndPoint, { session, token }: Mes
     ? { request: { tag: 'close', client, session } }
     : ignored;
 
-// Not simulated: Raft does not call this; other engines do.
+// Not simulated: only IronRSM calls this.
 /** The request that makes `source` a voting member; `undefined` if it is ineligible or already is one. */
 const joinRequest = (
   s: ServiceReplica,
@@ -111,7 +111,7 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
   }
 };
 
-// Not simulated: Raft asks this only about upgrades; other engines run the rest.
+// Not simulated: Raft asks this only about upgrades; only IronRSM runs the rest.
 /** Whether `r` is still outstanding, so that the replica must see it executed. */
 export const isOwed = (s: ServiceReplica, r: Request): boolean => {
   const { sessions, time, membership } = s.executor.machine;

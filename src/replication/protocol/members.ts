@@ -8,7 +8,7 @@ import { indexIn, membershipOf, packetTo, type ServiceReplica } from './state.js
 export const isMember = (s: ServiceReplica): boolean =>
   membershipOf(s).members.some(({ address, life }) => address === s.constants.me && life === s.life);
 
-// Not simulated: Raft does not call this; other engines do.
+// Not simulated: only IronRSM calls this.
 /** The known non-members: awaited, removed, or listed in the cluster configuration. They may be ahead or behind. */
 export const outsiders = (s: ServiceReplica): readonly EndPoint[] => {
   const { awaited, former } = membershipOf(s);
@@ -24,11 +24,11 @@ export const expectsNewcomer = (s: ServiceReplica): boolean => {
   return awaited !== null || s.constants.configuration.joined?.some(isNew) === true;
 };
 
-// Not simulated: Raft does not call this; other engines do.
+// Not simulated: only IronRSM calls this.
 /** Whether `address` is a non-member with which this replica exchanges decided batches. */
 export const isOutsider = (s: ServiceReplica, address: EndPoint): boolean => outsiders(s).includes(address);
 
-// Not simulated: Raft does not call this; other engines do.
+// Not simulated: only IronRSM calls this.
 /** The `join` packets that a non-member sends instead of heartbeats. */
 export const askingToJoin = (s: ServiceReplica): readonly Packet<ServiceMessage>[] => {
   const { configuration, members } = membershipOf(s);

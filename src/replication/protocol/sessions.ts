@@ -121,7 +121,7 @@ export const encodeSessions = ({ time, sessions: s, membership }: Encoded, windo
   return sessionsCodec.encode({ time, uses, nextSession, sessions, done, first, ended, membership });
 };
 
-// Not simulated: Raft does not call this; other engines do.
+// Not simulated: only IronRSM calls this.
 /** Whether the table has a free slot or an idle session at `time`. Takes linear time if it is full. */
 export const hasRoom = ({ live }: Sessions, time: number, { sessionsMax, sessionIdleMs }: Limits): boolean => {
   if (live.size < sessionsMax) return true;

@@ -17,7 +17,7 @@ export const awaitsTime = (s: ServiceReplica): boolean => {
 export const isTickDue = ({ constants, executor: { machine } }: ServiceReplica, stamp: number): boolean => {
   const { expiry } = constants.configuration.app;
   const [timeMs, idleMs] = [applicationTime(machine), stamp - machine.time];
-  // Not simulated: only applications with timers have a next tick.
+  // Not simulated: only the etcd application has a next tick.
   return (
     idleMs >= tickPeriodMs ||
     timeMs + idleMs >= (expiry?.nextTickMs?.(machine.app) ?? Infinity) ||

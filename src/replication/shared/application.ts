@@ -4,9 +4,10 @@ import type { Quota } from '../../key-value/quota.js';
 import type { E } from '../../spec/prelude.js';
 
 /**
- * A deterministic state machine. Its state `A` is immutable, and consists of plain objects, arrays, primitives, bytes
- * and `PersistentMap`. Replicas that apply the same requests at the same times must reach equal states and replies.
- * Reading a clock, a random source or anything else outside the arguments breaks this rule and stops the node.
+ * A deterministic state machine. Its state `A` is immutable, and consists of plain objects, arrays, primitives, bytes,
+ * `PersistentMap` and `OrderedMap`. Replicas that apply the same requests at the same times must reach equal states and
+ * replies. Reading a clock, a random source or anything else outside the arguments breaks this rule. A node that
+ * detects this stops.
  */
 export interface Application<A> {
   readonly name: string;
@@ -120,7 +121,10 @@ export interface ServiceCommand {
 
 /** An application whose state the replica does not look into. */
 export interface AnyApplication extends Application<unknown> {
-  /** Whether its answers may depend on the log's time. */
+  /**
+   * Whether a reply that does not set `timeless` counts as depending on the time. Without `expiry`, it also turns on
+   * ticks.
+   */
   readonly takesTime?: boolean;
   /**
    * Built-in applications and services only: the state once the cluster has switched to this protocol version. It must

@@ -23,7 +23,7 @@ import { type Ballot, viewFields } from './view.js';
 export * from './requests.js';
 export * from './view.js';
 
-/** The name in the datagrams of every engine. It is IronRSM's, so that clients of any release reach any engine. */
+/** The name in the datagrams of every engine. It is IronRSM's, so its clients of wire version 3 reach any engine. */
 export const serviceWireName = 'ironrsm';
 
 /** Why a request gets no reply. With `REPLY_GONE`, it was executed earlier (README.md, "Messages"). */

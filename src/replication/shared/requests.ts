@@ -55,7 +55,7 @@ export interface ReplaceRequest {
 /** A replica that is being added and does not vote yet. */
 export interface Awaited {
   readonly address: EndPoint;
-  /** Its public key. Empty if the cluster has no keys, or if the cluster configuration lists the key. */
+  /** Its public key. Empty if the cluster has no keys, and for a founding member, whose key is not in the log. */
   readonly key: string;
 }
 
@@ -165,7 +165,7 @@ export const batchGapMsMax = 60_000;
 /** The interval between a leader's ticks while its application depends on time passing. */
 export const tickPeriodMs = 1000;
 
-/** After this long without a batch, a follower requests a tick itself, which lets it detect a dead leader. */
+/** After this long without a batch, an IronRSM follower requests a tick itself, to detect a dead leader. */
 export const tickSilenceMsMax = 3 * tickPeriodMs;
 
 /** The time that the application sees. */

@@ -6,7 +6,7 @@ import { encodeCommand } from './applications/kv-commands.js';
 import type { ServiceMessage } from './messages.js';
 import { joined } from './requests.js';
 
-/** All clients of a scenario use this session token, since a token only keeps out unauthorized senders. */
+/** All clients of a scenario use this session token, so every `open` gets the same session while that is live. */
 const token = 7;
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -28,7 +28,7 @@ export const firstBallotOf = (configuration: number): Ballot => ({
   proposer: 0,
 });
 
-/** A leader hint. Clients follow only ascending views, so two replicas cannot redirect them back and forth. */
+/** A leader hint. Clients never follow a lower view, so two replicas cannot redirect them back and forth. */
 export type View = Ballot;
 
 /** The view in which the member at index `leader` leads `configuration`. `epoch`, such as a term, is below 2^32. */

@@ -1,6 +1,6 @@
 /**
  * Key versions under simulation: the commands that clients send, and a check of their replies. The check reads only the
- * commands and replies in log order, and shares no code with the application.
+ * commands and replies in log order, and shares only the codecs with the application.
  */
 import type { Random } from '../../../checks/simulator/random.js';
 import { textIn } from '../../../key-value/recorded.js';

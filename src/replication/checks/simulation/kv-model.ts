@@ -1,4 +1,6 @@
-/** Compares each step of the key-value application with a model that shares only its codec. */
+/**
+ * Compares each step of the key-value application with a model that shares only its codecs and its out-of-memory reply.
+ */
 import { type Entry, entriesOf, latin1, liveIn, TableModel } from '../../../checks/key-value/model.js';
 import type { ReplyCheck } from '../../../checks/key-value/reply-check.js';
 import { isOutOfMemory, outOfMemory } from '../../../key-value/quota.js';

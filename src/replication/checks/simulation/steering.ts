@@ -4,7 +4,7 @@
 export type KvWorkload = {
   /** `mostly reads`: three of four commands read. `readers and writers`: each machine only reads or only writes. */
   readonly workload?: 'mostly reads' | 'readers and writers';
-  /** All commands use the same key. */
+  /** Commands use the same key, except that some transactions add a second one. */
   readonly oneKey?: boolean;
   /** The length of an ordinary value; 1 by default. */
   readonly valueBytes?: number;

@@ -36,7 +36,10 @@ export const withoutVersion = (watched: Watched | undefined, key: string): Watch
 /** Entries that a full table inspects for each new one. */
 const sweptAtOnce = 8;
 
-/** Drops old entries from a full table, a few at a time, so that no request pays for all of them. */
+/**
+ * Drops old entries, a few at a time, so that no request pays for all of them. Until the table is full, only a `weight`
+ * above 1 starts a search, which drops only long keys.
+ */
 const trimmed = (watched: Watched, weight: number): Watched => {
   const isFull = watched.versions.size > versionsKept;
   if (!isFull && weight === 1) return watched;

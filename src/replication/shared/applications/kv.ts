@@ -204,6 +204,7 @@ const applyAllIf = (before: KvState, command: Extract<KvOperation, { tag: 'allIf
 
 /** Removes all keys. As in Redis, a watched key that was already absent has not changed, so it keeps its version. */
 const cleared = ({ values, watched, quota }: KvState): KvState => {
+  // Not simulated: rare; a Redis client must flush before the switch to version 2.
   if (watched === undefined) return initial;
   const versions = watched.versions.withMutations((draft) => {
     for (const key of watched.versions.keys()) if (values.has(key)) draft.delete(key);
