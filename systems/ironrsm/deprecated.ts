@@ -110,7 +110,7 @@ const legacyReplies = (
   });
 };
 
-/** A client of the key-value application. Each call is one operation, and is executed at most once. */
+/** A client of the key-value application. Each call except `keys` is one operation, executed at most once. */
 export class KvClient extends CurrentKvClient {
   /** Executes `commands` in order, with nothing else in between. Returns the reply to each. */
   override all(

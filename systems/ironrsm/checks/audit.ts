@@ -139,7 +139,7 @@ class Sweep {
 
 /**
  * Prunes the history that no running replica can refer to again. An operation still costs 16 bytes, for its place in
- * the order. A session keeps its ID and token.
+ * the order, and `history.executed` keeps the value of every executed request. A session keeps its ID and token.
  */
 class Forgetting {
   /** The service steps below this position have been pruned. */

@@ -148,8 +148,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /**
-   * The most packets that one step receives. Each peer sends at most one heartbeat per step. Reserving room for those
-   * leaves `receiveMax` for other packets, as long as this replica steps as fast as its peers.
+   * The most packets that one step receives. Each peer sends at most one periodic heartbeat per step. Reserving room
+   * for those leaves `receiveMax` for other packets, as long as this replica steps as fast as its peers.
    */
   get #packetsMax(): number {
     return this.#cluster.parameters.receiveMax + this.#cluster.others.length + this.members.outsiders.size;

@@ -156,7 +156,7 @@ export class Proposer {
   nominate(): boolean {
     if (!this.leading()) return false;
     const acceptor = this.#acceptor;
-    // A quorum has executed everything below the truncation point, so those positions need no proposal.
+    // Everything below the truncation point is already decided, so those positions need no proposal.
     const opn = Math.max(this.nextOpn, acceptor.truncationPoint);
     if (opn >= acceptor.logEnd() || !this.#pipelineHasRoom()) return false;
     const vote = this.#inherited.get(opn);

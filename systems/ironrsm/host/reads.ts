@@ -55,6 +55,7 @@ export class Reads {
     }
     const { parameters } = this.#cluster;
     if (value.length > parameters.requestBytesMax) return;
+    // Not simulated: rare; more reads must wait than the queue holds.
     if (!hasRoom(parameters, this.queue.length, this.queue.bytes, value.length)) return;
     const waiting = { client, reader, number, value, round: this.round + 1, opn: proposer.decidedBelow() };
     this.#scope.touch('reads.queue', this.queue.push(waiting));

@@ -175,7 +175,7 @@ const batchOf = (s: Replica, count: number, now: number): Uint8Array | undefined
   return count > 1 && batch.length > batchBytesMax + (measured ? measurementBytes : 0) ? undefined : batch;
 };
 
-/** The position of the next proposal. A quorum has already executed everything below the truncation point. */
+/** The position of the next proposal. Everything below the truncation point is already decided. */
 export const nextProposal = ({ proposer, acceptor }: Replica): number =>
   Math.max(proposer.nextOpn, acceptor.truncationPoint);
 

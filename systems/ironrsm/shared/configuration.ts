@@ -1,4 +1,4 @@
-/** The constants of an IronRSM cluster, known to every replica and never changed while it runs. */
+/** The constants of an IronRSM replica, which do not change while it runs. */
 
 import {
   type Limits,

@@ -12,7 +12,7 @@ const someOnlyRead = {
     app: 'kv',
     workload: 'readers and writers',
     changes: false,
-    // Few concurrent requests, and none with an unknown outcome: refuting a history tries all of its orders.
+    // Few concurrent requests, and no faulty client: refuting a history tries all of its orders.
     machines: 4,
     sessions: 4,
     users: 1,

@@ -1,6 +1,6 @@
 /**
  * The ghost history of an IronRSM cluster: proposals, promises, votes and chosen batches, derived from the packets, and
- * the fold of the chosen operations. It counts quorums itself, and shares no code with the protocol.
+ * the fold of the chosen operations. It counts quorums itself, without the protocol's code.
  */
 
 import { listed } from '../../../../src/protocol/sent-packets.js';
