@@ -1,6 +1,6 @@
 /**
- * Stores all sent packets as 64-bit digests, about 16 bytes each, to keep an audit's memory small. No digest can be
- * dropped, because a packet may be received at any later time.
+ * Stores all sent packets as 64-bit digests, 13 to 27 bytes each in the table, to keep an audit's memory small. No
+ * digest can be dropped, because a packet may be received at any later time.
  */
 import { hash } from 'node:crypto';
 import { listed, SentPackets } from '../../protocol/sent-packets.js';

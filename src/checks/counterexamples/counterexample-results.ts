@@ -39,7 +39,10 @@ export interface ReplayedCounterexample {
   readonly traceHash: string;
   /** Whether the trace hash and the violation match the file. */
   readonly same: boolean;
-  /** The one-based step at which two executions diverged; `undefined` if they agree. */
+  /**
+   * The one-based step at which two executions diverged; `undefined` if they agree. Whole runs are compared only at
+   * their end, so they report their last step.
+   */
   readonly partedAt: number | undefined;
 }
 

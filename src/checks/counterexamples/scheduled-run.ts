@@ -1,4 +1,4 @@
-/** Runs a schedule: the same host code and the same judges as in the simulator, and no choice left to chance. */
+/** Runs a schedule: the real host code under the host's and the cluster's judge, with no choice left to chance. */
 
 import type { StepRecord } from '../../host/step/step-io.js';
 import { reported, stopsNode } from '../../refinement/check-kind.js';
@@ -63,7 +63,10 @@ export interface Execution {
    * from.
    */
   readonly happened: Schedule;
-  /** For each executed step: whether the host changed and sent nothing, or the client ignored its packets. */
+  /**
+   * For each executed step: whether the host neither changed its state nor sent a packet, or the client ignored its
+   * packets.
+   */
   readonly idle: readonly boolean[];
   /** The hash of the whole trace. `hashes` has the running hash after each step. */
   readonly traceHash: string;

@@ -3,7 +3,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { packetKey, type Received, type Schedule, type ScheduledStep } from './schedule.js';
 import type { Search } from './search.js';
 
-/** Schedules above this length are too long for passes that look at every pair. */
+/** Longer schedules are not merged, because each attempt executes the whole schedule. */
 const joinedLengthMax = 400;
 
 /** Merges consecutive steps of a host into one macro step, at the position of either step. */

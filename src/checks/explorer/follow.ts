@@ -6,7 +6,7 @@ import { type Emission, initialStatesOf, listedStepsOf, orderedSteps } from './s
 
 /**
  * The states along `actions`, starting with the first state of `initial` from which all of them can be taken. Returns
- * `undefined` if there is no such state.
+ * `undefined` if there is no such state. If an action has several successors, only the first is followed.
  */
 export const follow = <S, A extends ActionValue>(
   model: StateModel<S, A>,

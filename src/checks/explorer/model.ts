@@ -94,7 +94,10 @@ export type Fairness = boolean | 'weak' | 'strong';
 
 /** Observes a single-threaded search or random walks. A parallel search does not call it. */
 interface SearchMonitor<S> {
-  /** Called when the search or a walk starts. The checker keeps updating `counts`. */
+  /**
+   * Called when a walk or a new search starts, but not when a search resumes from a checkpoint. The checker keeps
+   * updating `counts`.
+   */
   start(counts: { readonly generated: number; readonly distinct: number }): void;
   /** Called after the search has added the successors of `state`, or a walk has left it. Return false to stop. */
   expanded(state: S): boolean;

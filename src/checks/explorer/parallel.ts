@@ -348,9 +348,9 @@ const requireWorkerFile = (): void => {
 };
 
 /**
- * Like `explore`, on `workers` threads. A complete search has the same counts as on one thread, but may report any of
- * several equally short violations. Non-numeric states are copied between threads. Checkpoints are taken between
- * levels. Requires the built package, because threads load JavaScript.
+ * Like `explore`, on `workers` threads. A complete search has the same totals as on one thread, but may credit a new
+ * state to another action, and report any of several equally short violations. Non-numeric states are copied between
+ * threads. Checkpoints are taken between levels. Requires the built package, because threads load JavaScript.
  */
 export const exploreInParallel = async (
   source: ModelSource,

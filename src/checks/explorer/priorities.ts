@@ -79,7 +79,11 @@ export class Priorities<A extends ActionValue> {
     }
   }
 
-  /** The states of a walk share their packets, so a packet's identity is stable. Only boot packets are recreated. */
+  /**
+   * The states of a walk share their packets, so a packet's identity is stable. Boot packets are recreated in each
+   * state, so they are keyed by name. The returns of an `objectModel` are recreated too, and get a new priority in each
+   * state.
+   */
   #keyOf(action: A): unknown {
     const { host, step } = action as HostAction;
     const packet = step?.packet?.source === bootSource ? undefined : step?.packet;

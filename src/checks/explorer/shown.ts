@@ -12,7 +12,7 @@ const shown = (show: () => string): string => {
   }
 };
 
-/** `state` as text of at most `budget` characters. */
+/** `state` as text, truncated with `...` after `budget` characters. */
 export const shownState = <S, A extends ActionValue>({ show }: StateModel<S, A>, state: S, budget: number): string =>
   shown(() => showValue(show === undefined ? state : show(state), budget));
 

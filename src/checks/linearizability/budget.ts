@@ -2,7 +2,10 @@
 
 /** The limits of one check. Without `time`, the check never reads a clock. */
 export interface CheckLimits {
-  /** The maximum number of calls of the model's `step`, over all partitions. This limit is deterministic. */
+  /**
+   * The number of model steps, over all partitions, after which the search stops. Verifying a proposed order does not
+   * count. This limit is deterministic.
+   */
   readonly stepsMax?: number;
   /** The approximate memory limit for searching one partition. */
   readonly memoryBytesMax?: number;

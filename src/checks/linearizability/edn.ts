@@ -6,7 +6,7 @@ import type { Value } from './value.js';
 export type Edn = { readonly line: number } & (
   | { readonly tag: 'nil' }
   | { readonly tag: 'boolean'; readonly value: boolean }
-  /** `value` is canonical text if a JavaScript number would not hold it exactly. */
+  /** `value` is canonical text for a large number or an `M` decimal that a double cannot hold. Others are doubles. */
   | { readonly tag: 'number'; readonly value: number | string }
   | { readonly tag: 'string'; readonly value: string }
   /** A keyword without its colon, or a symbol. A character is a symbol whose name starts with a backslash. */

@@ -29,7 +29,10 @@ export interface Explanation {
   readonly smallest: boolean;
   /** The operation whose reply ends the prefix. Operations that return later count as pending. */
   readonly culprit: number;
-  /** The longest partial linearizations of the prefix. Empty if a limit was reached first. */
+  /**
+   * Up to three longest partial linearizations of the prefix, with different final states. Empty if a limit was reached
+   * first.
+   */
   readonly partials: readonly PartialLinearization[];
   /** Answered operations of the prefix that none of `partials` places; `culprit` if each is placed by some. */
   readonly unplaced: readonly number[];

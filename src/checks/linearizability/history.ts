@@ -27,7 +27,7 @@ export interface RecordedOperation {
   readonly effect?: number;
 }
 
-/** A history in the order of its calls. */
+/** A recorded history. Operations read from a file keep its order, which need not be that of their calls. */
 export interface RecordedHistory {
   /** The model that the recorder names. */
   readonly model: string | undefined;

@@ -12,7 +12,7 @@ export interface ShownOperation {
   readonly line: number | undefined;
 }
 
-/** Operations in a picture, at most. */
+/** A picture is filled up to this many operations. The culprit and the unplaced operations are always shown. */
 const rowsMax = 24;
 
 /** The number of final operations that are shown from each partial linearization. */

@@ -2,9 +2,9 @@
  * Searches for a linearization of one partition. This is an iterative version of Wing and Gong's algorithm (Testing and
  * verifying concurrent objects, 1993) with Lowe's memoization (Testing for linearizability, 2017).
  *
- * It adds four optimizations. A matching read-only operation is placed at once, since moving it earlier preserves any
- * linearization; that is not true of a write that merely changes nothing now. A pending operation is placed only if it
- * changes the state. Equivalent pending operations are placed in call order. Configurations (the set of placed
+ * Its main optimizations are these. A matching read-only operation is placed at once, since moving it earlier preserves
+ * any linearization; that is not true of a write that merely changes nothing now. A pending operation is placed only if
+ * it changes the state. Equivalent pending operations are placed in call order. Configurations (the set of placed
  * operations and the resulting state) are stored relative to the first unplaced return, which keeps them small in long
  * histories.
  */

@@ -18,7 +18,8 @@ import { RedisWorkload } from './workload.js';
 
 /**
  * Whether a store's run uses Redis clients in place of its native clients. One seed in 7 does, which is independent of
- * the choice of checks and tiers by the seed modulo 3, 5 and 8. Runs with wrong dates need the TTL probe instead.
+ * the choice of checks and workloads by the seed modulo 3, 4, 5 and 6. Runs with wrong dates need the TTL probe
+ * instead.
  */
 export const hasRedisClients = (options: DrawOptions): boolean =>
   hasProductionSettings(options) &&

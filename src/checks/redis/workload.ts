@@ -19,7 +19,7 @@ export interface WorkloadParts {
   readonly hasExactClock: boolean;
 }
 
-/** No run lasts this long, even by a clock that jumps. */
+/** No run lasts this long. A reboot can make a clock leap further, but `hasRedisClients` excludes runs with reboots. */
 const runMsMax = 1e9;
 
 const keyNames = ['k2', 'k*', '', 'k\r\n\0\xff', `k${'3'.repeat(130)}`];

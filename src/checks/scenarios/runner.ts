@@ -1,5 +1,6 @@
 /**
- * Runs a scenario on real hosts. Each step is judged as in a simulation, but the text makes every choice.
+ * Runs a scenario on real hosts. The text makes every choice. Each step is checked against the protocol, the invariants
+ * and the spec, but not against decision rules or proved modules.
  */
 
 import type { Schema } from '../../network/codec/schema.js';

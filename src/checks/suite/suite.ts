@@ -1,6 +1,6 @@
 /**
- * The refinement suite of a system: every check of docs/reduction.md as a named case that a test runner calls. It knows
- * no test runner; `ironkeel/vitest` puts it into one.
+ * The refinement suite of a system: the simulator's checks and the codec's properties, as named cases that a test
+ * runner calls. It knows no test runner; `ironkeel/vitest` puts it into one.
  */
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { fullRunsMin, runsPerFullRun } from '../simulator/campaign/mix.js';
@@ -35,7 +35,10 @@ export interface SuiteOptions extends Partial<Omit<SuiteBudget, 'seed'>> {
   readonly saveRegressions?: boolean | undefined;
   /** The coverage goals that the runs must reach, for a suite that is too short to reach all of them. */
   readonly goals?: readonly string[] | undefined;
-  /** Whether each seed selects its expensive checks, as in `ironkeel simulate`. By default, every run makes all. */
+  /**
+   * Whether each seed selects its expensive checks, as in `ironkeel simulate`. By default, a run makes all that its
+   * tier supports.
+   */
   readonly drawChecks?: boolean | undefined;
 }
 
