@@ -33,8 +33,8 @@ export const traceBytesMax = 1 << 16;
 const serviceStepsMax = 256;
 
 /**
- * How much each step compares. `changed` covers the changes and a rolling slice. `full`, for simulation and the
- * bootstrap, also compares the entire state, and both verdicts must agree.
+ * How much each step compares. `changed` covers the changes, and a small slice that cycles through the rest of the
+ * state. `full`, for simulation and the bootstrap, also compares the entire state, and both verdicts must agree.
  */
 export type Thoroughness = 'changed' | 'full';
 

@@ -19,7 +19,7 @@ import { underOtherClock } from './other-clock.js';
 import { type OnSame, sendsDiffer } from './sends.js';
 import type { Transition } from './transition.js';
 
-/** A step that the judge passed: the protocol steps that it refines, in order (none for a stutter). */
+/** A host step that the judge accepted, as the protocol steps that it refines, in order. The list may be empty. */
 export type Judged<T extends HostTypes> = readonly Transition<T>[];
 
 interface Decoded<M> {
