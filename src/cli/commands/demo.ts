@@ -11,6 +11,7 @@ import { demoMovedShard, type MovedShard } from '../../../systems/ironkv/tools/m
 import { type HistoryVerdict, jsonHistory, judgeRecorded } from '../../checks/linearizability/index.js';
 import type { NodeProcess } from '../../harness/processes/node-process.js';
 import { ProcessCluster, type Totals, totalsOf } from '../../harness/processes/process-cluster.js';
+import { awaitReplies, demoTimeoutMs } from '../../harness/service.js';
 import { directoryProblem } from '../../host/directories.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { DemoLoad } from '../../replication/tools/demo-load.js';
@@ -34,14 +35,17 @@ const replicas = 3;
 /** The fraction of `--seconds` spent warming up. */
 const warmUpShare = 0.2;
 
-/** The demo times out this long after its load should have ended. */
-const graceMs = 80_000;
+/** The demo times out if one stage takes this long. The whole run has no limit, because a machine may be slow. */
+const stageMsMax = 180_000;
+
+/** The replies that show that the cluster serves its clients. */
+const repliesMin = 100;
 
 /** The IronKV part runs for a quarter of `--seconds`, but at least this long. */
 const shardSecondsMin = 2;
 
 /** The time limit of the linearizability check. */
-const historyLimitMs = 20_000;
+const historyLimitMs = 120_000;
 
 /** Prints a line of narration. */
 type Say = (line: string) => void;
@@ -52,6 +56,24 @@ const narrator =
   (line) => {
     (json ? process.stderr : process.stdout).write(`${line}\n`);
   };
+
+/** Ends the process if the narration pauses for `stageMsMax`. */
+const withWatchdog = (print: Say): { readonly say: Say; readonly stopWatchdog: () => void } => {
+  let watchdog: NodeJS.Timeout | undefined = setTimeout(() => {
+    print(`The demo timed out: it made no progress for ${stageMsMax / 1000} s. Retry when the machine is less busy.`);
+    process.exit(exitCodes.inconclusive);
+  }, stageMsMax);
+  return {
+    say: (line) => {
+      watchdog?.refresh();
+      print(line);
+    },
+    stopWatchdog: () => {
+      clearTimeout(watchdog);
+      watchdog = undefined;
+    },
+  };
+};
 
 /** The results of the IronRSM part. */
 interface Findings {
@@ -100,9 +122,9 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
   const { ledger, gaps } = load;
   say(`${clients} clients increment counters and write notes.`);
   load.start(clients);
-  await sleep(seconds * warmUpShare * 1000);
+  await Promise.all([sleep(seconds * warmUpShare * 1000), awaitReplies(ledger, repliesMin)]);
   const bug = await strikeBug(cluster, load, ledger, seconds * 250, say);
-  const leader = await findLeader(cluster);
+  const leader = await findLeader(cluster, Infinity);
   // Fetch the counters now, because a killed process cannot report them.
   await leader.stats();
   say(
@@ -113,12 +135,12 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
   await restartForgetful(cluster, leader, say);
   // An audit reads the journals of only one incarnation per node.
   if (journal === undefined) await comeBack(cluster, leader, say);
-  await sleep(seconds * 300);
+  await Promise.all([sleep(seconds * 300), awaitReplies(ledger, repliesMin)]);
   await load.stop();
   const gapMs = gaps.longestMs;
   say(`The cluster stayed available. The longest time without a reply was ${gapMs} ms.`);
   say('Reading back every key.');
-  const found = await load.readBack();
+  const found = await load.readBack(demoTimeoutMs);
   const wrong = [...found].flatMap(([key, value]) => ledger.contradiction(key, value) ?? []);
   for (const { key, found: value, atLeast, atMost } of wrong) {
     say(`VIOLATION: ${key} is ${value}, but the replies to clients imply ${atLeast} to ${atMost}.`);
@@ -179,15 +201,8 @@ const runScript = async (flags: DemoFlags): Promise<void> => {
   const { seconds, journal } = flags;
   if (journal !== undefined) emptyDirectory(journal);
   const json = flags.json === true;
-  const say = narrator(json);
+  const { say, stopWatchdog } = withWatchdog(narrator(json));
   if (flags.keep === true) say('The dashboard starts after the scripted part. Add --skip-script to start it at once.');
-  const watchdog = setTimeout(
-    () => {
-      say('The demo timed out.');
-      process.exit(exitCodes.inconclusive);
-    },
-    seconds * 1000 + graceMs,
-  );
   const cluster = await ProcessCluster.start({
     system: 'ironrsm',
     name: 'demo',
@@ -207,8 +222,8 @@ const runScript = async (flags: DemoFlags): Promise<void> => {
     say,
     judge: (history, model) => judge(history, model, say),
   });
-  clearTimeout(watchdog);
-  const reports = await cluster.stop();
+  const reports = await cluster.stop(demoTimeoutMs);
+  stopWatchdog();
   const { violations: refused, ...totals } = totalsOf(reports.map((r) => r.stats));
   // The plant causes one expected violation per replica. The restarted replica does not trigger it again.
   const violations = refused - replicas;

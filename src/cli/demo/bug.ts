@@ -14,6 +14,9 @@ export const longKey = 'a counter with a longer name than the others have';
 /** How long to wait for every replica to log the violation. A busy replica may execute the request late. */
 const waitMsMax = 10_000;
 
+/** A lagging replica may catch up by state transfer, and never execute the request. It then needs another one. */
+const requestsMax = 6;
+
 /** The effect of the bug. */
 export interface StruckBug {
   /** The number of replicas on which the protocol took over from the host code. */
@@ -48,11 +51,13 @@ export const strikeBug = async (
 ): Promise<StruckBug> => {
   const requestsPerSecondBefore = await rateOver(ledger, ms);
   say('Every replica has the same injected bug: its host code executes long requests twice. A client now sends one.');
-  if (!(await load.increment(longKey))) throw new Error('the long request was not answered');
   const told = (): readonly LogLine[] =>
     cluster.nodes.flatMap((node) => node.log().find(({ event }) => event === 'violation') ?? []);
-  for (let waitedMs = 0; told().length < cluster.nodes.length && waitedMs < waitMsMax; waitedMs += 100)
-    await sleep(100);
+  const isPending = (): boolean => told().length < cluster.nodes.length;
+  for (let sent = 0; isPending() && sent < requestsMax; sent++) {
+    if (!(await load.increment(longKey))) throw new Error('the long request was not answered');
+    for (let waitedMs = 0; isPending() && waitedMs < waitMsMax; waitedMs += 100) await sleep(100);
+  }
   const lines = told();
   say('The client received the correct reply. Each replica caught the bug and logged it:');
   for (const line of lines.slice(0, 1).flatMap(violationLines)) say(`  ${line}`);

@@ -1,5 +1,5 @@
 /** The demo's workload: each client increments shared counters, and overwrites a key of its own. */
-import { serviceTimeoutMs as timeoutMs } from '../../harness/service.js';
+import { demoTimeoutMs, serviceTimeoutMs as timeoutMs } from '../../harness/service.js';
 import { E } from '../../spec/prelude.js';
 import type { CommandError, KvClient } from '../client/client.js';
 import { ReplicatedKvLoad } from './kv-load.js';
@@ -28,11 +28,11 @@ export class DemoLoad extends ReplicatedKvLoad {
 
   /** Increments `key` once, in a new session, and returns whether that was acknowledged. */
   increment(key: string): Promise<boolean> {
-    return this.withStore((store) => this.#increment(store, `client of ${key}`, key));
+    return this.withStore((store) => this.#increment(store, `client of ${key}`, key, demoTimeoutMs));
   }
 
-  async #increment(store: KvClient, client: string, key: string): Promise<boolean> {
-    const send = () => store.incr(Buffer.from(key), { timeoutMs });
+  async #increment(store: KvClient, client: string, key: string, limitMs = timeoutMs): Promise<boolean> {
+    const send = () => store.incr(Buffer.from(key), { timeoutMs: limitMs });
     const acknowledged = isAcknowledged(await this.record(client, { op: 'incr', key, args: [] }, send, (sum) => sum));
     this.ledger.incremented(key, acknowledged);
     return acknowledged;

@@ -8,12 +8,20 @@ import * as rsm from '../client/client.js';
 import { ballotOrd } from '../shared/messages.js';
 
 const askForMs = 500;
-const tries = 20;
+const triesDefault = 20;
 
-/** The address of the replica that leads in the highest view. Throws if none leads for several seconds. */
-export const findLeaderAmong = async (cluster: string, replicas: () => readonly EndPoint[]): Promise<EndPoint> => {
+/** The address of the replica that leads in the highest view. Throws if none leads in `tries` polls. */
+export const findLeaderAmong = async (
+  cluster: string,
+  replicas: () => readonly EndPoint[],
+  tries = triesDefault,
+): Promise<EndPoint> => {
   for (let i = 0; i < tries; i++) {
-    const answers = await rsm.askStatus({ cluster, replicas: replicas() }, askForMs);
+    // A caller that keeps trying also gives slow replicas more time to answer.
+    const answers = await rsm.askStatus(
+      { cluster, replicas: replicas() },
+      askForMs * Math.ceil((i + 1) / triesDefault),
+    );
     if (E.isLeft(answers)) throw new Error(answers.left);
     const leaders = answers.right.flatMap(({ address, status }) =>
       status?.leading === true ? [{ address, status }] : [],
@@ -26,8 +34,8 @@ export const findLeaderAmong = async (cluster: string, replicas: () => readonly 
 };
 
 /** The process of the leader, among those that are running. */
-export const findLeader = async (cluster: ProcessCluster): Promise<NodeProcess> => {
+export const findLeader = async (cluster: ProcessCluster, tries?: number): Promise<NodeProcess> => {
   const running = (): readonly EndPoint[] => cluster.nodes.filter(({ gone }) => !gone).map(({ address }) => address);
-  const leader = await findLeaderAmong(cluster.name, running);
+  const leader = await findLeaderAmong(cluster.name, running, tries);
   return cluster.nodes.find(({ address }) => address === leader) as NodeProcess;
 };

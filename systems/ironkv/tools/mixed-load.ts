@@ -65,10 +65,10 @@ export class KvLoad extends RecordedLoad {
   }
 
   /** Reads the final value of each counter in the ledger. Throws if the service does not answer. */
-  async readBack(options: kv.ClientOptions): Promise<ReadonlyMap<string, number>> {
+  async readBack(options: kv.ClientOptions, limitMs = readTimeoutMs): Promise<ReadonlyMap<string, number>> {
     const client = await opened(kv.KvStoreClient.open(options));
     return this.readNumbers({
-      get: (key) => client.get(key, { timeoutMs: readTimeoutMs }),
+      get: (key) => client.get(key, { timeoutMs: limitMs }),
       close: () => client.close(),
     });
   }

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type HistoryVerdict, jsonHistory } from '../../../src/checks/linearizability/index.js';
 import type { History } from '../../../src/harness/history.js';
 import { ProcessCluster, totalsOf } from '../../../src/harness/processes/process-cluster.js';
+import { awaitReplies, demoTimeoutMs } from '../../../src/harness/service.js';
 import { E } from '../../../src/spec/prelude.js';
 import { exitCodes } from '../../../src/system/tools/outcome.js';
 import * as kv from '../client/client.js';
@@ -34,7 +35,9 @@ export interface MovedShard {
 }
 
 const hosts = 3;
-const moveTimeoutMs = 20_000;
+
+/** After this many increments, both halves of the key range hold keys. */
+const repliesMin = 100;
 
 /** The options of the IronKV demo. */
 export interface MovedShardOptions {
@@ -58,7 +61,7 @@ export const demoMovedShard = async ({ seconds, journal, say, judge }: MovedShar
   );
   const load = new KvLoad();
   load.start(options);
-  await sleep(seconds * 500);
+  await Promise.all([sleep(seconds * 500), awaitReplies(load.ledger, repliesMin)]);
   const administrator = await kv.Administrator.open({ ...options, administrators });
   if (E.isLeft(administrator)) throw new Error(administrator.left);
   const recipient = replicas[1];
@@ -68,25 +71,25 @@ export const demoMovedShard = async ({ seconds, journal, say, judge }: MovedShar
   const startedAt = performance.now();
   const moved = await administrator.right.shard(
     { lo: bytesOf(keyOf(keysCount / 2)), hi: null, recipient },
-    moveTimeoutMs,
+    demoTimeoutMs,
   );
   const [moveMs, gapMs] = [Math.round(performance.now() - startedAt), load.gaps.longestMs];
   if (E.isLeft(moved)) throw new Error(moved.left.message);
   await sleep(seconds * 500);
   await load.stop();
-  const statuses = await administrator.right.status();
+  const statuses = await administrator.right.status(demoTimeoutMs);
   await administrator.right.close();
   const keysMoved = statuses[1]?.answer?.keys ?? 0;
   say(`Moved ${keysMoved} keys in ${moveMs} ms. The longest time without a reply during the move was ${gapMs} ms.`);
   const { ledger } = load;
-  const found = await load.readBack(options);
+  const found = await load.readBack(options, demoTimeoutMs);
   const wrong = [...found].flatMap(([key, value]) => ledger.contradiction(key, value) ?? []);
   for (const { key, found: value, atLeast, atMost } of wrong) {
     say(`VIOLATION: ${key} is ${value}, but the replies to clients imply ${atLeast} to ${atMost}.`);
   }
   if (journal !== undefined) writeFileSync(join(journal, 'clients.history.json'), jsonHistory(load.history, 'table'));
   const history = judge(load.history, 'table');
-  const reports = await cluster.stop();
+  const reports = await cluster.stop(demoTimeoutMs);
   const failed = reports.filter(({ exit }) => exit.code !== exitCodes.ok);
   for (const { id, exit, lastWords } of failed) say(`FAILED: host ${id} exited with code ${exit.code}:\n${lastWords}`);
   const { steps, stepsChecked, violations } = totalsOf(reports.map((r) => r.stats));
