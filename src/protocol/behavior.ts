@@ -22,7 +22,7 @@ export interface Surroundings<M> {
 /** Lists the candidate steps of a host in `state`. The protocol decides which of them are enabled. */
 export type EnabledSteps<S, M, Step> = (state: S, surroundings: Surroundings<M>) => readonly Step[];
 
-/** A system to run at random. */
+/** The protocol, hosts and network from which a random behavior is generated. */
 export interface BehaviorParts<C, S, M, Step> {
   readonly protocol: ProtocolHost<C, S, M, Step>;
   readonly enabledSteps: EnabledSteps<S, M, Step>;

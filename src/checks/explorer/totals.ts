@@ -16,7 +16,7 @@ export interface Totals {
   cut: number;
   /** States that no step changes. */
   ends: number;
-  /** By the names of actions. */
+  /** The counts of generated and distinct states, by action name. */
   readonly actions: Map<string, ActionCount>;
   readonly classes: Map<string, number>;
   /** States in which each `sometimes` property holds. */

@@ -1,4 +1,4 @@
-/** Executes a path of the table again, from an initial state: the table holds only keys, and a trace needs states. */
+/** Rebuilds a trace by replaying its path from an initial state, because the state table stores only keys. */
 
 import { ModelFault } from './fault.js';
 import type { ActionValue, StateModel } from './model.js';

@@ -1,4 +1,4 @@
-/** The operations of one part of a history in the form that the search walks over: integers in the order of time. */
+/** Prepares one partition of a history for the search: numbers its operations, and orders their calls and returns. */
 import type { Model, Operation } from './model.js';
 
 /** Answered operations are numbered from 0 in call order. Pending operations follow them, also in call order. */

@@ -17,9 +17,9 @@ import { SimulatedLoop } from './simulated-loop.js';
 import { RedisWorkload } from './workload.js';
 
 /**
- * Whether a store's run uses Redis clients in place of its native clients. One seed in 7 does, which is independent of
- * the choice of checks and workloads by the seed modulo 3, 4, 5 and 6. Runs with wrong dates need the TTL probe
- * instead.
+ * Whether a store's run uses Redis clients in place of its native clients. One seed in 7 does. Checks and workloads are
+ * chosen by the seed modulo 3, 4, 5 and 6, so this choice is independent of theirs. Runs with wrong dates need the TTL
+ * probe instead.
  */
 export const hasRedisClients = (options: DrawOptions): boolean =>
   hasProductionSettings(options) &&

@@ -96,7 +96,7 @@ export class BytesMap extends PersistentMap<string, Uint8Array> {
     return new BytesMap(PersistentMap.mapValues(this.stored, (value) => value));
   }
 
-  /** The entries with short values as latin1 strings. Long values are not copied, and must not be modified. */
+  /** All entries as stored: short values are latin1 strings. Long values are not copied, and must not be modified. */
   asStored(): PersistentMap<string, Stored> {
     return this.stored;
   }

@@ -10,7 +10,7 @@ import type { PlainObject } from './kind.js';
 /** About how many values a sample holds. */
 const valuesPerTurn = 2048;
 
-/** Each sampled entry keeps at least this budget, so that a typical record is compared whole. */
+/** The target budget per sampled entry, so that a typical record is compared whole. Nested containers may get less. */
 const valuesPerEntry = 8;
 
 const charactersPerValue = 32;

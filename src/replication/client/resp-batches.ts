@@ -1,4 +1,7 @@
-/** Which commands of a Redis gateway's connections share a request (README.md, "The gateway of the Redis protocol"). */
+/**
+ * Decides which commands from different Redis connections can share one request (README.md, "The gateway of the Redis
+ * protocol").
+ */
 import type { Fence, SendBatch } from '../../client/shared-requests.js';
 import { isRead } from '../../key-value/commands.js';
 import type { RespStore } from '../../redis/store.js';

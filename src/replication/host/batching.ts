@@ -10,7 +10,7 @@ const listBytesMax = 13;
 const requestBytesMax = 57;
 const numberBytesMax = 9;
 
-// Not simulated: Raft batches no membership change; IronRSM does.
+// Not simulated: Raft's runs miss the `change` case, because Raft never batches a membership change. IronRSM does.
 /** The extra bytes of a request's host names and IPv6 addresses. */
 const addressExtraBytes = (request: Request): number => {
   if ('client' in request) return endPointExtraBytes(request.client);

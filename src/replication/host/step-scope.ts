@@ -63,7 +63,7 @@ export class StepScope<M, A> {
     this.#current().send(client, message, settled);
   }
 
-  /** Sends to one endpoint, which may be this replica's own. */
+  /** Not simulated: Raft's runs miss the first branch, because Raft sends nothing to itself. IronRSM does. */
   send(target: EndPoint, message: M): void {
     const io = this.#current();
     // Not simulated: Raft sends nothing to itself; IronRSM does.

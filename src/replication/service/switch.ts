@@ -10,7 +10,7 @@ import { executeMigration } from '../../system/service/migration.js';
 import { withEffects } from './execution.js';
 import type { ManagedState } from './state.js';
 
-/** `app` under the version `target`, after every migration on the way. `Left` says why one failed. */
+/** Migrates `app` through each later version up to `target`. Returns a `Left` with the reason if a migration fails. */
 export const migratedTo = (
   target: Definition,
   app: ManagedState,

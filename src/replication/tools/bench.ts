@@ -45,7 +45,7 @@ const remembering = (judge: (reply: Uint8Array) => boolean): LoadRequests['accep
   };
 };
 
-/** Whether a reply is what a read of a whole value, or a write, should get. */
+/** Returns a check of replies: a `get` must return a value of `valueBytes` bytes, and a `set` must succeed. */
 const acceptsReplyTo = (op: 'get' | 'set', valueBytes: number): LoadRequests['accept'] =>
   remembering((reply) => {
     const decoded = decodeReply(reply);

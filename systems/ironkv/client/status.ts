@@ -20,7 +20,7 @@ import { type ClientOptions, openClientTransport } from './port.js';
 
 /** One host's status report. */
 export interface HostAnswer {
-  /** The host's whole map. It owns the ranges that have a load; the other entries may be stale. */
+  /** The host's whole delegation map. The host owns the ranges whose `load` is set; the other entries may be stale. */
   readonly ranges: readonly RangeStatus[];
   /** The host's roster. */
   readonly hosts: readonly HostEntry[];

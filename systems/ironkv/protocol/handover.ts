@@ -10,7 +10,7 @@ import { knowledgeOf, newsFor } from './sessions.js';
 import type { Effect, HostState, Move, Peer } from './state.js';
 import { withoutVersionsIn } from './versions.js';
 
-/** Whether the peer's unacked bytes are below the limit. Without one, the transport's queue could overflow. */
+/** Whether the peer's unacked bytes are below the limit, which keeps the transport's queue from overflowing. */
 const hasRoomForBytes = (s: HostState, { unackedBytes }: Peer): boolean =>
   unackedBytes < s.constants.configuration.parameters.deliveryBytesMax;
 

@@ -119,9 +119,9 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /**
-   * Whether to send a vote before executing. Clients wait for a follower's vote but not its execution, so it may lag by
-   * up to the pipeline's depth. Nothing is deferred if a heartbeat is due, because a separate step for the heartbeat
-   * would cost a durable replica another sync.
+   * Whether to send a vote before executing. Clients wait only for a follower's vote, so its execution may lag by up to
+   * the pipeline's depth. Nothing is deferred if a heartbeat is due, because a separate step for the heartbeat would
+   * cost a durable replica another sync.
    */
   #votesFirst(packets: readonly Packet<RsmMessage>[]): boolean {
     if (this.proposer.isMine() || this.#scope.now >= this.timers.nextHeartbeatMs) return false;

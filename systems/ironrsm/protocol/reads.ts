@@ -67,7 +67,7 @@ export const processConfirm = (s: Replica, sender: number, source: EndPoint, m: 
 
 export const processConfirmed = (s: Replica, sender: number, { ballot, round }: Message<'confirmed'>): Replica => {
   const { reads } = s;
-  // Not simulated: the sender is a member, and every member has an entry.
+  // Not simulated: the `??` fallback, because the sender is a member and every member has an entry.
   const isNews = round > (reads.confirmed[sender] ?? round) && round <= reads.round;
   if (!isNews || !ballotOrd.equals(ballot, s.proposer.ballot)) return s;
   return withReads(s, reads.queue, reads.round, reads.confirmed.with(sender, round));

@@ -29,7 +29,7 @@ export interface Start<T extends HostTypes> {
   /** The input that the host takes first, from time 0. */
   readonly lead: readonly Leg<T['message']>[];
   readonly nowMs: number;
-  /** The packets that the host receives together with, and ahead of, those of the test's first stage (`Leg`). */
+  /** Packets to prepend to those of the test's first stage (`Leg`). */
   readonly along: Leg<T['message']>['packets'];
 }
 

@@ -192,7 +192,7 @@ const baseDelayMs = 1;
 
 const present = <T>(value: T | undefined): value is T => value !== undefined;
 
-/** The network and the hosts of a run, with the faults that its seed drew. Decides what happens to each datagram. */
+/** Injects a run's faults into its network and hosts, and decides what happens to each datagram. */
 export class Faults {
   readonly fired: PerFault = noFaults();
   readonly strengths: PerFault;

@@ -87,7 +87,7 @@ export interface AbstractStep {
   readonly clusterMode: number;
 }
 
-/** Follows the nodes of one run. The cost of a step follows the size of its change. */
+/** Tracks the abstract state of each node in one run. A step skips the parts of the state that did not change. */
 export class Abstraction {
   readonly #root = new Field(0);
   readonly #states: unknown[] = [];

@@ -397,7 +397,10 @@ const cursorKinds = { afterValue: 0, firstVersion: 1, afterVersion: 2, quota: 3 
 const cursorOf = (kind: number, key: Uint8Array): Uint8Array =>
   new Uint8Array(Buffer.concat([Uint8Array.of(kind), key]));
 
-/** The pieces of the values, then at least one of the versions and one of the quota, if the state has them. */
+/**
+ * Returns the state transfer piece at the cursor `after`. The values come first. If the state has key versions, they
+ * follow in at least one piece. If it also has a quota, that is the last piece.
+ */
 const piece = (state: KvState, after: Uint8Array | null, bytesMax: number): Piece | undefined => {
   if (state.watched === undefined) return valuesPiece(state, after, bytesMax);
   const kind = after === null ? cursorKinds.afterValue : after[0];
