@@ -3,14 +3,10 @@ import { E } from '../spec/prelude.js';
 import { KeyQueue } from './key-queues.js';
 import type { RespStore, StoreSession } from './store.js';
 
-const cutOff = 'the node cannot reach a quorum or its leader; retry, or use another node';
-
 /** The store of a port, once it has one. */
 export class Backing {
   #store: E.Either<string, RespStore> = E.left('the node is starting');
   #stopping: string | undefined;
-  /** Whether the node has lost its quorum or its leader. */
-  isCutOff = false;
   /** Shared by the `KeyQueue` of every connection. */
   readonly lastTurns = new Map<string, Promise<boolean>>();
 
@@ -33,8 +29,7 @@ export class Backing {
   ready(): E.Either<string, RespStore> {
     if (this.#stopping !== undefined) return E.left(this.#stopping);
     if (E.isLeft(this.#store)) return this.#store;
-    const store = this.#store.right;
-    const why = store.loading?.() ?? (this.isCutOff && store.needsQuorum === true ? cutOff : undefined);
+    const why = this.#store.right.loading?.();
     return why === undefined ? this.#store : E.left(why);
   }
 

@@ -169,12 +169,11 @@ export class RespPort {
 
   /**
    * Reports that the node has lost or regained its quorum. At a loss, each connection ends after its last reply, so
-   * that its client chooses a gateway again. Further commands get `LOADING` if the store needs that quorum. A sharded
-   * store still serves them, because the keys of other groups may be reachable.
+   * that its client chooses a gateway again. New connections are still served: the keys of other groups may be
+   * reachable.
    */
   quorumChanged(isReachable: boolean): void {
     this.#standing.isCutOff = !isReachable;
-    this.#backing.isCutOff = !isReachable;
     if (!isReachable) for (const connection of this.#connections.values()) connection.drain();
   }
 

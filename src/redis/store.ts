@@ -92,8 +92,6 @@ export interface RespStore {
   readonly valueBytesMax: number;
   /** Whether keys are sharded. Multi-key commands that need not be atomic are then sent key by key. */
   readonly apart?: boolean;
-  /** Whether every command needs this node's quorum. Commands then get `LOADING` while the node is cut off. */
-  readonly needsQuorum?: boolean;
   /** A session that holds values before a request settles reports their total size, which counts as the gateway's. */
   session(onHeldBytes?: (bytes: number) => void): StoreSession;
   /**

@@ -97,7 +97,6 @@ test.each(campaignOnly('raft'))('a %s node without a link to its leader sends Re
   await client.rest();
   expect(await readiness()).toContain('no leader');
   await redis().says(command('ROLE'), '*5\r\n$5\r\nslave');
-  await redis().says(command('GET', 'k'), '-LOADING');
   cut();
   await expect.poll(readiness, patiently).toBe('ready\n');
   await redis().says(command('ROLE'), '*3\r\n$6\r\nmaster');

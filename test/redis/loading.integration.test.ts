@@ -211,23 +211,3 @@ describe('a port that is drained', () => {
     expect(await late.rest()).toBe('');
   });
 });
-
-describe('a port whose node is cut off', () => {
-  it('answers LOADING on new connections, and serves them once the quorum is back', async () => {
-    const port = await takePort();
-    port.serve(storeOf({ needsQuorum: true }));
-    port.quorumChanged(false);
-    const raw = client(port);
-    raw.socket.write(command('GET', 'k'));
-    expect(await raw.line()).toMatch(/^-LOADING the node cannot reach a quorum/);
-    port.quorumChanged(true);
-    await raw.says(command('GET', 'k'), '$1\r\nv\r\n');
-  });
-
-  it('still serves a store whose keys may be in other groups', async () => {
-    const port = await takePort();
-    port.serve(storeOf({ apart: true }));
-    port.quorumChanged(false);
-    await client(port).says(command('GET', 'k'), '$1\r\nv\r\n');
-  });
-});

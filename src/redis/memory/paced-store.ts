@@ -200,7 +200,6 @@ export const pacedStore = (store: RespStore, gate: Gate): RespStore => {
     keyBytesMax: store.keyBytesMax,
     valueBytesMax: store.valueBytesMax,
     apart: store.apart === true,
-    needsQuorum: store.needsQuorum === true,
     session: (onHeldBytes) => new PacedSession(store.session(onHeldBytes), pacer),
     loading: () => store.loading?.(),
     sizeOf: (key, slackBytes) => store.sizeOf(key, slackBytes),

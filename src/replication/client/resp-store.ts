@@ -166,7 +166,6 @@ export const rsmStoreOn = (
   return {
     keyBytesMax,
     valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
-    needsQuorum: true,
     session: () => rsmSession(connect(), requestBytesMax, sizeOf, versionsOf),
     sizeOf,
     close: () => gateway.close(),
