@@ -9,6 +9,7 @@ const reserved: ReadonlySet<string> = new Set([
   environmentFlagsSwitch,
   'IRONKEEL_BUNDLE',
   'IRONKEEL_CACHE_DIR',
+  'IRONKEEL_CAUGHT_WRITES',
   'IRONKEEL_PLANT',
   'IRONKEEL_SAVE_REGRESSIONS',
   'IRONKEEL_SEED',

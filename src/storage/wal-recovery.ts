@@ -14,6 +14,7 @@ import {
   readJournalHeader,
 } from '../host/journal/index.js';
 import { BytePool } from '../network/codec/byte-pool.js';
+import { replayAsWritten } from '../protocol/purity/caught-writes.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import { actionIn } from '../refinement/host/action-text.js';
 import { refineStep } from '../refinement/host/macro-step.js';
@@ -386,9 +387,10 @@ export const recoveredFrom = <T extends HostTypes>(
     const path = join(parts.directory, stateFile(last ?? firstPlace));
     if (last === undefined) {
       const wasRestored = identity.terms.some(({ name }) => name === snapshotTerm);
-      const recovered = replayed(parts, identity, replay, firstPlace, undefined);
+      const recovered = replayAsWritten(() => replayed(parts, identity, replay, firstPlace, undefined));
       return wasRestored && E.isRight(recovered) ? missing(path) : recovered;
     }
     const checkpoint = readCheckpoint(parts, identity, replay, path);
-    return E.isLeft(checkpoint) ? checkpoint : replayed(parts, identity, replay, last, checkpoint.right);
+    if (E.isLeft(checkpoint)) return checkpoint;
+    return replayAsWritten(() => replayed(parts, identity, replay, last, checkpoint.right));
   });

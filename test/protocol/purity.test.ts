@@ -244,6 +244,23 @@ it('keeps the write of an action that catches errors, and warns once', () => {
   expect(inChecker(() => step(initial()))).toThrow('in place');
 });
 
+it('runs the catch block around a write if IRONKEEL_CAUGHT_WRITES is "refuse"', ({ onTestFinished }) => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const guarded = actionsOf<State, { tag: 'none' }>().when((state) => {
+    try {
+      state.n++;
+      return { state, sends: [] };
+    } catch {
+      return { state: { ...state, n: -1 }, sends: [] };
+    }
+  });
+  const step = (): State => stateIn(protocolOf('p', initial, { guarded }).step(initial(), { tag: 'guarded' }));
+  vi.stubEnv('IRONKEEL_CAUGHT_WRITES', 'refuse');
+  expect(step().n).toBe(-1);
+  vi.stubEnv('IRONKEEL_CAUGHT_WRITES', 'no');
+  expect(step).toThrow('must be "keep" or "refuse"');
+});
+
 it('keeps refusing a random value that an earlier call left in the module', () => {
   let kept: string | undefined;
   const { step } = protocolOf('p', initial, tableOf(storing(() => (kept ??= crypto.randomUUID()))));

@@ -2,6 +2,7 @@
  * Decides what happens to a step that modifies its arguments. A node runs it again on copies, which makes it pure. The
  * choice depends only on the code and the arguments, so replicas and WAL replay make the same one.
  */
+import { caughtWritesAdvice, keepsCaughtWrites } from './caught-writes.js';
 import { isFreezing } from './storable.js';
 
 /**
@@ -42,7 +43,7 @@ const catchesErrors = (step: object | undefined): boolean =>
 export const scopesFor = (step: object): (() => readonly CopyScope[]) => {
   const catches = catchesErrors(step);
   return () => {
-    if (catches || !isFreezing()) return isInChecker ? ['state'] : ['state', 'maps'];
+    if ((catches && keepsCaughtWrites()) || !isFreezing()) return isInChecker ? ['state'] : ['state', 'maps'];
     return isInChecker ? ['nothing', 'input'] : ['nothing', 'input', 'state', 'maps'];
   };
 };
@@ -53,11 +54,12 @@ export const mayWriteState = (): boolean => !isInChecker;
 const warned = new Set<string>();
 
 /** Warns once for each name. A node writes the warning to its log. */
-export const warnOfWrite = (name: string): void => {
+export const warnOfWrite = (name: string, step: object): void => {
   if (warned.has(name)) return;
   warned.add(name);
+  const advice = catchesErrors(step) ? `. ${caughtWritesAdvice}` : '';
   process.emitWarning(
-    `${name} modifies its state or another argument in place, so it runs on copies. That is slow for a large state, and a call that returns undefined keeps no change. Return a changed copy instead`,
+    `${name} modifies its state or another argument in place, so it runs on copies. That is slow for a large state, and a call that returns undefined keeps no change. Return a changed copy instead${advice}`,
     'Warning',
     'IRONKEEL_IN_PLACE',
   );

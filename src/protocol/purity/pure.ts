@@ -248,7 +248,7 @@ export const pureStep = <A extends readonly [unknown, ...unknown[]], R extends {
       if (result) assertStorable(name, args[0], result.state);
     };
     const result = run(args, accept, changed && copying(scope, changed));
-    if (changed?.size) warnOfWrite(name);
+    if (changed?.size) warnOfWrite(name, step);
     return result;
   };
   return (...args) => {

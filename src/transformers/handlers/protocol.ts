@@ -225,11 +225,13 @@ export const handlerProtocol = <S, M extends Tagged, In, Out, P extends Paramete
         run({ ...s, timeoutAtMs: null }, nowMs, (context) => onTimeout?.(s.state, context)),
       ),
   );
+  // Services were introduced with frozen arguments, so their logs hold the result of a `catch` around a write.
+  const checked: typeof pureAction = guard ? (words, action) => pureAction(words, action) : pureAction;
   const table = {
-    start: pureAction(wordsFor(reboot ? 'reboot or onStart' : 'onStart'), start, reboot, onStart),
-    ...(onInput && { input: pureAction(wordsFor('onInput'), input, onInput), replyAgain }),
-    ...(onMessage && { message: pureAction(wordsFor('onMessage'), message, onMessage) }),
-    ...(onTimeout && { timeout: pureAction(wordsFor('onTimeout'), timeout, onTimeout) }),
+    start: checked(wordsFor(reboot ? 'reboot or onStart' : 'onStart'), start, reboot, onStart),
+    ...(onInput && { input: checked(wordsFor('onInput'), input, onInput), replyAgain }),
+    ...(onMessage && { message: checked(wordsFor('onMessage'), message, onMessage) }),
+    ...(onTimeout && { timeout: checked(wordsFor('onTimeout'), timeout, onTimeout) }),
   };
   return uncheckedProtocolOf(name, pureInit(first), table as never) as never;
 };
