@@ -53,6 +53,18 @@ it('records seeds, replays them, and replays again only the plants whose files c
   expect(seeds().both?.digest).not.toBe(recorded.both?.digest);
 });
 
+it("applies a patch that names one of Ironkeel's files by its path in release 0.3.0", async () => {
+  const file = join(packageRoot, 'dist/src/storage/node-records.js');
+  const patch = {
+    file,
+    find: 'export const firstPlace',
+    replace: 'globalThis.isPlanted = true; export const firstPlace',
+  };
+  edit('plants.ts', 'patches: [', `patches: [${JSON.stringify(patch)}, `);
+  edit('plants.ts', "replace: ''", `replace: "if (!globalThis.isPlanted) { this.highest++; io.touch('highest'); }"`);
+  expect((await plants('--record', '--only', 'host')).json).toMatchObject({ ok: true, caught: 1 });
+});
+
 it('ignores the hunt with --defaults, reports the CPU time, and fails if the limit comes first', async () => {
   edit('plants.ts', 'runs: ', "faults: ['no such fault'], runs: ");
   edit('plants.ts', "replace: ''", `replace: "this.highest++; io.touch('highest');"`);

@@ -15,6 +15,7 @@ import { moduleOf } from '../../registry/systems.js';
 import { E } from '../../spec/prelude.js';
 import { importModule, isDeployed } from '../../system/modules.js';
 import { UsageError } from '../../system/tools/outcome.js';
+import { currentLocation } from './moved-files.js';
 
 /** The exports of a system's plants file. */
 interface PlantsOfSystem {
@@ -59,7 +60,10 @@ const plantsBeside = async (module: string): Promise<PlantsOfSystem> => {
   if (E.isLeft(loaded)) throw new UsageError(`${loaded.left}.`);
   const placed = <P extends { readonly patches: readonly Patch[] }>(plant: P): P => ({
     ...plant,
-    patches: plant.patches.map((patch) => ({ ...patch, file: new URL(patch.file, system).pathname.slice(1) })),
+    patches: plant.patches.map((patch) => ({
+      ...patch,
+      file: currentLocation(new URL(patch.file, system)).pathname.slice(1),
+    })),
   });
   const { plants: own, explorationPlants: explored = {} } = loaded.right as PlantsOfSystem;
   return {
