@@ -43,7 +43,7 @@ export interface ConnectionState extends Caller {
   /** The local address at which the client reached the gateway. */
   readonly address: { readonly host: string; readonly port: number };
   /** Bytes of the largest reply. */
-  readonly replyBytesMax: number;
+  replyBytesMax: number;
   /** Ends the connection once everything asked so far is answered. */
   end(): void;
   /** `Left`: why commands that need the store are not executed yet, in one sentence. */

@@ -86,15 +86,19 @@ class ParserLimits implements RespLimits {
    */
   readonly skippedBytesMax = 512 * 1024 * 1024;
   readonly argumentsMax: number;
-  readonly commandBytesMax: number;
+  readonly #limits: ConnectionLimits;
   readonly #backing: Backing;
   readonly #state: ConnectionState;
 
-  constructor({ argumentsMax, commandBytesMax }: ConnectionLimits, backing: Backing, state: ConnectionState) {
-    this.argumentsMax = argumentsMax;
-    this.commandBytesMax = commandBytesMax;
+  constructor(limits: ConnectionLimits, backing: Backing, state: ConnectionState) {
+    this.argumentsMax = limits.argumentsMax;
+    this.#limits = limits;
     this.#backing = backing;
     this.#state = state;
+  }
+
+  get commandBytesMax(): number {
+    return this.#limits.commandBytesMax;
   }
 
   get isUnauthenticated(): boolean {
@@ -321,6 +325,7 @@ export class RespConnection {
   #start({ args: words, bytes, skipped }: Extract<Parsed, { tag: 'command' }>): void {
     this.#parts.figures.commands++;
     this.#upload.complete(bytes, this.#parts.all.crowded);
+    this.#state.replyBytesMax = this.#parts.limits.replyBytesMax;
     const course = courseOf(words, skipped, this.#state);
     const slot = this.#newSlot(bytes + argumentBytes * words.length);
     const viewedBytes = this.#parser.takeViewedBytes();

@@ -26,8 +26,8 @@ export interface GatewayOptions {
   readonly formerNames?: readonly string[] | undefined;
   /** A client at this address spoke HTTP, and its connection was ended. */
   readonly onHttp?: (address: string) => void;
-  /** A connection that held this many bytes was closed to free memory. */
-  readonly onEvicted?: (bytes: number) => void;
+  /** The memory of all connections. By default it has the size `allHeldBytesMax`. */
+  readonly memory?: ClientMemory;
   /** The users that may connect. Without it, authentication is off. */
   readonly users?: Users | undefined;
   /** Receives each command's latency in milliseconds. */
@@ -82,10 +82,12 @@ export class RespPort {
     const { version = '', cluster = 'ironkeel', onHttp, users, onAnswered } = options;
     const { connectionsMax = connectionsMaxDefault } = options;
     this.#server = server;
-    const held = new ClientMemory(limits.allHeldBytesMax, options.onEvicted);
+    const held = options.memory ?? new ClientMemory(limits.allHeldBytesMax);
     this.#held = held;
     const scripts = new Scripts(() => new KeyQueue(this.#backing.lastTurns), options.scriptLimits, runner);
     this.#scripts = scripts;
+    const forget = held.spare?.onShortage(() => scripts.cache.trim());
+    if (forget !== undefined) server.once('close', forget);
     const open = this.#connections;
     const figures = {
       ...{ serverVersion: version, cluster, connections: 0, commands: 0 },
@@ -113,8 +115,9 @@ export class RespPort {
       open.set(socket, new RespConnection(parts));
     };
     const secure = options.handshake?.(accept);
+    const count = (): number => Math.max(open.size, this.#encrypted.size);
     server.on('connection', (socket) => {
-      if (Math.max(open.size, this.#encrypted.size) >= connectionsMax) {
+      if (count() >= connectionsMax || held.spare?.admits(socket, count) === false) {
         figures.rejected++;
         // A TLS client could not read the error without a handshake, which would hold the descriptor.
         if (secure === undefined) rejectConnection(socket);

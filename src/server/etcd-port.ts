@@ -2,17 +2,15 @@
 
 import type { EtcdPort } from '../etcd/server/port.js';
 import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
-import { ClientMemory } from '../ports/memory/client-memory.js';
 import { measuredVersion } from '../replication/shared/measured-time.js';
 import { addressOf, type EndPoint } from '../spec/endpoint.js';
-import { memoryBudget } from '../system/serve/memory-limit.js';
 import { UsageError } from '../system/tools/outcome.js';
 import { connectionBudget } from './connection-budget.js';
 import { checkClientUrls, retentionOf } from './etcd-settings.js';
 import {
   checkRequirements,
-  evictionLog,
   type GatewayPortParts,
+  gatewayMemory,
   handshakeOf,
   onCutOffChange,
   throttled,
@@ -80,9 +78,7 @@ export const openEtcdPort = async (
   const address = await listenAddress(written, '--etcd', log);
   const host = ['0.0.0.0', '::'].includes(written.host) ? addressOf(me) : written.host;
   const { EtcdPort } = await import('../etcd/server/port.js');
-  const budget = memoryBudget();
-  // An HTTP/2 session takes several times the memory of a Redis connection.
-  const connectionsMax = Math.min(connectionBudget(descriptors).gateway, Math.floor(budget.connections / 2));
+  const connectionsMax = connectionBudget(descriptors).gateway;
   const port = new EtcdPort({
     cluster: config.cluster,
     me,
@@ -91,7 +87,8 @@ export const openEtcdPort = async (
     advertisedUrls: flags.etcdAdvertiseClientUrls,
     retention: retentionOf(flags.etcdAutoCompactionMode, flags.etcdAutoCompactionRetention),
     connectionsMax,
-    memory: new ClientMemory(budget.clientBytes, evictionLog(log)),
+    // An HTTP/2 session takes several times the memory of a Redis connection.
+    memory: gatewayMemory(log, 2),
     handshake,
     onAnswered,
   });

@@ -3,6 +3,8 @@
 import { packageVersion } from '../harness/package-root.js';
 import { monotonicNowMs } from '../host/real-time.js';
 import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
+import { ClientMemory } from '../ports/memory/client-memory.js';
+import { SpareMemory } from '../ports/memory/spare-memory.js';
 import type { Handshake, TlsProtocol } from '../ports/tls.js';
 import type { RespPort } from '../redis/server.js';
 import type { LoadedCluster } from '../registry/cluster-config.js';
@@ -11,7 +13,7 @@ import { E } from '../spec/prelude.js';
 import type { Runner } from '../system/define-system.js';
 import { byteWords } from '../system/monitoring/byte-words.js';
 import type { Log } from '../system/monitoring/events.js';
-import { memoryBudget } from '../system/serve/memory-limit.js';
+import { memoryBudget, spareMeter } from '../system/serve/memory-limit.js';
 import { readFormerNames } from '../system/snapshots/former-names.js';
 import { UsageError } from '../system/tools/outcome.js';
 import { followCertificate } from './certificates.js';
@@ -53,13 +55,20 @@ export const throttled = (report: (detail: string) => void): ((detail: string) =
 };
 
 /** Logs that a gateway has closed a connection which held this many bytes. */
-export const evictionLog = (log: Log): ((bytes: number) => void) => {
+const evictionLog = (log: Log): ((bytes: number) => void) => {
   const limit = byteWords(memoryBudget().clientBytes);
   const report = throttled((held) => {
     const message = `closed a connection that held ${held}, because all clients together exceeded ${limit}: make clients read their replies and finish their requests, or give the node more memory`;
     log('warn', 'clientClosed', { message });
   });
   return (bytes) => report(byteWords(bytes));
+};
+
+/** The memory of a gateway's clients. Each connection counts as `connectionWeight` of the budget's connections. */
+export const gatewayMemory = (log: Log, connectionWeight = 1): ClientMemory => {
+  const { clientBytes, connections } = memoryBudget();
+  const spare = new SpareMemory(spareMeter(), { clientBytes, connections: connections / connectionWeight });
+  return new ClientMemory(clientBytes, evictionLog(log), spare);
 };
 
 /** Calls back when the node loses its quorum or its leader, and when it has both again. */
@@ -124,8 +133,7 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   if (flags.resp === undefined) return undefined;
   const { loaded, runner, descriptors, log, onAnswered } = parts;
   const { config, system } = loaded;
-  const budget = memoryBudget();
-  const connectionsMax = Math.min(connectionBudget(descriptors).gateway, budget.connections);
+  const connectionsMax = connectionBudget(descriptors).gateway;
   const lowLimit = lowLimitWarning(descriptors);
   if (lowLimit !== undefined) log('warn', 'connectionLimit', { message: lowLimit, connectionsMax });
   const problem = system.gatewayProblem(config, runner);
@@ -143,7 +151,8 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   });
   const { RespPort } = await import('../redis/server.js');
   const { limitsWithin } = await import('../redis/memory/limits.js');
-  const limits = limitsWithin(budget.clientBytes);
+  const memory = gatewayMemory(log);
+  const limits = limitsWithin(memory);
   const { cluster, users } = config;
   const formerNames = parts.dataDir === undefined ? [] : readFormerNames(parts.dataDir);
   const options = {
@@ -154,7 +163,7 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
     connectionsMax,
     handshake,
     onHttp,
-    onEvicted: evictionLog(log),
+    memory,
     scriptLimits: limits.scripts,
     onAnswered,
   };

@@ -4,8 +4,9 @@ import { connect as connectHttp2 } from 'node:http2';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { sized } from '../campaign-size.js';
 import { connect, gatewaysForTest, portOf } from '../etcd/processes.js';
+import { PipelinedClient } from '../redis/pipelined-client.js';
 import { page } from './pressure.js';
-import { expectHealthy, patiently } from './processes.js';
+import { expectHealthy, patiently, startStore } from './processes.js';
 import { asIn512MiB, expectWithin512MiB, peakMebibytes } from './resident.js';
 
 /** Makes many calls on one connection and reads nothing. Returns whether that connection is closed. */
@@ -29,6 +30,27 @@ describe.runIf(process.platform === 'linux')('a node with the budget of a 512 Mi
   it('closes stalled Redis clients, and serves the others', async () => {
     const kinds = ['unread replies', 'queued transactions'] as const;
     await expectWithin512MiB({ system: 'ironrsm', nodes: 1, seed: 1, isFull: false, kinds });
+  });
+
+  it("serves requests above its clients' part while it has memory to spare", async () => {
+    const { nodes } = await startStore({ system: 'ironkv', nodes: 1, execArgv: asIn512MiB });
+    const open = (): PipelinedClient => {
+      const opened = new PipelinedClient(nodes[0]?.respPort ?? 0);
+      onTestFinished(() => opened.close());
+      return opened;
+    };
+    const client = open();
+    await expect.poll(() => client.ask('SET', 'page', page), patiently).toBe('+OK');
+    const hoard =
+      'local t, s = {}, string.rep("x", 1e5) for i = 1, 400 do t[i] = s .. i end for i = 1, 2e7 do end return #t';
+    expect(await Promise.all([client, open()].map((one) => one.ask('EVAL', hoard, '0')))).toEqual([':400', ':400']);
+    const [sha] = await client.send([1, 2, 3, 4, 5].map((n) => ['SCRIPT', 'LOAD', `return ${n} --${page}`]));
+    expect(await client.ask('EVALSHA', String(sha).slice(1), '0')).toBe(':1');
+    const keys = new Array<string>(28).fill('page');
+    expect(await client.ask('MGET', ...keys)).toHaveProperty('items.length', keys.length);
+    expect(await client.ask('MSET', ...keys.flatMap((key) => [key, page]))).toBe('+OK');
+    expectHealthy(nodes);
+    expect(Math.max(...nodes.map(peakMebibytes))).toBeLessThan(512);
   });
 
   it('closes stalled etcd clients, and makes busy ones wait', async ({ annotate }) => {

@@ -12,8 +12,11 @@ import { PipelinedClient } from '../redis/pipelined-client.js';
 import { fill, page, pressures, type Target, type UdpClient } from './pressure.js';
 import { expectHealthy, patiently, startStore } from './processes.js';
 
-/** The heap that Node chooses in a container of 512 MiB. It gives the same budget as that container. */
-export const asIn512MiB = ['--max-old-space-size=256'];
+/** The heap that Node chooses in a container of 512 MiB, and the limit that it reports there. */
+export const asIn512MiB = [
+  '--max-old-space-size=256',
+  '--import=data:text/javascript,process.constrainedMemory=()=>2**29',
+];
 
 /** The highest resident memory of a node so far. Linux only. */
 export const peakMebibytes = ({ pid }: NodeProcess): number =>

@@ -72,6 +72,7 @@ export class EtcdPort {
     const accept = options.handshake?.(this.#route) ?? this.#route;
     this.#listener.maxConnections = options.connectionsMax;
     this.#listener.on('connection', (socket) => {
+      if (options.memory.spare?.admits(socket, () => this.#sockets.size) === false) return void socket.destroy();
       this.#sockets.add(socket);
       socket.on('close', () => this.#sockets.delete(socket));
       accept(socket);

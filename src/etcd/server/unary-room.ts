@@ -5,6 +5,9 @@ import type { CallAccount } from '../transport/accounts.js';
 import type { ServerCall } from '../transport/call.js';
 import { Download } from '../transport/download.js';
 
+/** The largest response under a small budget, if memory is spare. */
+const borrowedBytesMax = 128 * 2 ** 20;
+
 /** A call takes at most one turn: it either writes or reads. */
 export class UnaryRoom implements Room {
   readonly #account: CallAccount;
@@ -21,7 +24,9 @@ export class UnaryRoom implements Room {
   }
 
   get responseBytesMax(): number {
-    return this.#account.connection.memory.bytesMax - 2 ** 20;
+    const { memory } = this.#account.connection;
+    const bytesMin = memory.bytesMax - 2 ** 20;
+    return memory.limitBetween(bytesMin, Math.max(bytesMin, borrowedBytesMax), 2);
   }
 
   take(gate: 'requests' | 'downloads', bytes: number, retry: () => void): boolean {

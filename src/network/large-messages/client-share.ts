@@ -4,6 +4,8 @@ import type { EndPoint } from '../../spec/endpoint.js';
 /** The clients' part of a transport's memory, in one direction. */
 export interface ClientShare {
   readonly bytesMax: number;
+  /** The largest incoming message that spare memory allows now. Twice `bytesMax` is always allowed. */
+  readonly borrowedBytesMax?: () => number;
   /** The nodes. They are exempt, because an election or a state transfer may depend on one very large message. */
   readonly peers: () => readonly EndPoint[];
 }

@@ -138,7 +138,8 @@ export class Reassembler {
   #fitsShare(source: EndPoint, { length }: Chunk): boolean {
     const { clients } = this.#limits;
     if (clients === undefined) return true;
-    if (length > 2 * clients.bytesMax) return clients.peers().includes(source);
+    if (length > 2 * clients.bytesMax && length > (clients.borrowedBytesMax?.() ?? 0))
+      return clients.peers().includes(source);
     if (this.#heldBytes === 0 || (length <= smallBytesMax && 2 * this.#heldBytes < clients.bytesMax)) return true;
     const stalledMs = this.#time.nowMs() - stalledMsMin;
     const reserved = Array.from(

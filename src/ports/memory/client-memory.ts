@@ -2,6 +2,7 @@
 
 import { eventLoop } from '../../network/event-loop.js';
 import { Gate } from './gate.js';
+import type { SpareMemory } from './spare-memory.js';
 
 /** A client's connection. */
 export interface Holder {
@@ -30,6 +31,12 @@ const promptMsMax = 3000;
 const couldHoldLess = ({ hasBacklog = false, stalledSinceMs }: Holder, nowMs: number): boolean =>
   hasBacklog || nowMs - (stalledSinceMs ?? nowMs) > promptMsMax;
 
+/** How far one connection may exceed the limit with spare memory: the size of the largest Redis command or reply. */
+const overdraftBytesMax = 64 * 2 ** 20;
+
+/** Limits are read for every argument of a command, so a measurement is reused for this long. */
+const measureMs = 20;
+
 /**
  * A client waits at a gate for memory that the node will free by itself. Memory that only the client can free is
  * counted, and above the limit the connections that have held the most for longest are closed.
@@ -42,14 +49,17 @@ export class ClientMemory {
   readonly uploads: Gate;
   /** Large responses that the gateway builds from the local replica, until they are sent. */
   readonly downloads: Gate;
+  readonly spare: SpareMemory | undefined;
   readonly #onEvicted: ((bytes: number) => void) | undefined;
   readonly #held = new Map<Holder, number>();
   #sum = 0;
   #evicting = false;
+  #lendableBytes: number | undefined;
 
   /** `onEvicted` gets the bytes that a closed connection held. */
-  constructor(bytesMax: number, onEvicted?: (bytes: number) => void) {
+  constructor(bytesMax: number, onEvicted?: (bytes: number) => void, spare?: SpareMemory) {
     this.bytesMax = bytesMax;
+    this.spare = spare;
     this.requests = new Gate(Math.max(2 ** 21, bytesMax / 16));
     this.uploads = new Gate(bytesMax / 8);
     this.downloads = new Gate(bytesMax / 8);
@@ -64,6 +74,31 @@ export class ClientMemory {
   /** Whether each connection should start only one command at a time. */
   get crowded(): boolean {
     return 2 * this.#sum >= this.bytesMax;
+  }
+
+  /**
+   * The limit on a request of which the node makes `copies`: at least `bytesMin`, and up to `bytesMax` as far as spare
+   * memory allows.
+   */
+  limitBetween(bytesMin: number, bytesMax: number, copies: number): number {
+    if (bytesMin >= bytesMax) return bytesMax;
+    if (this.#lendableBytes === undefined) {
+      this.#lendableBytes = this.#measureLendable();
+      eventLoop.setTimeout(this.#expire, measureMs);
+    }
+    return Math.min(bytesMax, Math.max(bytesMin, Math.floor(this.#lendableBytes / copies)));
+  }
+
+  readonly #expire = (): void => {
+    this.#lendableBytes = undefined;
+  };
+
+  /** Only one connection can borrow: nothing is lent while the others hold a quarter of the limit. */
+  #measureLendable(): number {
+    if (this.spare === undefined) return 0;
+    let largest = 0;
+    for (const bytes of this.#held.values()) largest = Math.max(largest, bytes);
+    return 4 * (this.#sum - largest) < this.bytesMax ? this.spare.measure() : 0;
   }
 
   /** Records what `holder` holds now. Evictions follow after the current callback. */
@@ -81,7 +116,8 @@ export class ClientMemory {
   readonly #evict = (): void => {
     this.#evicting = false;
     const nowMs = eventLoop.nowMs();
-    while (this.#sum > this.bytesMax) {
+    const overdraftBytes = Math.min(overdraftBytesMax, this.#measureLendable() / 6);
+    while (this.#sum > this.bytesMax + overdraftBytes) {
       const worst = this.#worst(nowMs);
       if (worst === undefined) return;
       worst.holder.evict();

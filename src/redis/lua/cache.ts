@@ -36,18 +36,24 @@ export class ScriptCache {
   /** Keeps a script, whose source must not be a view of a larger buffer. */
   add(script: Script, origin: 'eval' | 'load'): void {
     const scripts = origin === 'load' || this.#loaded.has(script.sha) ? this.#loaded : this.#evaluated;
+    const isNew = !this.#evaluated.has(script.sha) && !this.#loaded.has(script.sha);
     this.#remove(script.sha);
+    if (isNew) this.trim(1, script.source.length);
+    scripts.set(script.sha, script);
+    this.#bytes += script.source.length;
+  }
+
+  /** Evicts scripts until `count` more, of `bytes` in total, fit the current limits. */
+  trim(count = 0, bytes = 0): void {
     const { cachedScriptsMax, cachedBytesMax } = this.#limits;
     while (
-      this.#evaluated.size + this.#loaded.size >= cachedScriptsMax ||
-      this.#bytes + script.source.length > cachedBytesMax
+      this.#evaluated.size + this.#loaded.size + count > cachedScriptsMax ||
+      this.#bytes + bytes > cachedBytesMax
     ) {
       const [oldest] = (this.#evaluated.size > 0 ? this.#evaluated : this.#loaded).keys();
       if (oldest === undefined) break;
       this.#remove(oldest);
     }
-    scripts.set(script.sha, script);
-    this.#bytes += script.source.length;
   }
 
   /** SCRIPT FLUSH. */

@@ -9,6 +9,8 @@ export interface ScriptLimits {
   readonly runMsMax: number;
   /** The size of the interpreter's memory. Half of it is also the most that one script may write. */
   readonly memoryBytesMax: number;
+  /** Only one script at a time may use more memory than this. */
+  readonly concurrentBytesMax?: number;
   /** After this time in the queue or in retries, a script is not started again. */
   readonly waitMsMax: number;
   readonly cachedScriptsMax: number;
@@ -77,6 +79,12 @@ export type JobResult =
   | { readonly tag: 'raised'; readonly message: string }
   | NeedsKeys
   | Stopped;
+
+/** The message that starts a job. */
+export interface WorkerOrder {
+  readonly job: Job;
+  readonly memoryBytesMax: number;
+}
 
 /** A worker sends `ready` once, and then one `done` for each job. */
 export type WorkerMessage =

@@ -26,7 +26,8 @@ export class Scripts {
 
   /** `newQueue` returns a place in the gateway's queues of keys. */
   constructor(newQueue: () => KeyQueue, limits: Partial<ScriptLimits> = {}, runner?: ScriptRunner) {
-    this.#limits = { ...scriptLimits, ...limits };
+    // Some limits are getters that follow the spare memory, which a spread would read only once.
+    this.#limits = Object.defineProperties({ ...scriptLimits }, Object.getOwnPropertyDescriptors(limits));
     this.cache = new ScriptCache(this.#limits);
     this.#workers = runner ?? new ScriptWorkers(this.#limits);
     this.#scheduler = new ScriptScheduler(this.#workers, newQueue);

@@ -3,7 +3,16 @@
  * a Lua hook cannot interrupt a library call such as a slow pattern match.
  */
 import { Worker } from 'node:worker_threads';
-import { type Job, type JobResult, type Refusal, type ScriptLimits, stopped, type WorkerMessage } from './jobs.js';
+import {
+  type Job,
+  type JobResult,
+  outOfMemory,
+  type Refusal,
+  type ScriptLimits,
+  stopped,
+  type WorkerMessage,
+  type WorkerOrder,
+} from './jobs.js';
 
 /** A second thread serves the other scripts while one is slow. More would compete with the node for the CPU. */
 const threadsMax = 2;
@@ -15,6 +24,10 @@ interface Task {
   readonly job: Job;
   readonly refusal: Refusal;
   readonly resolve: (result: JobResult) => void;
+  /** Whether its run may exceed `concurrentBytesMax`. */
+  isLarge?: boolean;
+  /** The lower limit of its last run, if another script was large at that time. */
+  reducedBytesMax?: number | undefined;
 }
 
 interface Thread {
@@ -65,7 +78,11 @@ export class ScriptWorkers {
   #dispatch(): void {
     if (this.#isClosed) this.#failWaiting('the gateway closed');
     for (const thread of this.#threads) {
-      while (thread.state === 'idle' && this.#waiting.length > 0) this.#begin(thread, this.#waiting.shift() as Task);
+      while (thread.state === 'idle') {
+        const next = this.#waiting.findIndex((task) => task.reducedBytesMax === undefined || !this.#runsLarge());
+        if (next < 0) break;
+        this.#begin(thread, this.#waiting.splice(next, 1)[0] as Task);
+      }
     }
     if ([...this.#threads].some(({ state }) => state === 'slow')) this.#dropRefused();
     if (this.#waiting.length === 0 || this.#threads.size >= threadsMax) return;
@@ -75,6 +92,10 @@ export class ScriptWorkers {
     } catch (error) {
       this.#failToStart(error);
     }
+  }
+
+  #runsLarge(): boolean {
+    return [...this.#threads].some(({ task }) => task?.isLarge === true);
   }
 
   /** A job holds the values of its keys, which no longer count against any connection once its own has closed. */
@@ -109,10 +130,13 @@ export class ScriptWorkers {
       task.resolve(refused);
       return;
     }
+    const { runMsMax, memoryBytesMax, concurrentBytesMax = Infinity } = this.#limits;
+    task.reducedBytesMax = this.#runsLarge() ? concurrentBytesMax : undefined;
+    const order: WorkerOrder = { job: task.job, memoryBytesMax: task.reducedBytesMax ?? memoryBytesMax };
+    task.isLarge = order.memoryBytesMax > concurrentBytesMax;
     thread.state = 'running';
     thread.task = task;
-    thread.worker.postMessage(task.job);
-    const { runMsMax } = this.#limits;
+    thread.worker.postMessage(order);
     this.#after(thread, Math.min(slowMs, runMsMax), () => {
       thread.state = 'slow';
       this.#after(thread, Math.max(0, runMsMax - slowMs), () =>
@@ -142,7 +166,13 @@ export class ScriptWorkers {
 
   #finish(thread: Thread, result: JobResult): void {
     clearTimeout(thread.timer);
-    thread.task?.resolve(result);
+    const { task } = thread;
+    const reducedBytes = task?.reducedBytesMax;
+    const needsMore =
+      reducedBytes !== undefined && result.tag === 'stopped' && result.message === outOfMemory(reducedBytes).message;
+    // A stopped script has written nothing, so it can run again once the large one has ended.
+    if (task !== undefined && needsMore) this.#waiting.unshift(task);
+    else task?.resolve(result);
     thread.task = undefined;
   }
 

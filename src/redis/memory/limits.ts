@@ -1,4 +1,5 @@
 /** The Redis gateway's limits under a node's memory budget. */
+import type { ClientMemory } from '../../ports/memory/client-memory.js';
 import { type ConnectionLimits, connectionLimits } from '../connection.js';
 import { type ScriptLimits, scriptLimits } from '../lua/jobs.js';
 
@@ -7,21 +8,34 @@ const mebibyte = 2 ** 20;
 /** A command or reply with one value of the largest size must always fit. */
 const messageBytesMin = 17 * mebibyte;
 
-/** The default limits, lowered to fit the bytes that all clients may hold. */
+/** The memory that a request may need, as a multiple of its size. A reply passes through codecs and the judge. */
+const copies = { command: 4, reply: 6, script: 3 } as const;
+
+/** Live limits: the defaults while memory is spare, and otherwise sizes that fit what all clients may hold. */
 export const limitsWithin = (
-  clientBytes: number,
+  memory: ClientMemory,
 ): { readonly connections: ConnectionLimits; readonly scripts: Partial<ScriptLimits> } => {
-  const half = Math.max(messageBytesMin, Math.floor(clientBytes / 2 / mebibyte) * mebibyte);
+  const half = Math.max(messageBytesMin, Math.floor(memory.bytesMax / 2 / mebibyte) * mebibyte);
+  const { commandBytesMax, replyBytesMax, ...fixed } = connectionLimits;
   return {
     connections: {
-      ...connectionLimits,
-      commandBytesMax: Math.min(connectionLimits.commandBytesMax, half),
-      replyBytesMax: Math.min(connectionLimits.replyBytesMax, half),
-      allHeldBytesMax: clientBytes,
+      ...fixed,
+      allHeldBytesMax: memory.bytesMax,
+      get commandBytesMax() {
+        return memory.limitBetween(half, commandBytesMax, copies.command);
+      },
+      get replyBytesMax() {
+        return memory.limitBetween(half, replyBytesMax, copies.reply);
+      },
     },
     scripts: {
-      memoryBytesMax: Math.min(scriptLimits.memoryBytesMax, half),
-      cachedBytesMax: Math.min(scriptLimits.cachedBytesMax, clientBytes / 16),
+      concurrentBytesMax: half,
+      get memoryBytesMax() {
+        return memory.limitBetween(half, scriptLimits.memoryBytesMax, copies.script);
+      },
+      get cachedBytesMax() {
+        return Math.min(scriptLimits.cachedBytesMax, memory.spare?.isAmple ? Infinity : memory.bytesMax / 16);
+      },
     },
   };
 };

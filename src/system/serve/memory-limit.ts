@@ -1,5 +1,6 @@
 /** A node's memory budget, and its parts (docs/memory.md). */
 
+import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { ParameterTable } from '../../spec/constants.js';
 import { queueParameters } from '../../spec/queue-parameters.js';
@@ -43,7 +44,7 @@ export interface MemoryBudget {
   /** Large messages to UDP clients, and again those from them. */
   readonly transferBytes: number;
   readonly slabBytes: number;
-  /** The number of a gateway's connections. */
+  /** The number of a gateway's connections that need no spare memory. */
   readonly connections: number;
 }
 
@@ -52,6 +53,15 @@ const processLimits = (): ProcessLimits => ({
   nodeOptions: [process.env.NODE_OPTIONS, ...process.execArgv].join(' '),
   containerBytes: process.constrainedMemory() || Infinity,
 });
+
+/** The memory of this process's container, or else of its machine. */
+export const machineBytes = (): number => Math.min(process.constrainedMemory() || Infinity, totalmem());
+
+/** Returns a function that measures how far this process can still grow within `machineBytes`. */
+export const spareMeter = (): (() => number) => {
+  const limitBytes = machineBytes();
+  return () => Math.max(0, limitBytes - process.memoryUsage.rss());
+};
 
 /** Divides the memory of this process, or of one with the given limits. */
 export const memoryBudget = (limits: ProcessLimits = processLimits()): MemoryBudget => {

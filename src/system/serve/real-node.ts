@@ -39,7 +39,7 @@ import type { CodeGuard } from '../code-guard/code-guard.js';
 import { ReportServer } from '../monitoring/report-server.js';
 import { CopyServer } from '../snapshots/copy-server.js';
 import { clusterSettingsOf } from './cluster-settings.js';
-import { memoryBudget, queueDefaults } from './memory-limit.js';
+import { memoryBudget, queueDefaults, spareMeter } from './memory-limit.js';
 import { rejoinProblem, type WithMembers } from './rejoin-check.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
 
@@ -137,7 +137,13 @@ const openSocket = <T extends HostTypes>(
   members: () => readonly EndPoint[],
 ): Promise<E.Either<string, Transport<T['message']>>> => {
   const known = [...config.nodes.map(({ address }) => address), ...(config.administrators ?? [])];
-  const clients = { bytesMax: memoryBudget().transferBytes, peers: () => [...known, ...members()] };
+  const spareBytes = spareMeter();
+  const clients = {
+    bytesMax: memoryBudget().transferBytes,
+    // Log, codecs and judge make about eight copies of a request.
+    borrowedBytesMax: () => spareBytes() / 8,
+    peers: () => [...known, ...members()],
+  };
   return openTransport({
     reassembly: { clients },
     pacing: { clients },

@@ -48,6 +48,11 @@ export class Interpreter {
     return this.#lua.machine.heap.length;
   }
 
+  /** Sets the memory limit of later jobs. */
+  limitMemory(bytesMax: number): void {
+    this.#lua.machine.memoryBytesMax = bytesMax;
+  }
+
   /** Compiles or runs a script. Throws only for a bug in the interpreter. */
   perform(job: Job): JobResult {
     const lua = this.#lua;

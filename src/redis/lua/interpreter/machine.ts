@@ -70,7 +70,7 @@ export class Machine {
   readonly c: Exports;
   /** The instance's memory. Growth replaces the buffer, so do not keep it across a call into Lua. */
   heap: Buffer;
-  readonly memoryBytesMax: number;
+  memoryBytesMax: number;
   readonly #adapter = new WebAssembly.Module(adapterBytes);
   #saved: readonly { readonly address: number; readonly bytes: Uint8Array }[] = [];
 
