@@ -189,7 +189,8 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
   if (!json)
     process.stdout.write(`${directory}: restored node ${node.id} of cluster "${config.cluster}" from ${from}.\n`);
   if (!json) printReport('The restored state', report);
-  const { lacks, staleRanges, placement } = report;
+  const { lacks, staleRanges, placement, warning } = report;
+  if (warning !== undefined) process.stderr.write(`ironkeel: warning: ${warning}.\n`);
   if (!json && placement === 'spread')
     process.stdout.write(
       'The ranges were divided by size (--placement spread), so keys that shared a host may now be apart.\n',

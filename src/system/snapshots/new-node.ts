@@ -36,8 +36,8 @@ import {
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import { clusterSettingsOf } from '../serve/cluster-settings.js';
 import { writeFormerNames } from './former-names.js';
-import { defaultPlacements } from './placements.js';
-import { restoreLimit, shortfall } from './restore-memory.js';
+import { defaultPlacements, isOfEarlierRelease } from './placements.js';
+import { checkFit, restoreLimit } from './restore-memory.js';
 import type { SnapshotFile } from './snapshot-file.js';
 
 /** A node to restore from snapshots. */
@@ -72,6 +72,8 @@ export interface SnapshotSource {
 export type RestoreReport = Pick<Beginning<unknown>, 'lacks' | 'staleRanges'> & {
   /** For a sharded store, unless the first host owns every key. */
   readonly placement?: Placement;
+  /** Set if the node needs more than the default memory quota. */
+  readonly warning?: string;
 };
 
 type Agreed = Readonly<Record<string, string>>;
@@ -251,10 +253,12 @@ const beginningOf = async <T extends HostTypes>(
   constants: T['constants'],
   config: ClusterConfig,
   node: NewNode,
-): Promise<E.Either<string, Beginning<T['state']> & Partial<Pick<PlacedData, 'placement' | 'fingerprint'>>>> => {
+): Promise<E.Either<string, Beginning<T['state']> & RestoreReport & Partial<Pick<PlacedData, 'fingerprint'>>>> => {
   const { source, memoryBytesMax, snapshots } = node;
   const initial = definition.refinement.protocol.init(constants, node.node.address);
   const limitFor = (oldQuotaBytes: number): number => restoreLimit(memoryBytesMax, oldQuotaBytes);
+  const fitOf = (loads: readonly number[], limitBytes: number, isSharded: boolean): ReturnType<typeof checkFit> =>
+    checkFit({ loads, limitBytes, memoryBytesMax, isSharded, isOfEarlierRelease: isOfEarlierRelease(snapshots) });
   if (portable?.placed === undefined) {
     if (node.placement !== undefined) return E.left(`${config.system} has no shards, so remove --placement`);
     const whole =
@@ -263,8 +267,8 @@ const beginningOf = async <T extends HostTypes>(
         : importedBy(portable, initial, await source.exported(config, node));
     if (E.isLeft(whole)) return whole;
     const { usedBytes = 0, limitBytes = 0 } = definition.health?.state?.(whole.right.state).memory ?? {};
-    const missing = shortfall([usedBytes], limitFor(Math.max(usedBytes, limitBytes)), false);
-    return missing === undefined ? whole : E.left(missing);
+    const fit = fitOf([usedBytes], limitFor(Math.max(usedBytes, limitBytes)), false);
+    return E.isLeft(fit) ? fit : E.right({ ...whole.right, ...fit.right });
   }
   const read =
     (await source?.exported(config, node)) ?? readWith(definition, constants, initial, node, portable.exported);
@@ -275,10 +279,11 @@ const beginningOf = async <T extends HostTypes>(
     memoryBytesMax,
     limitFor,
   });
-  const missing = shortfall(loads, limitBytes, layout.placement === 'spread');
-  if (missing !== undefined) return E.left(missing);
+  const fit = fitOf(loads, limitBytes, layout.placement === 'spread');
+  if (E.isLeft(fit)) return fit;
   const share = importedBy(portable, initial, E.right({ ...read.right, state: exported }));
-  return E.isLeft(share) || layout.fingerprint === undefined ? share : E.right({ ...share.right, ...layout });
+  if (E.isLeft(share)) return share;
+  return E.right({ ...share.right, ...fit.right, ...(layout.fingerprint !== undefined && layout) });
 };
 
 /**
