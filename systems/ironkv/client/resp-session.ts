@@ -89,6 +89,8 @@ interface Draft {
   readonly expected: readonly kv.Expected[];
   readonly writes: readonly kv.Write[];
   readonly outcomes: readonly kv.Outcome[];
+  /** Whether an outcome may depend on a TTL that was read. */
+  readonly usesTtl: boolean;
 }
 
 /** Executes one connection's requests in order. */
@@ -283,15 +285,17 @@ const byText = (all: readonly { readonly key: Uint8Array }[]): ReadonlyMap<strin
 /**
  * The request that commits a draft unless one of `keys` has changed. It compares their `versions`, or else the values
  * that were read. Returns `undefined` if no commit is needed, because there is no key, or a single key that is only
- * watched or (without versions) only read.
+ * watched or (without versions) of which only the value is read.
  */
 const commitOf = (
-  { expected, writes: commands }: Draft,
+  { expected, writes: commands, usesTtl }: Draft,
   keys: readonly Uint8Array[],
   versions: readonly number[] | null,
 ): Together | undefined => {
   const [key] = keys;
-  const isOneRead = keys.length === 1 && (versions === null ? commands : expected).length === 0;
+  // The TTL is a second read. A write between the two would pair the old value with the new TTL.
+  const isOneRead =
+    keys.length === 1 && (versions === null ? commands.length === 0 && !usesTtl : expected.length === 0);
   if (key === undefined || isOneRead) return undefined;
   if (versions === null) return { tag: 'together', key, expected, commands };
   const current = keys.map((one, i) => ({ key: one, version: versions[i] as number }));
@@ -327,5 +331,5 @@ const draftOf = (
     outcomes.push(outcome);
   }
   const expected = [...keys].map(([text, key]) => ({ key, value: held.get(text)?.value ?? null }));
-  return { expected, writes, outcomes };
+  return { expected, writes, outcomes, usesTtl: commands.some(({ tag }) => tag === 'ttl' || tag === 'expire') };
 };
