@@ -1,11 +1,13 @@
 /** Client-side validation of commands and outcomes. */
 
+import { numberBytesMax } from '../../../src/key-value/commands.js';
 import { isOutOfMemory } from '../../../src/key-value/quota.js';
 import { notBytesOrText } from '../../../src/key-value/text-arguments.js';
 import { isInt } from '../../../src/network/codec/schema.js';
 import { natMax } from '../../../src/spec/nat.js';
 import {
   type Command,
+  isRead,
   isTogether,
   longestIn,
   type Outcome,
@@ -58,7 +60,27 @@ const bytesProblem = (bytes: unknown): string | undefined => (bytes instanceof U
 
 const isWireInteger = (n: number): boolean => Number.isSafeInteger(n) && !Object.is(n, -0);
 
-const whens: readonly unknown[] = ['always', 'absent', 'present'];
+/** Builds the check of a field that must be one of `choices`. */
+const oneOf =
+  (field: string, choices: readonly string[]) =>
+  (given: string): string | undefined =>
+    choices.includes(given) ? undefined : `"${field}" must be ${choices.slice(0, -1).join(', ')} or ${choices.at(-1)}`;
+
+const whenProblem = oneOf('when', ['always', 'absent', 'present']);
+const ttlWhenProblem = oneOf('when', ['always', 'endless', 'ending', 'longer', 'shorter']);
+const kindProblem = oneOf('kind', ['integer', 'decimal']);
+const tagProblem = oneOf('tag', Object.keys(outcomeTags));
+
+const ttlProblem = (ttlMs: number | null): string | undefined =>
+  ttlMs === null || isInt(ttlMs, 0, ttlMsMax) ? undefined : 'a TTL must be a whole number of milliseconds, up to 2^52';
+
+const operandProblem = (by: unknown): string | undefined =>
+  by instanceof Uint8Array && by.length <= numberBytesMax
+    ? undefined
+    : `"by" must be a number as decimal text, of at most ${numberBytesMax} bytes`;
+
+const partProblem = (part: Command): string | undefined =>
+  isRead(part) || isTogether(part) ? `a transaction takes only single-key writes, not "${part.tag}"` : problemOf(part);
 
 const togetherProblem = (together: Together): string | undefined => {
   const { expected, commands } = together;
@@ -72,16 +94,13 @@ const togetherProblem = (together: Together): string | undefined => {
     if (problem !== undefined) return problem;
   }
   for (const command of commands) {
-    const problem = problemOf(command);
+    const problem = partProblem(command);
     if (problem !== undefined) return problem;
   }
   return undefined;
 };
 
-/**
- * The first problem found in the command's arguments, ignoring their size. Some fields, such as `at`, `count` and the
- * value of `setWithTtl`, are not checked.
- */
+/** The first problem found in the command's arguments, ignoring the size of keys and values. */
 export const problemOf = (command: Command): string | undefined => {
   const problem = bytesProblem(command.key);
   if (problem !== undefined) return problem;
@@ -89,22 +108,26 @@ export const problemOf = (command: Command): string | undefined => {
     case 'increment':
       return isWireInteger(command.by) ? undefined : 'the increment must be an integer within ±(2^53 - 1), and not -0';
     case 'set':
-      return whens.includes(command.when) ? bytesProblem(command.value) : '"when" must be always, absent or present';
-    case 'append':
-    case 'overwrite':
-      return bytesProblem(command.value);
+      return whenProblem(command.when) ?? bytesProblem(command.value);
     case 'setWithTtl':
+      return ttlProblem(command.ttlMs) ?? whenProblem(command.when) ?? bytesProblem(command.value);
     case 'expire':
-      return command.ttlMs === null || isInt(command.ttlMs, 0, ttlMsMax)
-        ? undefined
-        : 'a TTL must be a whole number of milliseconds, up to 2^52';
+      return ttlProblem(command.ttlMs) ?? ttlWhenProblem(command.when);
+    case 'append':
+      return bytesProblem(command.value);
+    case 'overwrite':
+      return isInt(command.at, 0, natMax) ? bytesProblem(command.value) : '"at" must be a non-negative integer';
+    case 'add':
+      return operandProblem(command.by) ?? kindProblem(command.kind);
+    case 'keys':
+      return isInt(command.count, 1, wireMax.keys) ? undefined : `"count" must be an integer from 1 to ${wireMax.keys}`;
     case 'compareAndSet':
       return bytesProblem(command.value) ?? (command.old === null ? undefined : bytesProblem(command.old));
     case 'together':
     case 'togetherIf':
       return togetherProblem(command);
     default:
-      return undefined;
+      return tagProblem(command.tag);
   }
 };
 
