@@ -108,6 +108,20 @@ describe('a client of IronKV', () => {
     expect(asking.settled.at(-1)).toMatchObject({ id: late, settlement: { error: { known: 'unknown' } } });
   });
 
+  it('does not blame an earlier request if a later one ends an ordered session', () => {
+    const world = new World(4, { ...good });
+    const client = world.client({ ordered: true });
+    client.ask(set('a', '1'));
+    world.run();
+    world.faults = { ...good, lost: 1 };
+    const first = client.ask(increment('b'), 5000);
+    client.ask(increment('b'), 100);
+    for (let ms = 0; ms < 200; ms++) world.tick();
+    expect(client.settled.find(({ id }) => id === first)?.settlement).toMatchObject({
+      error: { tag: 'OrderLost', message: expect.stringMatching(/^another request /) },
+    });
+  });
+
   it('abandons the requests that follow an abandoned request in an ordered session', () => {
     const world = new World(4, { ...good });
     const client = world.client({ ordered: true });

@@ -59,7 +59,7 @@ export const orderLost: ClientError = {
   tag: 'OrderLost',
   known: 'unknown',
   message:
-    'an earlier request of this ordered session was abandoned, which ended the session; whether this request was executed is unknown',
+    'another request of this ordered session was abandoned, which ended the session; whether this request was executed is unknown',
 };
 
 /**
