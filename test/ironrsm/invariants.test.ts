@@ -537,6 +537,15 @@ describe('the invariants of IronRSM', () => {
     expect(judged(wrong)).toMatchObject({ left: { code: 'INVARIANT', rule: name } });
   });
 
+  it(`${isAnswered}: false with SEQNO_REUSED for a request that an audit has pruned`, () => {
+    const message = { tag: 'request', session: 0, token: 1, seqno: 1, floor: 1, until: 9, value } as const;
+    const packets = [{ source: first, target: client, message: refused('SEQNO_REUSED') }];
+    const { cluster, change } = clusterWith({ packets });
+    cluster.history.executed.clear();
+    const retry = { ...change, consumed: { source: client, target: first, message } };
+    expect(invariantNamed(isAnswered).checkChange(cluster, retry)).toMatchObject({ left: { rule: isAnswered } });
+  });
+
   it.each([
     ['with an incarnation ID that its configuration does not list', ballot, (s: Replica) => ({ ...s, life: 7 })],
     ['in a configuration that has not begun', { seqno: 2 ** 32 + 1, proposer: 0 }, (s: Replica) => s],

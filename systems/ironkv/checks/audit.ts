@@ -68,7 +68,9 @@ const forgetBodies = (history: KvHistory, hosts: readonly HostState[]): void => 
       const received = hosts[to]?.peers.get(from)?.received ?? 0;
       const acked = hosts[from]?.peers.get(to)?.acked ?? 0;
       const isHeld = hosts[to]?.held.has(unackedKey(from, seqno)) === true;
-      if (seqno <= Math.min(received, acked) && !isHeld) draft.delete(key);
+      if (seqno > Math.min(received, acked) || isHeld) continue;
+      draft.delete(key);
+      history.takenBack = history.takenBack.delete(key);
     }
   });
 };
@@ -135,7 +137,7 @@ const specWithout = (spec: KvSpec, settled: readonly Execution[], spoken: Spoken
   }),
 });
 
-/** Drops bodies, executions and commands that no host can refer to again. `rosters` and `takenBack` are not pruned. */
+/** Drops bodies, executions and commands that no host can refer to again. One roster per membership change remains. */
 const forget = ({ history, spec, hosts, keepFromOutside }: KvRetained): KvSpec => {
   const states = history.roster.hosts.map(({ address }) => hosts.get(address) as HostState);
   forgetBodies(history, states);

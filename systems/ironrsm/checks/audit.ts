@@ -139,7 +139,7 @@ class Sweep {
 
 /**
  * Prunes the history that no running replica can refer to again. An operation still costs 16 bytes, for its place in
- * the order, and `history.executed` keeps the value of every executed request. A session keeps its ID and token.
+ * the order. A session keeps its ID and token.
  */
 class Forgetting {
   /** The service steps below this position have been pruned. */
@@ -168,8 +168,8 @@ class Forgetting {
   }
 
   /**
-   * Prunes the spec's record of executed requests whose replies are no longer cached. Only cached replies are resent,
-   * and the sessions' floors keep older requests from executing again.
+   * Drops executed requests from the history and the spec once their replies are no longer cached. Only cached replies
+   * are resent, and the sessions' floors keep older requests from executing again.
    */
   #forgetSteps({ history, spec }: RsmRetained, floor: number): RsmSpec {
     const from = this.#executed;
@@ -178,6 +178,7 @@ class Forgetting {
     const between = history.steps.slice(from, floor);
     const settled = settledBetween(before, fold, between, history.configuration.parameters.sessionWindow);
     history.steps.fill(noSteps, from, floor);
+    for (const name of settled) history.executed.delete(name);
     const executed = spec.executed.withMutations((draft) => {
       for (const name of settled) draft.delete(name);
     });

@@ -116,6 +116,7 @@ describe('an audit', () => {
           digests: chosenDigests.size,
           chosen: chosen.size,
           executed: spec.executed.size,
+          values: retained.history.executed.size,
           opened: spec.opened.size,
         });
         return spec;
@@ -133,6 +134,7 @@ describe('an audit', () => {
       digests: 0,
       chosen: 13,
       executed: 1,
+      values: 1,
       opened: 1,
       packets: 0,
     };

@@ -10,6 +10,7 @@ import { E } from '../../../src/spec/prelude.js';
 import { ironkvAudit } from '../../../systems/ironkv/checks/audit.js';
 import { type KvMessage, kvCodec } from '../../../systems/ironkv/index.js';
 import {
+  administrator,
   auditFolder,
   client,
   kvHosts,
@@ -126,6 +127,23 @@ describe('an audit of IronKV', () => {
       ...{ executions: 1, keys: 2, bodies: 0, floors: 1, opened: 0, shards: 3, packets: 0 },
       ...{ table: 8, executed: 3, outcomes: 3 },
     });
+  });
+
+  it('prunes a piece that was taken back, once its recipient has discarded it', () => {
+    const system = ironkvAudit();
+    const sizes: number[] = [];
+    const audits = auditsOf({
+      ...system,
+      forget: (retained) => {
+        const spec = system.forget?.(retained) ?? retained.spec;
+        sizes.push(retained.history.takenBack.size);
+        return spec;
+      },
+    });
+    const takeBack: KvMessage = { tag: 'takeBack', seqno: 5, recipient: endPoint(kvHosts[2] ?? '') };
+    const folder = kvJournals([toKvHost(95, 0, kvShard(4, 'a', 'b', 2)), toKvHost(96, 0, takeBack, administrator)]);
+    expect(auditFolder(folder, { every: 1 }, audits)).toMatchObject(E.right({ found: undefined, open: [] }));
+    expect([Math.max(...sizes), sizes.at(-1)]).toEqual([1, 0]);
   });
 
   it('recognizes requests, floors, admin commands and session opens that recur after pruning', () => {

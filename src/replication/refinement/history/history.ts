@@ -32,7 +32,7 @@ export class ServiceHistory {
   readonly steps: (readonly Taken[])[] = [];
   /** The committed prefix at the time when each read was first sent, by `readName`. */
   readonly reads = new Map<string, Asked>();
-  /** By `requestName`, the values of all requests that were executed. */
+  /** By `requestName`, the values of executed requests. An audit may drop those that no replica still caches. */
   readonly executed = new Map<string, Uint8Array>();
   /** The number of batches that the cluster's last step committed. */
   appended = 0;

@@ -47,7 +47,8 @@ export const repliesAreToTheirRequests: Invariant = everyAnswer(
     const { session, seqno, value } = consumed.message;
     const said = saysExecuted(answer);
     const executed = history.executed.get(requestName(session, seqno));
-    if (said === undefined || (executed !== undefined && equalBytes(executed, value)) === said) return undefined;
+    // Both claims need an execution on record. Otherwise a wrong `SEQNO_REUSED` would pass once an audit has pruned it.
+    if (said === undefined || (executed !== undefined && equalBytes(executed, value) === said)) return undefined;
     return { session, seqno, asked: value, executed, answer: answer.tag };
   },
 );
