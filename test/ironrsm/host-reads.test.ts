@@ -172,6 +172,13 @@ describe('a leader', () => {
     expect(answersIn(timed.take(2, confirmed(1)))).toEqual([[1, null]]);
   });
 
+  test('does not count a read that it refers to the log as answered', () => {
+    const lone = leading();
+    lone.step([clientAt(0), read(1, 'write')], [clientAt(1), read(2, 'count')]);
+    expect(answersIn(lone.take(2, confirmed(1)))).toHaveLength(2);
+    expect(lone.host.executor.readsAnswered).toBe(1);
+  });
+
   test('ignores reads that are too large, or too many', () => {
     const lone = leading({}, { requestBytesMax: 16, requestsHeldMax: 1 });
     expect(lone.ignores(clientAt(0), read(1, 'count', 'count'))).toBe(true);

@@ -64,7 +64,7 @@ export class Executor {
   logBytes = 0;
   /** Counts the requests of sessions that had ended; only for monitoring. */
   endedAsked = 0;
-  /** Answers to reads, including those that send the client to the log; only for monitoring. */
+  /** Reads answered without the log; only for monitoring. */
   readsAnswered = 0;
   readonly sessions: Sessions;
   readonly members: Members;

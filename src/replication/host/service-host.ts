@@ -149,7 +149,8 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
   /** Answers a read from the executed state, and returns the answer's length. Throws `ApplicationFailure`. */
   answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, 'round' | 'opn'>): number {
     const value = this.#read(client, asked);
-    this.executor.readsAnswered++;
+    // A null answer sends the client to the log, where the read is counted when it executes.
+    if (value !== null) this.executor.readsAnswered++;
     this.scope.answeredBytes += value?.length ?? 0;
     this.scope.send(client, { tag: 'answer', reader, number, value });
     return value === null ? 0 : value.length;

@@ -20,7 +20,7 @@ export interface HealthParts {
   readonly uses: number;
   readonly sessions: number;
   readonly sessionsMissed?: number;
-  /** Answers to reads, including those that send the client to the log. Only host code counts them. */
+  /** Reads answered without the log. Only host code counts them. */
   readonly readsAnswered?: number;
   /** The application, which reports the size, quota and metrics of its state `app`. */
   readonly application?: Pick<AnyApplication, 'sizeOf' | 'quota' | 'healthFigures'>;
