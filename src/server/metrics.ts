@@ -16,6 +16,7 @@ export interface Measured {
   readonly me: EndPoint;
   readonly observer: NodeObserver;
   readonly gateway: GatewayCounts | undefined;
+  readonly servesEtcd: boolean;
   /** Absent for an in-memory node. */
   readonly dataDir: string | undefined;
 }
@@ -167,7 +168,8 @@ export const metricsOf = async (measured: Measured) => {
     figures.add('gateway_connections_rejected_total', 'Redis connections rejected at the limit', gateway.rejected);
     figures.add('gateway_commands_total', 'Redis commands received', gateway.commands);
     figures.add('gateway_held_bytes', 'Memory held by Redis client connections', gateway.heldBytes);
-    figures.durations('command_seconds', 'Time from a Redis command to its reply', times.command);
   }
+  if (gateway !== undefined || measured.servesEtcd)
+    figures.durations('command_seconds', 'Time from a Redis command or an etcd call to its reply', times.command);
   return { text: await figures.registry.metrics(), contentType: figures.registry.contentType };
 };

@@ -124,7 +124,8 @@ export class NodeServer {
     try {
       this.#etcd = await openEtcdPort(this.#flags, gatewayParts, node.address);
       if (metrics !== undefined) {
-        const measured = { about: aboutOf(loaded, node), me: node.address, observer, gateway: port?.counts, dataDir };
+        const gateways = { gateway: port?.counts, servesEtcd: this.#etcd !== undefined };
+        const measured = { about: aboutOf(loaded, node), me: node.address, observer, ...gateways, dataDir };
         this.#metrics = await openMetricsPort(metrics, measured, connectionBudget(descriptors).metrics, this.#log);
       }
       await assertDistinctAddresses(config, node, dataDir, join === true);

@@ -52,6 +52,16 @@ describe('a node with --metrics', () => {
     client.destroy();
   });
 
+  it('exports the latency of etcd calls without a Redis gateway', async () => {
+    const config = await bench.cluster(1, 'system: raft\napplication: etcd\n');
+    const node = await bench.serve(config, 'a', '--metrics', '0', '--etcd', '0');
+    const url = `http://127.0.0.1:${/"etcd":(\d+)/.exec(node.stderr)?.[1]}/v3/kv/range`;
+    await (await fetch(url, { method: 'POST', body: JSON.stringify({ key: btoa('k') }) })).text();
+    const { text } = await get(metricsPortOf(node.stderr), '/metrics');
+    expect(text).toMatch(/^# HELP ironkeel_command_seconds .*etcd/m);
+    expect(figureIn(text, 'ironkeel_command_seconds_count')).toBe(1);
+  });
+
   it("exports IronKV's ranges", async () => {
     const node = await bench.serve(await bench.cluster(1, 'system: ironkv\n'), 'a', '--metrics', '0');
     const { text } = await get(metricsPortOf(node.stderr), '/metrics');
