@@ -138,7 +138,10 @@ export class Router {
     };
   }
 
-  /** Calls `shield.mute` with IP addresses in place of host names. */
+  /**
+   * Calls `shield.mute` with IP addresses in place of host names. The offsets of marks assume no envelope: members and
+   * administrators are spared, and other clients are bound to IP addresses, so they send none.
+   */
   mute(shield: Shield, senders: readonly Place[], sieve: Sieve | undefined): void {
     const resolved = (places: readonly Place[]): readonly Place[] =>
       places.flatMap(({ address, port }) => this.#addressesOf(address).map((ip) => ({ address: ip, port })));
