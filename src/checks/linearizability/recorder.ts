@@ -23,6 +23,9 @@ interface Recorded<Op, Out> {
 
 const earlier = (returned: number, effectBy: number | undefined): number => Math.min(returned, effectBy ?? returned);
 
+/** A time just after `ns`. Adding 1 has no effect beyond 2^53, and nanoseconds since 1970 are far beyond that. */
+const justAfter = (ns: number): number => ns + Math.max(1, Math.floor(Math.abs(ns) * Number.EPSILON));
+
 /**
  * Collects calls and returns in the order in which they are reported. Report a call before sending the request, and a
  * return after receiving the reply. A call that never returns stays pending.
@@ -74,7 +77,7 @@ export class HistoryRecorder<Op, Out> {
    * Records that the client gave up; the operation may still take effect. If the history is checked with `inTime`, it
    * must do so by `lastNs` or by now, whichever is later. Pass `Infinity` for no deadline.
    */
-  gaveUp(id: CallId, lastNs = 0): void {
+  gaveUp(id: CallId, lastNs = Number.NEGATIVE_INFINITY): void {
     const recorded = this.#close(id);
     recorded.possibleUntil = Math.max(recorded.returned as number, lastNs);
   }
@@ -118,8 +121,11 @@ export class HistoryRecorder<Op, Out> {
     return recorded;
   }
 
+  /** Times must strictly increase: the checker treats equal times as concurrent, and would accept a stale read. */
   #tick(): number {
-    this.#lastNs = Math.max(Math.round(this.#nowNs()), this.#lastNs + 1);
+    const readingNs = Math.round(this.#nowNs());
+    if (Number.isFinite(readingNs) && readingNs > this.#lastNs) this.#lastNs = readingNs;
+    else this.#lastNs = Number.isFinite(this.#lastNs) ? justAfter(this.#lastNs) : 0;
     return this.#lastNs;
   }
 }

@@ -79,10 +79,11 @@ const verdictOn = (
   judged: E.Either<UnreadableOperation, JudgedHistory>,
 ): HistoryVerdict => {
   if (E.isLeft(judged)) return violation({ model, operation: judged.left.index, why: judged.left.why });
-  const { result, words } = judged.right;
+  const { result } = judged.right;
   if (result.answer === 'linearizable') return { ...result, model, completed: completedIn(history) };
   if (result.answer === 'unknown')
     return { answer: 'unknown', why: `the linearizability check ran out of ${result.limit}` };
+  const { words } = judged.right;
   const shown = history.operations.map(({ client, calledAt, answer }, i) => {
     return { client, words: words[i] ?? '', call: calledAt, return: answer?.time, line: undefined };
   });
