@@ -3,11 +3,12 @@
  * properties are checked along the way. Finding no violation proves nothing.
  */
 
+import { equalValues } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
 import { Random } from '../simulator/random.js';
 import type { FoundViolation, ShownStep } from './exploration.js';
 import { ModelFault } from './fault.js';
-import { follow } from './follow.js';
+import { successorsBy } from './follow.js';
 import { isWithin, Judge } from './judge.js';
 import type { ActionValue, StateModel } from './model.js';
 import { Priorities } from './priorities.js';
@@ -58,6 +59,18 @@ const stateMax = 2_000;
 /** A step, with the action and the action instance that it belongs to. */
 interface Choice<S, A> extends Emission<S, A> {
   readonly groups: readonly (string | number)[];
+}
+
+/** A step of a walk. `index` is its position among all steps from its state; an `ActionModel` needs none. */
+interface Taken<A> {
+  readonly action: A;
+  readonly index?: number | undefined;
+}
+
+/** A step in a form that survives shrinking: `branch` is its position among the successors of its action. */
+interface Move<A> {
+  readonly action: A;
+  readonly branch: number;
 }
 
 const choicesOf = <S, A extends ActionValue>(model: StateModel<S, A>): ((state: S) => Choice<S, A>[]) => {
@@ -119,7 +132,7 @@ class Walks<S, A extends ActionValue> {
       isLate ||= nowMs() >= endMs;
       return !isLate && !this.#isInterrupted && signal?.aborted !== true;
     };
-    let broken: readonly A[] | undefined;
+    let broken: readonly Taken<A>[] | undefined;
     while (this.#walks < walks && broken === undefined && goesOn()) {
       this.#walks++;
       broken = yield* this.#walk(random, steps, goesOn, scheduler);
@@ -139,24 +152,24 @@ class Walks<S, A extends ActionValue> {
     };
   }
 
-  /** Takes one walk. Returns its actions if it found a violation. */
+  /** Takes one walk. Returns its steps if it found a violation. */
   *#walk(
     random: Random,
     stepsMax: number,
     goesOn: () => boolean,
     priorities: Priorities<A> | undefined,
-  ): Generator<void, readonly A[] | undefined> {
+  ): Generator<void, readonly Taken<A>[] | undefined> {
     this.#model.monitor?.start(this.#judge.totals);
     this.#first = random.pick(this.#initial);
     let state = this.#first;
-    const taken: A[] = [];
+    const taken: Taken<A>[] = [];
     priorities?.beginWalk();
     if (!this.#judge.enter(0, state) && this.#judge.found.length === 0) return undefined;
     while (this.#judge.found.length === 0 && taken.length < stepsMax && goesOn()) {
       const next = priorities ? this.#nextBy(priorities, random, state) : this.#next(random, state);
       this.#isInterrupted = this.#model.monitor?.expanded(state) === false;
       if (next === undefined) break;
-      taken.push(next.action);
+      taken.push({ action: next.action, index: next.index });
       if (this.#model.scope !== undefined) this.#taken.add(nameOfAction(this.#model, next.action));
       state = next.next;
       this.#steps++;
@@ -166,8 +179,9 @@ class Walks<S, A extends ActionValue> {
   }
 
   /** Chooses and checks a random step. Returns `undefined` if the walk cannot continue. */
-  #next(random: Random, state: S): Emission<S, A> | undefined {
-    const left = this.#stepsFrom(state);
+  #next(random: Random, state: S): (Emission<S, A> & Taken<A>) | undefined {
+    const all = this.#stepsFrom(state);
+    const left = [...all];
     if (this.#isEnd(state, left)) this.#judge.end(0, state);
     while (left.length > 0) {
       // Every other walk chooses the action first, so that one with many instances does not starve the others. The
@@ -175,13 +189,13 @@ class Walks<S, A extends ActionValue> {
       const instances = this.#walks % 2 === 1 ? oneGroup(random, left, 0) : left;
       const emission = random.pick(oneGroup(random, instances, 1));
       left.splice(left.indexOf(emission), 1);
-      if (this.#takes(state, emission)) return emission;
+      if (this.#takes(state, emission)) return { ...emission, index: all.indexOf(emission) };
     }
     return undefined;
   }
 
   /** As `#next`, for the first action in the order of `priorities` that changes the state. */
-  #nextBy(priorities: Priorities<A>, random: Random, state: S): Emission<S, A> | undefined {
+  #nextBy(priorities: Priorities<A>, random: Random, state: S): (Emission<S, A> & Taken<A>) | undefined {
     // In a `SuccessorModel`, one action may lead to several states, so priorities of actions cannot order the steps.
     if ('successors' in this.#model) return this.#next(random, state);
     for (const emission of orderedSteps(this.#model, state, (actions) => priorities.order(actions)))
@@ -205,9 +219,9 @@ class Walks<S, A extends ActionValue> {
   }
 
   /** Shrinks the violation's trace by trying to remove each step, from last to first. */
-  *#shortest(taken: readonly A[]): Generator<void, FoundViolation<S, A>> {
+  *#shortest(taken: readonly Taken<A>[]): Generator<void, FoundViolation<S, A>> {
     const [first] = this.#judge.found;
-    let kept = taken;
+    let kept = this.#movesOf(taken);
     let { violation } = first as NonNullable<typeof first>;
     for (let at = kept.length - 1; at >= 0; ) {
       const fewer = kept.toSpliced(at, 1);
@@ -219,25 +233,47 @@ class Walks<S, A extends ActionValue> {
       } else at--;
       yield;
     }
-    const states = follow(this.#model, kept, [this.#first]) as readonly S[];
+    const states = this.#statesAlong(kept) as readonly S[];
     const trace = states.map((state, i): ShownStep<S, A> => {
-      const action = kept[i - 1];
+      const action = kept[i - 1]?.action;
       const shown = action === undefined ? undefined : shownAction(this.#model, action);
       return { action: shown, state: shownState(this.#model, state, stateMax), taken: action, value: state };
     });
     return { ...violation, trace, loopFrom: undefined };
   }
 
-  /** The violation of `property`, if `actions` are possible in this order and the last one breaks it. */
-  #violationAfter(actions: readonly A[], property: string | undefined): Violation | undefined {
-    const states = follow(this.#model, actions, [this.#first]);
+  #movesOf(taken: readonly Taken<A>[]): readonly Move<A>[] {
+    if (!('successors' in this.#model)) return taken.map(({ action }) => ({ action, branch: 0 }));
+    let state = this.#first;
+    return taken.map(({ action, index = 0 }) => {
+      const steps = this.#stepsFrom(state);
+      state = (steps[index] as Choice<S, A>).next;
+      return { action, branch: steps.slice(0, index).filter((other) => equalValues(other.action, action)).length };
+    });
+  }
+
+  /** The states along `moves`, if they are possible in this order. */
+  #statesAlong(moves: readonly Move<A>[]): readonly S[] | undefined {
+    const states = [this.#first];
+    for (const { action, branch } of moves) {
+      const successors = successorsBy(this.#model, states.at(-1) as S, action);
+      if (successors.length === 0) return undefined;
+      // Once shrinking has removed an earlier step, the action may have fewer successors.
+      states.push(successors[Math.min(branch, successors.length - 1)] as S);
+    }
+    return states;
+  }
+
+  /** The violation of `property`, if `moves` are possible in this order and the last one breaks it. */
+  #violationAfter(moves: readonly Move<A>[], property: string | undefined): Violation | undefined {
+    const states = this.#statesAlong(moves);
     if (states === undefined) return undefined;
     if (!states.slice(0, -1).every((state) => isWithin(this.#model, state))) return undefined;
     const judge = new Judge(this.#model);
     const last = states.at(-1) as S;
     const isInside = judge.enter(0, last);
-    const [before, action] = [states.at(-2), actions.at(-1)];
-    if (before !== undefined && action !== undefined) judge.step(0, before, action, last);
+    const [before, move] = [states.at(-2), moves.at(-1)];
+    if (before !== undefined && move !== undefined) judge.step(0, before, move.action, last);
     if (isInside && this.#isEnd(last, this.#stepsFrom(last))) judge.end(0, last);
     return judge.found.find((found) => found.property === property)?.violation;
   }

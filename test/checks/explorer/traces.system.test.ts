@@ -10,6 +10,7 @@ import {
   follow,
   noDeadlock,
   randomWalks,
+  type SuccessorModel,
   sometimes,
   traceItf,
   traceTest,
@@ -71,6 +72,29 @@ describe('an exploration', () => {
         { state: { things: { '#bigint': '2' } } },
       ],
     });
+  });
+});
+
+describe('an action with several successors', () => {
+  /** A toss may win a coin, and two coins buy the prize, which is state 3. */
+  const game = (forbidden: number): SuccessorModel<number, string> => ({
+    name: 'game',
+    init: () => [0],
+    successors: (coins, emit) => {
+      emit('toss', coins);
+      if (coins < 3) emit(coins === 2 ? 'buy' : 'toss', coins + 1);
+    },
+    properties: [always('is allowed', (state: number) => state !== forbidden)],
+  });
+
+  it.each([2, 3])('leads the trace of a random walk to the violating state %i', async (forbidden) => {
+    const { found } = await randomWalks(game(forbidden));
+    expect(found[0]?.trace.map(({ value }) => value)).toEqual([0, 1, 2, 3].slice(0, forbidden + 1));
+  });
+
+  it('is followed to a successor that allows the remaining actions', () => {
+    expect(follow(game(3), ['toss', 'toss', 'buy'])).toEqual([0, 1, 2, 3]);
+    expect(follow(game(3), ['toss', 'buy'])).toBeUndefined();
   });
 });
 
