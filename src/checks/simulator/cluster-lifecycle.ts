@@ -45,6 +45,8 @@ export class ClusterLifecycle<T extends SystemTypes> {
   readonly #ofDisks: Random | undefined;
   /** Steps that passed the judges of processes that have ended. */
   #endedSteps = 0;
+  /** Crash points tested on the disks of machines that have been replaced. */
+  #replacedCrashPoints = 0;
 
   constructor({ setup, nodes, random, upgrades, stateOf }: LifecycleParts<T>) {
     this.#setup = setup;
@@ -80,6 +82,14 @@ export class ClusterLifecycle<T extends SystemTypes> {
   /** The steps that the judges of all processes have passed. */
   get stepsChecked(): number {
     return [...this.#nodes.values()].reduce((sum, node) => sum + node.stepsChecked, this.#endedSteps);
+  }
+
+  /** The crash recoveries tested on all disks. */
+  get crashPoints(): number {
+    return [...this.#nodes.values()].reduce(
+      (sum, { store }) => sum + (store?.crashPoints ?? 0),
+      this.#replacedCrashPoints,
+    );
   }
 
   get running(): Healed<T['state']> {
@@ -210,6 +220,7 @@ export class ClusterLifecycle<T extends SystemTypes> {
   /** Replaces the stopped `node` with `next`. Returns a function that starts `next`, unless a fault has killed it. */
   #replaced(node: SimulatedNode<T>, next: SimulatedNode<T>): () => void {
     this.#endedSteps += node.stepsChecked;
+    if (next.store !== node.store) this.#replacedCrashPoints += node.store?.crashPoints ?? 0;
     this.#nodes.set(node.me, next);
     return () => {
       if (!next.gate.crashed) next.start();

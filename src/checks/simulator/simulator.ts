@@ -364,7 +364,7 @@ class Run<T extends SystemTypes> {
       livenessMs: Math.round(this.#liveness.ms),
       faultsFired,
       ...((this.#setup.options.reboots === true || reboots > 0) && { reboots }),
-      crashPoints: [...this.#nodes.values()].reduce((sum, { store }) => sum + (store?.crashPoints ?? 0), 0),
+      crashPoints: this.#lifecycle.crashPoints,
       ...this.checks.result(),
       reached: { ...this.#reached, ...this.#setup.cluster.tally?.counts(), ...this.checks.store?.counts },
       ...this.checks.activity.result(),

@@ -4,6 +4,7 @@ import { noFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { Random } from '../../../src/checks/simulator/random.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { SimulatedDisk } from '../../../src/checks/simulator/storage/simulated-disk.js';
+import { SimulatedStore } from '../../../src/checks/simulator/storage/simulated-store.js';
 import { JournalReader, JournalWriter } from '../../../src/host/journal/index.js';
 import { GroupCommit } from '../../../src/storage/group-commit.js';
 import { sized } from '../../campaign-size.js';
@@ -26,6 +27,15 @@ describe('a cluster with power failures and disk faults', () => {
     expect(found).toBeUndefined();
     expect(crashPoints).toBeGreaterThan(sized(300, 1_000));
     for (const name of ['restart', 'power', 'disk'] as const) expect(faultsFired[name]).toBeGreaterThan(0);
+  });
+
+  it('counts the crash points of replaced disks too', async () => {
+    const mount = vi.spyOn(SimulatedStore.prototype, 'mount');
+    const strengths = { ...noFaults(), restart: 1, forget: 4 };
+    const { crashPoints } = await simulate(lockSimulation, { ...options, steps: 100, strengths });
+    const counts = [...new Set(mount.mock.contexts)].map((store) => (store as SimulatedStore<never>).crashPoints);
+    expect(counts.filter((count) => count > 0).length).toBeGreaterThan(options.nodes);
+    expect(crashPoints).toBe(counts.reduce((sum, count) => sum + count));
   });
 
   it('is caught if WAL records count as durable too early', async () => {

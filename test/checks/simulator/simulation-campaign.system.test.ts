@@ -200,6 +200,24 @@ describe("the checker's self-tests", () => {
     expect(silent).toContainEqual(expect.stringMatching(`${tier === 'light' ? '^in light runs' : ''}.*${words}`));
   });
 
+  it.each([
+    ['light', ['step invariant', 'default obligation', 'own obligations']],
+    ['full', ['step invariant', 'default obligation', 'own obligations', 'wait for the WAL']],
+  ] as const)("are missed only if %s runs drop the verdicts on a node's steps", async (tier, missed) => {
+    const codes = ['STEP_INVARIANT', 'TOLD_WRONG', 'POLICY_BROKEN', 'LEFT_TOO_EARLY'];
+    const { definition } = lockSimulation;
+    const refinement = { ...definition.refinement, stepInvariants: [{ name: 'true', source: '', check: () => holds }] };
+    const system = { ...lockSimulation, definition: { ...definition, refinement }, conduct: () => () => holds };
+    const short: typeof simulate = (changed, run) => simulate(changed, { ...run, steps: 20, nodes: 2 });
+    const dropping: typeof simulate = async (changed, run) => {
+      const result = await short(changed, run);
+      return codes.includes(result.found?.code ?? '') ? { ...result, found: undefined } : result;
+    };
+    expect(await tryCanaries(system, short, {}, [tier])).toEqual(allReported);
+    const { silent } = await tryCanaries(system, dropping, {}, [tier]);
+    expect(silent).toEqual(missed.map((words) => expect.stringContaining(words)));
+  });
+
   it('fail if no run checks progress', async () => {
     const patient = async (...run: Parameters<typeof simulate>): Promise<RunResult> => {
       const result = await simulate(...run);

@@ -28,7 +28,10 @@ const rareAfterSteps = 25;
 
 const epochStepsMin = 8;
 
-/** Each epoch but the first also ends after this much simulated time, because a stalled cluster takes no steps. */
+/**
+ * An epoch also ends after this much simulated time, because an outage can keep the cluster from taking steps. The
+ * first epoch needs no limit: it has no outage, so a cluster that goes idle in it has no work left to disrupt.
+ */
 const epochMsMax = 1_500;
 
 /** What can happen to a victim, each listed as often as it should be chosen. */

@@ -4,12 +4,13 @@ import { moduleStepRefused } from '../../../refinement/cluster/proved-module.js'
 import type { Component } from '../../../refinement/host/host-refinement.js';
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import { violated } from '../../../spec/check.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Detours } from '../differential/detours.js';
-import type { RunResult } from '../run-result.js';
+import type { RunOptions, RunResult } from '../run-result.js';
 import type { SimulatedSystem } from '../simulated-system.js';
 import type { SelfTest } from './catalog.js';
 import type { Occasions } from './occasions.js';
-import { delegating, steppingOver } from './step-io.js';
+import { delegating, settlingSends, steppingOver } from './step-io.js';
 
 const rule = 'a self-test';
 
@@ -71,6 +72,87 @@ const withUnreadableWal = <T extends SystemTypes>(system: SimulatedSystem<T>): t
   };
 };
 
+/**
+ * Sends every packet before its step is durable. That is allowed for a reply that durable state justifies, and some
+ * systems send only replies, so the spec is changed to justify none.
+ */
+const withEarlyPackets = <T extends SystemTypes>(system: SimulatedSystem<T>): typeof system => {
+  const { definition } = system;
+  let hosts: readonly EndPoint[] = [];
+  return {
+    ...system,
+    definition: { ...definition, createHost: (...args) => steppingOver(definition.createHost(...args), settlingSends) },
+    draw: (...args) => {
+      const cluster = system.draw(...args);
+      hosts = cluster.hosts;
+      return cluster;
+    },
+    model: (constants) => {
+      const model = system.model(constants);
+      const { service } = model.refinement;
+      const justifies: typeof service.justifies = (state, packet, sent) =>
+        hosts.includes(packet.source) && !hosts.includes(packet.target)
+          ? violated('REPLY_UNJUSTIFIED', rule)
+          : service.justifies(state, packet, sent);
+      return { ...model, refinement: { ...model.refinement, service: { ...service, justifies } } };
+    },
+  };
+};
+
+/** Enabling `restart` gives the nodes disks. Its strength is so low that no node actually restarts. */
+const withDisks: Partial<RunOptions> = { faults: ['restart'], strengths: { restart: 1e-9 } };
+
+const durabilitySelfTests = <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  { sends, changes }: Occasions,
+): readonly SelfTest<typeof system>[] => [
+  {
+    planted: 'a WAL that cannot be replayed at a crash point',
+    codes: ['NOT_RECOVERED'],
+    occasion: sends && changes,
+    changed: withUnreadableWal(system),
+    options: { ...withDisks, everyCrashPoint: true },
+  },
+  {
+    planted: 'a packet that does not wait for the WAL',
+    codes: ['LEFT_TOO_EARLY'],
+    occasion: sends && changes && !system.steering?.withoutChecks?.includes('early replies'),
+    changed: withEarlyPackets(system),
+    options: withDisks,
+  },
+];
+
+/** Step invariants, the default host obligations and the system's own each reach the verdict by a different path. */
+const stepSelfTests = <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  hasOwnObligations: boolean,
+  { changes, transitions, hasHostCode }: Occasions,
+): readonly SelfTest<typeof system>[] => {
+  const { definition, steering } = system;
+  const stepInvariants = [{ name: rule, source: rule, check: () => violated('STEP_INVARIANT', rule) }];
+  const hasHostSteps = hasHostCode && transitions > 0;
+  return [
+    {
+      planted: 'a step invariant that no step keeps',
+      codes: ['STEP_INVARIANT'],
+      occasion: changes && (definition.refinement.stepInvariants?.length ?? 0) > 0,
+      changed: { ...system, definition: { ...definition, refinement: { ...definition.refinement, stepInvariants } } },
+    },
+    {
+      planted: 'a host that breaks a default obligation',
+      codes: ['TOLD_WRONG'],
+      occasion: hasHostSteps && !steering?.withoutChecks?.includes('conduct'),
+      changed: { ...system, definition: { ...definition, counters: () => ({ [rule]: Number.NaN }) } },
+    },
+    {
+      planted: "a host that breaks its system's own obligations",
+      codes: ['POLICY_BROKEN'],
+      occasion: hasHostSteps && hasOwnObligations,
+      changed: { ...system, conduct: () => () => violated('POLICY_BROKEN', rule) },
+    },
+  ];
+};
+
 const failing = <T extends SystemTypes>(detours: Detours<T>): Detours<T> => {
   const createHost = (): never => {
     throw new Error(rule);
@@ -78,15 +160,16 @@ const failing = <T extends SystemTypes>(detours: Detours<T>): Detours<T> => {
   return { ...detours, generic: false, draw: () => [], definition: { ...detours.definition, createHost } };
 };
 
-/** As `selfTestsOf`. `detours` are the system's differential tests, which the other self-tests run without. */
+/** As `selfTestsOf`. `detours` and `conduct` are the system's own, which the other self-tests run without. */
 export const optionalSelfTestsOf = <T extends SystemTypes>(
   whole: SimulatedSystem<T>,
-  detours: Detours<T> | undefined,
-  { transitions, sends, changes, hasHostCode }: Occasions,
+  { detours, conduct }: Pick<SimulatedSystem<T>, 'detours' | 'conduct'>,
+  occasions: Occasions,
   { seed, tier, checks }: RunResult,
 ): readonly SelfTest<typeof whole>[] => {
   // The first seed nearly always suffices, so it is kept short.
   const [system, options] = seed === 1 ? [withoutLiveness(whole), { steps: 20 }] : [whole, {}];
+  const { transitions, hasHostCode } = occasions;
   const { restore, understudy } = system.definition;
   const refusal = { index: 0, violation: { code: moduleStepRefused, rule, evidence: {} } };
   const judgeTiming = () => violated('NOT_AS_SPECIFIED', rule);
@@ -118,14 +201,8 @@ export const optionalSelfTestsOf = <T extends SystemTypes>(
       changed: { ...system, detours: detours && failing(detours) },
       options,
     },
-    {
-      planted: 'a WAL that cannot be replayed at a crash point',
-      codes: ['NOT_RECOVERED'],
-      occasion: tier !== 'light' && (restore ?? understudy) !== undefined && sends && changes,
-      changed: withUnreadableWal(whole),
-      // Enabling `restart` gives the nodes disks. Its strength is so low that no node actually restarts.
-      options: { faults: ['restart'], strengths: { restart: 1e-9 }, everyCrashPoint: true },
-    },
+    ...stepSelfTests(system, conduct !== undefined, occasions).map((selfTest) => ({ ...selfTest, options })),
+    ...(tier !== 'light' && (restore ?? understudy) !== undefined ? durabilitySelfTests(whole, occasions) : []),
   ];
   return canaries.filter(({ occasion }) => occasion);
 };

@@ -68,7 +68,7 @@ const tryTier = async <T extends SystemTypes>(
     const unchanged = await sureOfTheEnd(() => simulate(occasions.watch(system), { ...run, ...patience }));
     if (unchanged.found !== undefined)
       return { silent: [], untried: [], violating: { options: run, result: unchanged } };
-    const optional = optionalSelfTestsOf(system, whole.detours, occasions, unchanged);
+    const optional = optionalSelfTestsOf(system, whole, occasions, unchanged);
     const ofDecisions = decisionSelfTestsOf(system, whole.decisions, occasions);
     for (const canary of [...selfTestsOf(system, occasions, unchanged), ...optional, ...ofDecisions]) {
       if (!tally.wants(canary)) continue;

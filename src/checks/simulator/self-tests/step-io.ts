@@ -26,6 +26,15 @@ export const losingSends = <M, W>(io: StepIo<M, W>): StepIo<M, W> => ({
   broadcast: () => undefined,
 });
 
+/** Marks every packet as settled, so that none waits for the WAL. */
+export const settlingSends = <M, W>(io: StepIo<M, W>): StepIo<M, W> => ({
+  ...delegating(io),
+  send: (target, message) => io.send(target, message, true),
+  broadcast: (targets, message) => {
+    for (const target of targets) io.send(target, message, true);
+  },
+});
+
 /** Drops the sends and recorded actions of any step that received no packet. */
 export const silentUnlessAsked = <M, W>(io: StepIo<M, W>): StepIo<M, W> => {
   const plain = delegating(io);
