@@ -102,6 +102,17 @@ describe('ironkeel explore', () => {
     expect(json).toMatchObject({ inductive: true, violations: 0, complete: true });
   });
 
+  it('reports invariants that are not inductive without their lemmas', async () => {
+    const patch = {
+      file: 'systems/lock/system.js',
+      find: 'lockInduction(model, bound)',
+      replace: 'lockInduction(model, bound, false)',
+    };
+    const { code, json } = await exploredWith(patch, 'lock', '--inductive', '--size', '2', '--bound', '2');
+    expect(code).toBe(1);
+    expect(json).toMatchObject({ found: [{ code: 'NOT_INDUCTIVE' }] });
+  });
+
   it('finds a bug planted in a protocol with a shortest trace', async () => {
     await expectShortestTrace(bench, 'ironkv', 'K7', 'OnlySentIsReceived', 2);
   });
