@@ -3,18 +3,16 @@
  * stack than any member has. If that overflows, it logs that the request fails, and drops the packet. The client's
  * retry then fails on every replica without executing.
  */
-import { extraStackSlots, stackSlots, withLessStack, withMoreStack } from '../protocol/purity/call-stack.js';
+import { stackSlots, withLessStack } from '../protocol/purity/call-stack.js';
 import type { RolloutParts, ServiceRollout } from './service-rollout.js';
 
 /** Covers the callers of a request, in the host, in the judge and in a replay. */
 const marginSlots = 4096;
 
-const ownSlots = (): number => stackSlots() + extraStackSlots();
-
 /**
  * The words of stack that this process has for a request. It is rounded, so that equal processes report equal sizes.
  */
-export const requestStackSlots = (): number => Math.max(0, Math.floor(ownSlots() / marginSlots) - 1) * marginSlots;
+export const requestStackSlots = (): number => Math.max(0, Math.floor(stackSlots() / marginSlots) - 1) * marginSlots;
 
 const passedMax = 4096;
 
@@ -32,7 +30,7 @@ export const requestScreen = <M>(
     if (rollout.delaysRequests) return false;
     if (!rollout.leads || passed.has(id)) return true;
     const slots = rollout.stackSlots;
-    const input = withMoreStack(() => withLessStack(ownSlots() - slots, () => service().overflowInput(message, slots)));
+    const input = withLessStack(stackSlots() - slots, () => service().overflowInput(message, slots));
     if (input !== undefined) offer(input);
     else {
       if (passed.size === passedMax) passed.clear();

@@ -3,7 +3,7 @@
  * memory quota, and a margin on the call stack (docs/memory.md).
  */
 
-import { extraStackSlots, withLessStack, withMoreStack } from '../protocol/purity/call-stack.js';
+import { withLessStack } from '../protocol/purity/call-stack.js';
 import { bytesOfValue } from '../protocol/values/footprint.js';
 import type { Versions } from '../refinement/definition.js';
 import type { RunningService } from '../refinement/running-service.js';
@@ -52,9 +52,5 @@ export const outOfMemory = refusal('OOM the service has reached its memory quota
 
 const marginSlots = 4096;
 
-/**
- * Calls `run` with less stack than any later execution of the same request has under `withMoreStack`. If the stack can
- * grow, `run` gets the whole normal stack, plus a margin for its callers.
- */
-export const withStackMargin = <A>(run: () => A): A =>
-  withMoreStack(() => withLessStack(Math.max(marginSlots, extraStackSlots() - marginSlots), run));
+/** Calls `run` with less stack than any later execution of the same request has. */
+export const withStackMargin = <A>(run: () => A): A => withLessStack(marginSlots, run);

@@ -2,7 +2,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { extraStackSlots } from '../../src/protocol/purity/call-stack.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import { clusterOf, patiently } from './forms.js';
 
@@ -19,7 +18,7 @@ it.each([['raft', 1], ...campaignOnly(['primaryBackup', 2], ['handlers', 1])] as
     // The search ends at the first length that overflows, where two executions are most likely to disagree.
     let length = 0;
     for (let step = 2 ** 16; step >= 1; step /= 2) if ((await ask(`max ${length + step}`)) === '1') length += step;
-    expect(length).toBeGreaterThan(extraStackSlots() > 0 ? 126_000 : 50_000);
+    expect(length).toBeGreaterThan(50_000);
     expect(await ask('max 200000')).toContain('overflowed the call stack');
     for (const { stderr } of nodes.values()) expect(stderr).not.toContain('"event":"violation"');
     await kill(ids);

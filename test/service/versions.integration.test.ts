@@ -2,7 +2,6 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/index.js';
-import { extraStackSlots } from '../../src/protocol/purity/call-stack.js';
 import { campaignOnly } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually, serviceCluster } from './releases.js';
@@ -127,9 +126,7 @@ export default service({ name: 'deep', init: 0, requests: {
       expect(outcome).toMatch(/^ok$|overflowed the call stack/);
       [low, high, succeeded] = outcome === 'ok' ? [n, high, succeeded + 1] : [low, n, succeeded];
     }
-    // With Node's default stack, a program by itself reaches about these depths.
-    const whole = request === 'spread' ? 125_000 : 12_500;
-    expect(low).toBeGreaterThan(extraStackSlots() > 0 ? whole : 9000);
+    expect(low).toBeGreaterThan(9000);
   }
   expect(
     Object.values(cluster.nodes)

@@ -2,7 +2,6 @@
  * Stack overflows in a service's code. Whether a call overflows depends on the depth of its caller and on what V8 has
  * compiled, so it can differ between replicas (docs/adr/0059-services-on-engines.md).
  */
-import { loadStackExtender } from './stack-limit.js';
 
 export const isStackOverflow = (error: unknown): error is RangeError =>
   error instanceof RangeError && error.message.includes('call stack');
@@ -12,7 +11,6 @@ export const isStackOverflow = (error: unknown): error is RangeError =>
  * arguments take the same space in compiled and interpreted code.
  */
 export const withLessStack = <A>(slots: number, run: () => A): A => {
-  if (addedSlots !== undefined && slots <= addedSlots) return withAddedSlots(addedSlots - slots, run);
   const padding = paddings.get(slots) ?? new Array(slots).fill(0);
   paddings.set(slots, padding);
   return Reflect.apply(run, undefined, padding);
@@ -21,58 +19,20 @@ export const withLessStack = <A>(slots: number, run: () => A): A => {
 const paddings = new Map<number, readonly number[]>();
 let measuredSlots: number | undefined;
 
-/** The words of stack that the caller has left, rounded down to `precision`. */
-const freeSlots = (precision: number): number => {
-  let slots = 0;
-  for (let step = 2 ** 19; step >= precision; step /= 2) {
+/** About how many words the stack of this thread holds. */
+export const stackSlots = (): number => {
+  if (measuredSlots !== undefined) return measuredSlots;
+  measuredSlots = 0;
+  for (let step = 2 ** 19; step >= 256; step /= 2) {
     try {
-      slots += Reflect.apply(() => step, undefined, new Array(slots + step));
+      measuredSlots += withLessStack(measuredSlots + step, () => step);
     } catch (error) {
       if (!isStackOverflow(error)) throw error;
     }
   }
-  return slots;
-};
-
-/** About how many words the stack of this thread holds, outside `withMoreStack`. */
-export const stackSlots = (): number => {
-  measuredSlots ??= freeSlots(256);
+  paddings.clear();
   return measuredSlots;
 };
-
-/** Covers all margins of a request's screening, so that the request itself keeps the whole normal stack. */
-const extraShare = 3 / 4;
-
-let extender: { readonly extend: ((slots: number) => void) | undefined } | undefined;
-
-/** The words that have been added, during `withMoreStack`. */
-let addedSlots: number | undefined;
-
-/** The words that `withMoreStack` adds. It is 0 where the limit cannot be moved. */
-export const extraStackSlots = (): number => {
-  const slots = Math.floor(stackSlots() * extraShare);
-  extender ??= { extend: loadStackExtender(stackSlots() + slots, () => freeSlots(1)) };
-  return extender.extend === undefined ? 0 : slots;
-};
-
-const withAddedSlots = <A>(slots: number, run: () => A): A => {
-  const before = addedSlots;
-  extender?.extend?.(slots);
-  addedSlots = slots;
-  try {
-    return run();
-  } finally {
-    addedSlots = before;
-    extender?.extend?.(before ?? 0);
-  }
-};
-
-/**
- * Calls `run` with a larger stack. A nested call adds nothing. Use it only for screened requests: one that overflowed
- * under an earlier protocol version must overflow again in a replay.
- */
-export const withMoreStack = <A>(run: () => A): A =>
-  addedSlots === undefined ? withAddedSlots(extraStackSlots(), run) : run();
 
 /** Whether an overflow came from recursion, and not from a long list of arguments. */
 export const isRecursion = ({ stack = '' }: Error): boolean => {

@@ -1,6 +1,6 @@
 /** A service as the framework sees it: without its types, and with every execution checked. */
 
-import { isStackOverflow, warmedUp, withMoreStack } from '../../protocol/purity/call-stack.js';
+import { isStackOverflow, warmedUp } from '../../protocol/purity/call-stack.js';
 import { isWriteRefused } from '../../protocol/purity/pure.js';
 import { freeze, storageMistake } from '../../protocol/purity/storable.js';
 import { noteRequest } from '../../refinement/user-code.js';
@@ -124,11 +124,10 @@ export const execute = (
   try {
     const { apply, isTimed, isRead } = requests.get(tag) as RequestDefinition;
     const timerChanges: TimerChange[] = [];
-    const run = (): unknown => {
+    const returned = warmedUp(() => {
       timerChanges.length = 0;
       return isTimed ? apply(state, args, recordingContext(service, nowMs, timerChanges)) : apply(state, args);
-    };
-    const returned = isScreened ? withMoreStack(() => warmedUp(run, true)) : warmedUp(run);
+    }, isScreened);
     if (isRefusal(returned)) return { state, reply: refusal(returned.error) };
     const mistake = returnMistake(language, tag, returned);
     if (mistake !== undefined) return { state, reply: failure(mistake) };

@@ -1,6 +1,6 @@
 /** Keeps a request to a service from stopping the node whose handlers implement it (docs/pure-steps.md). */
 import type { Successor } from '../../protocol/protocol.js';
-import { isStackOverflow, warmedUp, withMoreStack } from '../../protocol/purity/call-stack.js';
+import { isStackOverflow, warmedUp } from '../../protocol/purity/call-stack.js';
 import { isWriteRefused, unlessInMemory } from '../../protocol/purity/pure.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
@@ -67,7 +67,7 @@ export const inputGuard = (service: Definition, sendTo: SendTo | undefined): Inp
     };
     let next: Next;
     try {
-      next = s.usage === undefined ? warmedUp(onInput) : withMoreStack(() => warmedUp(onInput));
+      next = warmedUp(onInput);
     } catch (thrown) {
       if (thrown instanceof StopNode || isWriteRefused(thrown)) throw thrown;
       // A replay may have enough memory, and would then reach another state.

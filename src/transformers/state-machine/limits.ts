@@ -1,6 +1,6 @@
 /** How the transformers of a state machine keep a service within its limits. */
 
-import { isStackOverflow, withMoreStack } from '../../protocol/purity/call-stack.js';
+import { isStackOverflow } from '../../protocol/purity/call-stack.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import { joinPiece, pieceOf } from '../../protocol/values/pieces.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
@@ -83,7 +83,7 @@ export const machineLimits = <A>(service: Definition, machine: StateMachine<A>):
     const refused = (reply: unknown): Limited<A> => ({ state: before, reply: bytesOf(jsonOf(reply)), usage });
     const marked = request[0] === overflowMark.charCodeAt(0) ? textOf(request).slice(1) : '';
     if (service.requests.has(marked)) return refused(overflowFailure(marked));
-    const { state, reply } = withMoreStack(() => machine.apply(before, request, timeMs));
+    const { state, reply } = machine.apply(before, request, timeMs);
     const { limitBytes, usedBytes = 0 } = usage;
     if (limitBytes === undefined || state === before) return { state, reply, usage };
     const { bytes, entries } = growthOf(before, state);
