@@ -219,7 +219,7 @@ const runThrough = <T extends HostTypes>(
   let firstEdit: string | undefined;
   for (let item = reader.next(); item.tag !== 'nothing'; item = reader.next()) {
     if (item.tag === 'fault') {
-      // A torn tail, after the last write known to be durable. The packets of those steps were never sent.
+      // No later record shows that this block was synced, so the damage is treated as a write that a crash tore.
       if (!reader.wasDurable) break;
       // A running node may have completed the block since it was read. Check this after `wasDurable`: in the other
       // order, a block that was completed and synced between the two checks would be reported as damaged.

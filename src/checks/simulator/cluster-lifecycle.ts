@@ -29,8 +29,8 @@ export interface LifecycleParts<T extends SystemTypes> {
 }
 
 /**
- * Refuses a permanent crash if the bootstrap, a role or the cluster's `losses` cannot spare the node. The
- * callers of `crash` must limit themselves to a minority of the hosts.
+ * Crashes and restarts a run's nodes, and damages their disks. It refuses a permanent crash if the bootstrap, a role or
+ * the cluster's `losses` still needs the node. Callers of `crash` must not crash more than a minority of the hosts.
  */
 export class ClusterLifecycle<T extends SystemTypes> {
   readonly births: BootstrapChecker;
@@ -43,7 +43,7 @@ export class ClusterLifecycle<T extends SystemTypes> {
   readonly #roles: RoleBudget;
   /** Absent if the `disk` fault is off, or if an earlier release saved the run. */
   readonly #ofDisks: Random | undefined;
-  /** Steps that passed the judges of processes that have ended. */
+  /** The number of steps that passed the judge in processes that have since ended. */
   #endedSteps = 0;
   /** Crash points tested on the disks of machines that have been replaced. */
   #replacedCrashPoints = 0;

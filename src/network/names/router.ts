@@ -22,7 +22,7 @@ export interface RouterParts extends Pick<NamedHostParts, 'nowMs' | 'reaches' | 
   readonly ownAddresses: () => readonly string[];
   /** Called once, when this transport starts to put datagrams in envelopes. */
   readonly onEnvelopes: () => void;
-  /** Takes a datagram. `isUnknown`: its sender has a name that this member does not know, so `address` is an IP. */
+  /** Delivers a datagram. If `isUnknown`, this member does not know the sender's host name, and `address` is an IP. */
   readonly deliver: (datagram: Uint8Array, address: string, port: number, isUnknown: boolean) => void;
   /** A datagram was meant for another host, or came from an address that its sender's name does not resolve to. */
   readonly reject: (datagram: Uint8Array, address: string, port: number) => void;
