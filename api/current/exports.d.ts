@@ -1059,6 +1059,7 @@ interface ClientSettings {
 }
 interface ClientShare {
   readonly bytesMax: number;
+  readonly borrowedBytesMax?: () => number;
   readonly peers: () => readonly EndPoint[];
 }
 interface ClientSocketOptions {
@@ -3755,6 +3756,7 @@ declare class KvStoreClient {
     ...WithText<KeyWrite>[]
   ], options?: RequestOptions$ironkv & {
     readonly expected?: readonly WithText<Expected>[];
+    readonly strict?: boolean;
   }): Answer$ironkv<boolean>;
   keys(prefix: BytesOrText, options?: RequestOptions$ironkv): Answer$ironkv<readonly Uint8Array[]>;
   close(): Promise<void>;
@@ -6859,6 +6861,7 @@ interface Resting {
 }
 type RestoreReport = Pick<Beginning<unknown>, "lacks" | "staleRanges"> & {
   readonly placement?: Placement;
+  readonly warning?: string;
 };
 type Result = Value | {
   readonly error: string;
