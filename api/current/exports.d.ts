@@ -2386,7 +2386,7 @@ interface GatewayParts<T extends HostTypes> {
   readonly open: (parts: RespStoreParts<T>) => Promise<E.Either<string, RespStore>>;
   readonly service?: (parts: RespStoreParts<T>) => Promise<E.Either<string, LocalService>>;
   readonly watched?: (parts: RespStoreParts<T>) => Watched;
-  readonly admission?: (parts: RespStoreParts<T>, queueBytes: number) => ((message: T["message"]) => boolean) | undefined;
+  readonly admission?: (parts: RespStoreParts<T>, queueBytes: number) => ((message: T["message"], source: EndPoint) => boolean) | undefined;
   readonly problem?: (config: ClusterConfig) => string | undefined;
 }
 interface GatewayPlace<M> {

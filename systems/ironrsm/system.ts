@@ -6,16 +6,20 @@ import { entry, hosts } from '../../src/system/checks/exploration-entry.js';
 import { defineSystem } from '../../src/system/define-system.js';
 import { plainIronrsm } from './checks/plain-constants.js';
 import { ironrsmNodes } from './nodes.js';
+import { withPromiseAdmission } from './promise-admission.js';
 import { ironrsmCluster } from './refinement/cluster.js';
 import { ironrsmSnapshots } from './refinement/snapshots.js';
 import type { RsmTypes } from './refinement/types.js';
 import { parameterTable } from './shared/configuration.js';
 import { rsmSchema } from './shared/messages.js';
 
+const shared = serviceParts<RsmTypes>({ loading: rsmLoading, hasEtcd: true });
+
 /** A state machine replicated with Multi-Paxos. */
 export const ironrsm = defineSystem({
-  ...serviceParts<RsmTypes>({ loading: rsmLoading, hasEtcd: true }),
+  ...shared,
   ...ironrsmNodes,
+  gateway: withPromiseAdmission(shared.gateway),
   schema: rsmSchema,
   wire2: () => import('./earlier/wire-2.js'),
   parameters: parameterTable,

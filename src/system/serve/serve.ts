@@ -122,7 +122,7 @@ export interface GatewayParts<T extends HostTypes> {
   readonly admission?: (
     parts: RespStoreParts<T>,
     queueBytes: number,
-  ) => ((message: T['message']) => boolean) | undefined;
+  ) => ((message: T['message'], source: EndPoint) => boolean) | undefined;
   /** Why this configuration cannot have a Redis gateway, or `undefined` if it can. */
   readonly problem?: (config: ClusterConfig) => string | undefined;
 }
@@ -154,7 +154,7 @@ const filterInbox = <T extends HostTypes>(
 ): void => {
   const { crowdedBytes } = inbox;
   const admits = crowdedBytes === undefined ? undefined : gateway?.admission?.(parts, crowdedBytes);
-  if (admits !== undefined) inbox.filter((message, source) => doors.has(source) || admits(message));
+  if (admits !== undefined) inbox.filter((message, source) => doors.has(source) || admits(message, source));
 };
 
 /** Starts a node and erases its type parameters. `Left` is an error message. */
