@@ -17,10 +17,11 @@ import { serviceParameterTable } from '../../src/replication/shared/configuratio
 import { joined } from '../../src/replication/shared/messages.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { watchQuota } from '../../src/system/monitoring/quota-watch.js';
-import { memoryBudget, queueDefaults } from '../../src/system/serve/memory-limit.js';
+import { memoryBudget, peerQueueBytes, queueDefaults } from '../../src/system/serve/memory-limit.js';
 import { ValueStore } from '../../systems/ironkv/host/value-store.js';
 import { ownCopy } from '../../systems/ironkv/protocol/values.js';
 import { defaultSizes } from '../../systems/ironkv/shared/sizes.js';
+import { parameterTable as rsmParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { unasked } from '../redis/unasked.js';
 
 const MiB = 2 ** 20;
@@ -153,6 +154,15 @@ it("an engine's queues shrink only under a small budget", () => {
   const within = (containerBytes: number) =>
     queueDefaults(serviceParameterTable, memoryBudget({ heapLimitBytes: 4288 * MiB, nodeOptions: '', containerBytes }));
   expect([within(512 * MiB), within(Infinity)]).toEqual([{ heldBytesMax: 8 * MiB, retainBytesMax: 8 * MiB }, {}]);
+});
+
+it("IronRSM's queue for a peer follows the budget, and still holds a promise with all votes", () => {
+  const budget = (containerBytes: number) =>
+    memoryBudget({ heapLimitBytes: 4288 * MiB, nodeOptions: '', containerBytes });
+  const queue = (containerBytes: number) => peerQueueBytes(rsmParameters, budget(containerBytes), 32 * MiB);
+  expect([queue(512 * MiB), queue(Infinity)]).toEqual([16 * MiB, 32 * MiB]);
+  expect(queueDefaults(rsmParameters, budget(512 * MiB)).voteBytesMax).toBeLessThan(queue(512 * MiB));
+  expect(peerQueueBytes({}, budget(512 * MiB), 32 * MiB)).toBe(32 * MiB);
 });
 
 it('an audit accepts nodes with different memory budgets, but not with different shared parameters', () => {

@@ -90,3 +90,10 @@ export const queueDefaults = (table: ParameterTable, { queueBytes }: MemoryBudge
       lowered[name] = Math.max(min, queueBytes);
   return lowered;
 };
+
+/**
+ * The limit on the large messages that wait for one peer. An engine that sends all of its votes to each new leader
+ * fills these queues during repeated view changes. Other systems keep `usualBytes`, which their flow control assumes.
+ */
+export const peerQueueBytes = (table: ParameterTable, { transferBytes }: MemoryBudget, usualBytes: number): number =>
+  'voteBytesMax' in table ? Math.min(usualBytes, transferBytes) : usualBytes;

@@ -9,7 +9,7 @@ import type { JournalHeader } from '../../host/journal/index.js';
 import { realTime } from '../../host/real-time.js';
 import { limitSlabs } from '../../key-value/slabs.js';
 import { wireVersion } from '../../network/frame.js';
-import { openTransport, type Transport } from '../../network/transport.js';
+import { openTransport, pacingDefaults, type Transport } from '../../network/transport.js';
 import { wireName } from '../../network/wire-name.js';
 import { AuditJournal } from '../../node/audit-journal.js';
 import type { Environment, NodeStorage } from '../../node/environment.js';
@@ -39,7 +39,7 @@ import type { CodeGuard } from '../code-guard/code-guard.js';
 import { ReportServer } from '../monitoring/report-server.js';
 import { CopyServer } from '../snapshots/copy-server.js';
 import { clusterSettingsOf } from './cluster-settings.js';
-import { memoryBudget, queueDefaults, spareMeter } from './memory-limit.js';
+import { memoryBudget, peerQueueBytes, queueDefaults, spareMeter } from './memory-limit.js';
 import { rejoinProblem, type WithMembers } from './rejoin-check.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
 
@@ -133,6 +133,7 @@ const withServedDefaults = (config: ClusterConfig, shape: SystemShape, { journal
 
 const openSocket = <T extends HostTypes>(
   { definition, config, options }: Omit<Request<T>, 'terms'>,
+  shape: SystemShape,
   access: NodeAccess<T>,
   members: () => readonly EndPoint[],
 ): Promise<E.Either<string, Transport<T['message']>>> => {
@@ -146,7 +147,10 @@ const openSocket = <T extends HostTypes>(
   };
   return openTransport({
     reassembly: { clients },
-    pacing: { clients },
+    pacing: {
+      clients,
+      queuedBytesMax: peerQueueBytes(shape.parameters, memoryBudget(), pacingDefaults.queuedBytesMax),
+    },
     bind: options.me,
     names: { ...options.names, known, members },
     clusterName: wireName(config.cluster, definition.wireName ?? definition.name),
@@ -341,7 +345,7 @@ export const startRealNode = async <T extends HostTypes>(
   let node: Node<T> | undefined;
   let guard: CodeGuard<T> | undefined;
   let watch: DirectoryWatch | undefined;
-  const opened = await openSocket(given, access, () => node?.members ?? []);
+  const opened = await openSocket(given, shape, access, () => node?.members ?? []);
   if (E.isLeft(opened)) return opened;
   const transport = opened.right;
   transport.inbox.crowdedBytes = memoryBudget().queueBytes;
