@@ -1,10 +1,11 @@
 /** Starts a private redis-server as the reference for the gateways. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, vi } from 'vitest';
+import { vi } from 'vitest';
 
 const program = process.env.REDIS_SERVER ?? 'redis-server';
 
@@ -20,6 +21,12 @@ export interface RedisServer {
   stop(): Promise<void>;
 }
 
+const accepts = async (socket: string): Promise<void> => {
+  const probe = connect(socket);
+  await once(probe, 'connect');
+  probe.destroy();
+};
+
 /** Starts a server that saves nothing. `options` are further command-line arguments. */
 export const startRedisServer = async (...options: readonly string[]): Promise<RedisServer> => {
   const directory = mkdtempSync(join(tmpdir(), 'ironkeel-redis-'));
@@ -33,7 +40,8 @@ export const startRedisServer = async (...options: readonly string[]): Promise<R
     rmSync(directory, { recursive: true });
   };
   try {
-    await vi.waitFor(() => expect(existsSync(socket)).toBe(true), { timeout: 30_000 });
+    // The socket's file exists before the server listens on it.
+    await vi.waitFor(() => accepts(socket), { timeout: 30_000 });
   } catch (error) {
     await stop();
     throw error;
