@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { promiseAdmission } from '../../systems/ironrsm/promise-admission.js';
+import { ironrsm } from '../../systems/ironrsm/system.js';
 
 /** The times at which a 1a passes, if one arrives every 100 ms for 11 s. */
 const admitted = (
@@ -33,4 +34,11 @@ it("does not take the proposer's 1a for a repeat of another sender's", () => {
 
 it('answers a new ballot at once', () => {
   expect(admitted(64 * 2 ** 20, (ms) => (ms < 300 ? 1 : 2))).toEqual([0, 300, 5300, 10_300]);
+});
+
+it.each(['kv', 'counter'])("is part of an IronRSM node's admission with the application %s", (application) => {
+  const node = { config: { application }, host: { acceptor: { voteBytes: 64 * 2 ** 20 } } };
+  const admits = ironrsm.parts.gateway.admission(node, 8 * 2 ** 20);
+  const message = { tag: '1a', ballot: { seqno: 1, proposer: 0 }, sentMs: 0 };
+  expect([admits(message, 'proposer'), admits(message, 'proposer')]).toEqual([true, false]);
 });
