@@ -8260,6 +8260,7 @@ interface SnapshotFile {
 }
 interface SnapshotParts<S> {
   readonly holds: (state: S) => string;
+  readonly usedBytes?: (state: S) => number | undefined;
   readonly rebased?: (state: S, clock: ClockAtSave) => S;
   readonly restored: (initial: S, then: readonly NodeThen<S>[], was: WrittenCluster, lost: readonly string[]) => E.Either<string, Beginning<S>>;
   readonly bumpRevision?: (state: S, count: number) => S | undefined;

@@ -47,6 +47,11 @@ export interface SnapshotParts<S> {
   /** Summarizes a state for an operator, such as `17 keys`. */
   readonly holds: (state: S) => string;
   /**
+   * Measures a restored state as the memory quota would, even if it has no quota yet. If this is absent or returns
+   * `undefined`, a restore uses `memory.usedBytes` of the system's health.
+   */
+  readonly usedBytes?: (state: S) => number | undefined;
+  /**
    * For a state that holds clock readings: converts them to a clock that reads 0 when the snapshot is saved. A restored
    * node's clock starts at 0 too. Pure.
    */

@@ -11,12 +11,12 @@ const quota = ['--max-memory', '64KiB'];
 const keys = ['a', 'b', 'n', 'o'];
 
 /** A backup of four keys that count 20,258 bytes each. With two hosts, the second has only the last key. */
-const backedUp = async (system: string, ids: string) => {
+const backedUp = async (system: string, ids: string, flags: readonly string[] = []) => {
   const bench = new Bench();
   onTestFinished(() => bench.clean());
   const clusters = new DurableClusters(bench);
   await clusters.add('old', ids.length, system);
-  const nodes = await Promise.all([...ids].map((id) => new StoreNode(bench, 'old', id).serving()));
+  const nodes = await Promise.all([...ids].map((id) => new StoreNode(bench, 'old', id, flags).serving()));
   const config = ['--config', clusters.configOf('old')];
   if (ids.length > 1) expect(await bench.run('client', ...config, 'shard', 'o', '', 'b')).toMatchObject({ code: 0 });
   for (const key of keys) expect(await nodes[0]?.ask('SET', key, 'x'.repeat(20_000))).toBe('+OK');
@@ -36,6 +36,10 @@ const backedUp = async (system: string, ids: string) => {
 
 it('a replicated store is not restored to a node that is too small', async () => {
   await (await backedUp('system: raft\napplication: kv\n', 'a')).expectRefusal();
+});
+
+it.each(['raft', 'ironrsm', 'wormpaxos'])('a restore measures a store of %s that never had a quota', async (system) => {
+  await (await backedUp(`system: ${system}\napplication: kv\n`, 'a', ['--hold-version', '2'])).expectRefusal();
 });
 
 it.each(isCampaign ? ['groups', 'hosts'] : ['groups'])(

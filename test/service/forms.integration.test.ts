@@ -70,6 +70,8 @@ it('raft(api) stops a replica that differs, refills it in pieces, and moves its 
   expect((await restore('system: raft\napplication: kv\n', '--system', module)).stderr).toContain(
     'application pages 1',
   );
+  for (const lines of [onEngine('ironrsm'), `system: ${module}\n`])
+    expect((await restore(lines, '--system', module, '--max-memory', '64KiB')).stderr).toContain('does not fit');
   for (const lines of [onEngine('ironrsm'), ...sized([], [onEngine('raft'), `system: ${module}\n`])]) {
     expect(await restore(lines, '--system', module)).toMatchObject({ code: 0, stderr: '' });
     await serve('a');

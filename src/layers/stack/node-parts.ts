@@ -134,6 +134,7 @@ const snapshotsOf = (stack: Stack, upper: SnapshotParts<unknown>): SnapshotParts
   const layers = { upper, lower };
   return {
     holds: (state) => upper.holds(state.upper),
+    usedBytes: (state) => upper.usedBytes?.(state.upper) ?? lower?.usedBytes?.(state.lower),
     ...(upper.portable && { portable: portableOf(stack, upper.portable) }),
     rebased: (state, clock) => ({
       upper: upper.rebased?.(state.upper, clock) ?? state.upper,

@@ -1,6 +1,7 @@
 /** Restores a new cluster, of any engine, from snapshots of an old one (docs/guides/backup-and-restore.md). */
 import type { WrittenCluster } from '../../refinement/definition.js';
 import { clockLeapMsMin } from '../../spec/clock-leap.js';
+import { natMax } from '../../spec/nat.js';
 import { E } from '../../spec/prelude.js';
 import type { Beginning, ClockAtSave, NodeThen, SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { LogClock } from '../protocol/log-clock.js';
@@ -9,6 +10,7 @@ import { quorumSize, type ServiceReplica } from '../protocol/state.js';
 import { type Configuration, defaultServiceParameters } from '../shared/configuration.js';
 import { measuredSince, measuredVersion } from '../shared/measured-time.js';
 import { applicationTime, batchGapMsMax, versionOf } from '../shared/messages.js';
+import { managedVersion } from '../shared/requests.js';
 
 /** Describes an engine to `serviceSnapshots`. */
 export interface EngineSnapshots<S> {
@@ -99,6 +101,12 @@ const carriedFrom = <S extends ServiceReplica>(
   return E.right({ state: { app: machine.right.app, time }, ...(!isQuorum && { lacks }), ...(revised && { revised }) });
 };
 
+/** An application reports its size only once it has a quota, so this sets one on a copy of the state. */
+const usedBytes = ({ constants, executor: { machine } }: ServiceReplica): number | undefined => {
+  const { app } = constants.configuration;
+  return app.quota?.of(app.quota.set(app.upgraded?.(machine.app, managedVersion) ?? machine.app, natMax))?.usedBytes;
+};
+
 /** The `snapshots` part of an engine. Its snapshots restore into every other engine too. */
 export const serviceSnapshots = <S extends ServiceReplica>(engine: EngineSnapshots<S>): SnapshotParts<S> => {
   const begunFrom = (initial: S, { app, time }: Carried): S => ({
@@ -108,6 +116,7 @@ export const serviceSnapshots = <S extends ServiceReplica>(engine: EngineSnapsho
   });
   return {
     holds: ({ executor: { opsComplete } }) => `${opsComplete} ${opsComplete === 1 ? 'batch' : 'batches'} executed`,
+    usedBytes,
     rebased: (s, clock) => engine.withClock(s, savedAt(s.executor.machine, engine.clockOf(s), clock)),
     restored: (initial, then, was, lost) => {
       const carried = carriedFrom(engine, initial, then, was, lost);

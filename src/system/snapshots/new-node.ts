@@ -249,7 +249,7 @@ export const sourceOf = <T extends HostTypes>(
 /** The node's first state, if the data fits the new cluster. `Left`: one sentence. */
 const beginningOf = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
-  { restored, portable }: SnapshotParts<T['state']>,
+  { restored, portable, usedBytes: measure }: SnapshotParts<T['state']>,
   constants: T['constants'],
   config: ClusterConfig,
   node: NewNode,
@@ -266,8 +266,9 @@ const beginningOf = async <T extends HostTypes>(
         ? readWith(definition, constants, initial, node, restored)
         : importedBy(portable, initial, await source.exported(config, node));
     if (E.isLeft(whole)) return whole;
-    const { usedBytes = 0, limitBytes = 0 } = definition.health?.state?.(whole.right.state).memory ?? {};
-    const fit = fitOf([usedBytes], limitFor(Math.max(usedBytes, limitBytes)), false);
+    const memory = definition.health?.state?.(whole.right.state).memory;
+    const usedBytes = measure?.(whole.right.state) ?? memory?.usedBytes ?? 0;
+    const fit = fitOf([usedBytes], limitFor(Math.max(usedBytes, memory?.limitBytes ?? 0)), false);
     return E.isLeft(fit) ? fit : E.right({ ...whole.right, ...fit.right });
   }
   const read =

@@ -34,6 +34,8 @@ export const machineSnapshots = <A>(
   const portable = { service: 'replication', agreed: { application }, exported, imported };
   return {
     holds: ({ machine: { count } }) => `${count} ${count === 1 ? 'request' : 'requests'} executed`,
+    // A service counts its data when it gets its first quota.
+    usedBytes: ({ machine }) => executable.serviceLimits?.configured({}, machine.app, Infinity)?.usedBytes,
     restored: restoredBy(portable),
     portable: {
       ...portable,

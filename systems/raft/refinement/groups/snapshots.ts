@@ -90,7 +90,7 @@ const recovered = (inner: Inner, group: OldGroup, saved: readonly SnapshotNode<M
 /** The snapshots of a replicated system; `undefined` unless those of the inner system are portable. */
 export const groupSnapshots = (
   inner: Inner,
-  { holds, rebased, portable }: Partial<SnapshotParts<unknown>> = {},
+  { holds, usedBytes, rebased, portable }: Partial<SnapshotParts<unknown>> = {},
 ): SnapshotParts<Member> | undefined => {
   if (holds === undefined || portable === undefined) return undefined;
   const exported: Portable['exported'] = (initial, then, was, lost) => {
@@ -127,6 +127,7 @@ export const groupSnapshots = (
   };
   return {
     holds: ({ machine }) => holds(machine.inner),
+    usedBytes: ({ machine }) => usedBytes?.(machine.inner),
     rebased: rebasedMember,
     restored: restoredBy(ofMembers),
     portable: ofMembers,
