@@ -8044,7 +8044,7 @@ interface ShortSimulation<T extends SystemTypes> {
     number,
     number
   ];
-  readonly parameters: (random: Random, options?: SystemOptions) => Readonly<Record<string, number>>;
+  readonly parameters: (random: Random, options?: SystemOptions, run?: Pick<DrawOptions, "simulatorVersion" | "workloadVersion">) => Readonly<Record<string, number>>;
   readonly roles?: (random: Random, count: number) => readonly (readonly string[])[];
   readonly safeUnder?: readonly NetworkSemantics[];
   readonly liveUnder: readonly NetworkSemantics[];

@@ -2,6 +2,7 @@
  * An object's spec as a lower layer, for simulations. One node holds the object and cannot be lost. It picks among the
  * outcomes that the spec allows at random, so the upper layer meets results that a real implementation seldom gives.
  */
+import { hasProductionSettings } from '../checks/simulator/simulator-version.js';
 import { bootSchema } from '../network/codec/boot-schema.js';
 import { joinSchemas } from '../network/codec/join.js';
 import { schema, type TypeOf } from '../network/codec/schema.js';
@@ -39,7 +40,11 @@ const resendMs = 40;
 const roundMsMax = 8;
 
 const members = rolesOf(
-  { specUnusualPercent: [20, 0, 100, 'how often the object picks any allowed outcome instead of the usual one'] },
+  {
+    specUnusualPercent: [20, 0, 100, 'how often the object picks any allowed outcome instead of the usual one'],
+    // New runs set 1. The default is for saved counterexamples that lack this parameter.
+    specUnchangedParts: [0, 0, 1, 'whether parts that no call has changed take spontaneous steps'],
+  },
   { specHolder: { min: 1, max: 1, tolerates: 'none' } },
 );
 
@@ -53,6 +58,7 @@ interface Node {
   readonly me: EndPoint;
   readonly holder: EndPoint;
   readonly unusualPercent: number;
+  readonly stepsUnchangedParts: boolean;
   /** This node's calls that have not returned, by ID. */
   readonly calls: PersistentMap<number, { readonly call: unknown }>;
   readonly resendAtMs: number;
@@ -89,7 +95,7 @@ const round = (object: AtomicObject, s: Node, nowMs: number): Successor<Node, Me
     seed = drawn.seed;
     return drawn.value;
   };
-  const happenings = spontaneousStates(object, whole);
+  const happenings = spontaneousStates(object, whole, s.stepsUnchangedParts ? s.accepted.map(({ open }) => open) : []);
   if (happenings.length > 0 && below(8) === 0) whole = happenings[below(happenings.length)] as ObjectState;
   const sends: Packet<Message>[] = [];
   const accepted = s.accepted.flatMap(({ caller, id, open }): Accepted[] => {
@@ -112,12 +118,16 @@ const round = (object: AtomicObject, s: Node, nowMs: number): Successor<Node, Me
 const protocolFor = (object: AtomicObject) => {
   const { on, onAt, at, onBoot } = actionsOf<Node, Message>();
   const init = (
-    constants: { roles: { specHolder: readonly EndPoint[] }; parameters: { specUnusualPercent: number } },
+    constants: {
+      roles: { specHolder: readonly EndPoint[] };
+      parameters: { specUnusualPercent: number; specUnchangedParts: number };
+    },
     me: EndPoint,
   ): Node => ({
     me,
     holder: constants.roles.specHolder[0] as EndPoint,
     unusualPercent: constants.parameters.specUnusualPercent,
+    stepsUnchangedParts: constants.parameters.specUnchangedParts === 1,
     calls: PersistentMap.empty(),
     resendAtMs: 0,
     object: initialObject,
@@ -171,7 +181,7 @@ const specLayer = (object: AtomicObject) =>
     libraries: { messages: ['request'] },
     protocol: protocolFor(object),
     schema: joinSchemas(schemaOf(object), object.schema, bootSchema) as never,
-    fixed: ['me', 'holder', 'unusualPercent'],
+    fixed: ['me', 'holder', 'unusualPercent', 'stepsUnchangedParts'],
     cluster: () => ({
       history: () => ({}),
       remember: () => undefined,
@@ -191,7 +201,10 @@ const specLayer = (object: AtomicObject) =>
     }),
     simulation: {
       nodes: [1, 1],
-      parameters: (random) => ({ specUnusualPercent: random.pick([0, 10, 40]) }),
+      parameters: (random, _, run = {}) => ({
+        specUnusualPercent: random.pick([0, 10, 40]),
+        specUnchangedParts: Number(hasProductionSettings(run)),
+      }),
       roles: (random, count) => {
         const holder = random.int(0, count - 1);
         return Array.from({ length: count }, (_, i) => (i === holder ? ['specHolder'] : []));

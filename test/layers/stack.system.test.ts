@@ -54,8 +54,13 @@ describe('a system on the spec of the object that it uses', () => {
       happens: (s) => (s === 'empty' ? ['forgetful'] : []),
       outcomes: (s, { value }) => [s === 'empty' ? [value, value] : [s, s === 'forgetful' ? value : s]],
     };
-    const { found } = await explored(systemOf({ ...votingWith().parts, uses }), 'voting', [2]);
+    const voting = systemOf({ ...votingWith().parts, uses });
+    const { found } = await explored(voting, 'voting', [2]);
     expect(found[0]?.rule).toContain('a round has one winner');
+    const simulated = await onSpec(voting).simulated();
+    expect(await firstFound(simulated, [])).toMatchObject({ rule: 'a round has one winner' });
+    // Saved runs of earlier releases have no such steps.
+    expect(await firstFound(simulated, [], { simulatorVersion: 1 })).toBeUndefined();
   });
 
   it('has a counterexample if it takes an unknown result for a win', async () => {

@@ -23,8 +23,15 @@ import { checkedClients } from './clients.js';
 export interface ShortSimulation<T extends SystemTypes> {
   /** The smallest and the largest cluster size. */
   readonly nodes: readonly [number, number];
-  /** Generates the parameters of one run. `options` holds the `simulationOptions` that the run sets. */
-  readonly parameters: (random: Random, options?: SystemOptions) => Readonly<Record<string, number>>;
+  /**
+   * Generates the parameters of one run. `options` holds the `simulationOptions` that the run sets, and `run` has the
+   * versions of a saved run.
+   */
+  readonly parameters: (
+    random: Random,
+    options?: SystemOptions,
+    run?: Pick<DrawOptions, 'simulatorVersion' | 'workloadVersion'>,
+  ) => Readonly<Record<string, number>>;
   /** Generates the roles of each of `count` nodes. By default every node has all roles. */
   readonly roles?: (random: Random, count: number) => readonly (readonly string[])[];
   /** The networks under which the system claims to be safe; by default all. */
@@ -88,7 +95,10 @@ export const shortSimulation = <T extends SystemTypes>(
     const constants = constantsOf({
       nodes,
       application: undefined,
-      parameters: { ...parameters(random, systemOptionsOf(options)), ...drawNumbers(random, options.parameters) },
+      parameters: {
+        ...parameters(random, systemOptionsOf(options), options),
+        ...drawNumbers(random, options.parameters),
+      },
     });
     if (E.isLeft(constants)) throw new Error(constants.left.join('; '));
     const own = (healed: Healed<T['state']>): Progress | undefined => progress?.(constants.right, healed);
