@@ -10,10 +10,11 @@ export const releases = {
   '4e1366ef': '4e1366efe7ca9f9e20ba4fb657dac6a05fdd458c',
   '0.2.0': '56eb85f8a40637872276b657f796e62176ce5283',
   '0.3.0': '517e31a1fb648155b97fe1ea0bb37a23b144d74f',
+  '0.4.0': 'ecf99352b4acdb78f77d0ee489f39c4521d1685d',
 } as const;
 
 /** The commit of the latest of them. */
-export const lastRelease = releases['0.3.0'];
+export const lastRelease = releases['0.4.0'];
 
 /** A build in a directory of its own. */
 export interface EarlierBuild {

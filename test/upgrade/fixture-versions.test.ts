@@ -69,8 +69,8 @@ const writtenByThisBuild = async (): Promise<readonly string[]> => {
   saveRegression({ path: regressions, system: 'lock', runs: [] }, { seed: 1, steps: 1, faults: [], nodes: null });
   const systems = (await Promise.all(systemNames().map(systemNamed))) as AnySystem[];
   return [
-    // A campaign is not a file: its records are on a NATS server. No file records the version of a service's lines.
-    ...describedFormats().filter((format) => !/^(campaign|service) /.test(format)),
+    // A campaign is not a file: its records are on a NATS server. No file records the version of the other two kinds.
+    ...describedFormats().filter((format) => !/^(campaign|service|unnumbered-\S+) /.test(format)),
     ...systems.flatMap(({ name, parts }) => [
       `${name}-state ${parts.stateVersion ?? 1}`,
       `${name} protocol ${parts.versions?.current ?? 1}`,

@@ -31,6 +31,7 @@ import { etcdFormat, etcdOutageFormat } from '../etcd/format.js';
 import { sampledFormats } from './file-formats.js';
 import { formsOfFields, inBraces } from './form-of-type.js';
 import { serviceFormat } from './service-format.js';
+import { unnumberedFormats } from './unnumbered-formats.js';
 
 declare module 'fp-ts/HKT.js' {
   interface URItoKind<A> {
@@ -201,6 +202,7 @@ export const formatsOfThisBuild = async (): Promise<readonly Format[]> => {
     etcdFormat(),
     etcdOutageFormat(),
     serviceFormat(),
+    ...unnumberedFormats(),
   ];
 };
 
