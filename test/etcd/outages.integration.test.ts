@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
+import { protocolVersion } from '../../src/replication/shared/requests.js';
 import { portOf as udpPortOf } from '../../src/spec/endpoint.js';
 import { campaignOnly } from '../campaign-size.js';
 import { expectHealthy, startStore } from '../quota/processes.js';
@@ -31,7 +32,7 @@ test.each([['ironrsm', 'host'] as const, ...campaignOnly(['raft', 'host'] as con
     };
     await expect
       .poll(() => old.node('r1').log(), patiently)
-      .toContainEqual(expect.objectContaining({ event: 'versionActive', version: 4 }));
+      .toContainEqual(expect.objectContaining({ event: 'versionActive', version: protocolVersion }));
     await client.call('Lease/LeaseGrant', { ID: 7, TTL: 3 });
     await client.call('KV/Put', { key: 'k', lease: 7 });
     await old.node('r1').end('SIGKILL');

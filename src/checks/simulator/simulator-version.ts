@@ -9,8 +9,8 @@ export interface SavedVersions {
   readonly simulatorVersion?: number | undefined;
 }
 
-/** Version 1 is the simulator of the releases up to 0.3.0. Version 2 uses production settings. */
-export const currentSimulatorVersion = 2;
+/** Version 1 is the simulator of the releases up to 0.3.0. Version 2, with production settings, is that of 0.4.0. */
+export const currentSimulatorVersion = 3;
 
 /**
  * A run's simulator version. Releases up to 0.3.0 saved only `workloadVersion`, so that field alone means version 1.
@@ -20,3 +20,12 @@ export const simulatorVersionOf = ({ simulatorVersion, workloadVersion }: SavedV
 
 /** Whether the run has the settings and workloads of version 2. If not, it must draw exactly what 0.3.0 drew. */
 export const hasProductionSettings = (run: SavedVersions): boolean => simulatorVersionOf(run) >= 2;
+
+/** The flags with which later releases repeat a run of a system whose current protocol version is `protocolVersion`. */
+export const versionFlagsOf = (
+  run: SavedVersions & { readonly holdVersion?: number | undefined },
+  protocolVersion: number = 1,
+): string => {
+  const held = run.holdVersion ?? (protocolVersion > 1 ? protocolVersion : undefined);
+  return `${held === undefined ? '' : `--hold-version ${held} `}--simulator-version ${simulatorVersionOf(run)}`;
+};

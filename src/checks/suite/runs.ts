@@ -7,7 +7,7 @@ import { thrownAt } from '../../text/thrown-at.js';
 import { type AnyFaultName, faultNames, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import { lightStepsOf } from '../simulator/light/light-run.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
-import { currentSimulatorVersion, simulatorVersionOf } from '../simulator/simulator-version.js';
+import { currentSimulatorVersion, simulatorVersionOf, versionFlagsOf } from '../simulator/simulator-version.js';
 import { type Regression, type Regressions, saveRegression } from './regressions.js';
 import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';
 
@@ -30,6 +30,8 @@ const caseOf: Readonly<Record<CheckKind, string>> = {
 
 /** The settings and coverage goals of a suite's runs. */
 export interface RunsPlan extends SuiteBudget {
+  /** The system's current protocol version; 1 if absent. */
+  readonly protocolVersion?: number | undefined;
   readonly lightRuns: number;
   /** The faults under which the system claims to be safe. */
   readonly faults: readonly AnyFaultName[];
@@ -168,7 +170,8 @@ export class Runs {
     const subset = faults.join() === this.#budget.faults.join() ? '' : ` --faults ${faults.join(',') || 'none'}`;
     const nodes = options.nodes === undefined ? '' : ` --nodes ${options.nodes}`;
     const tier = options.tier === 'light' ? ' --tier light' : '';
-    const command = `npx ironkeel simulate ${this.#system} --seed ${seed} --runs 1 --steps ${steps}${subset}${nodes}${tier}`;
+    const versions = versionFlagsOf(options, this.#budget.protocolVersion);
+    const command = `npx ironkeel simulate ${this.#system} --seed ${seed} --runs 1 --steps ${steps}${subset}${nodes}${tier} ${versions}`;
     return new SuiteFailure(
       [
         `${found.code} (${checkName(found.check)}) in seed ${seed}, ${where}: ${found.rule}`,

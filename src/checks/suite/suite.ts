@@ -80,6 +80,7 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
     lightRuns,
     goals,
     drawChecks,
+    protocolVersion: system.definition.versions?.current,
   };
   const regressions: Regressions | undefined =
     options.regressions === undefined ? undefined : readRegressions(options.regressions, name);

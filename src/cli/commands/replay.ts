@@ -22,6 +22,7 @@ interface ReplayFlags {
   readonly seed: number | undefined;
   readonly steps: number;
   readonly simulatorVersion?: number | undefined;
+  readonly holdVersion?: number | undefined;
   readonly system: string | undefined;
   readonly json: boolean | undefined;
 }
@@ -125,8 +126,13 @@ export const registerReplay = (program: Command): void => {
     .option('--steps <n>', 'with a system: host steps before the faults heal', wholeFlag('--steps', 1), 1000)
     .option('--tier <tier>', 'with a system: light or full (default: full)', tierFlag)
     .option(
+      '--hold-version <n>',
+      'with a system: do not switch to a protocol version above n',
+      wholeFlag('--hold-version', 1),
+    )
+    .option(
       '--simulator-version <n>',
-      'with a system: use 1 for a seed that release 0.3.0 reported',
+      'with a system: use 1 for a seed that release 0.3.0 reported, and 2 for one of 0.4.0',
       wholeFlag('--simulator-version', 1, currentSimulatorVersion),
     )
     .option('--system <module>', systemHelp)

@@ -7,9 +7,9 @@ import {
   type CampaignResult,
   SilentCanaries,
 } from '../../checks/simulator/campaign/campaign.js';
+import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
 import { type AnyFaultName, selectedFaults, selectFaults } from '../../checks/simulator/faults/faults.js';
 import { type ExecutedScript, recordCoverage } from '../../checks/simulator/line-coverage/recorder.js';
-import type { Claims } from '../../checks/simulator/simulated-system.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
 import { tuneEngineForSimulation } from '../../checks/simulator/v8-flags.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
@@ -73,10 +73,10 @@ export const replayCommand = (
   system: string,
   { plant, application, run: runner }: Pick<SimulateFlags, 'plant' | 'application' | 'run'>,
   run: RunOptions,
-  claims: Claims,
+  simulation: Simulation,
 ): string =>
   [
-    `ironkeel simulate ${system} ${sameRun(run, claims)}`,
+    `ironkeel simulate ${system} ${sameRun(run, simulation)}`,
     ...(application === undefined ? [] : [`--application ${application}`]),
     ...(plant === undefined ? [] : [`--plant ${plant}`]),
     ...(runner === 'protocol' ? ['--run protocol'] : []),
@@ -263,7 +263,7 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   // Not part of the report, which is the same whenever the command is repeated.
   if (selfTestsCached === true && process.stderr.isTTY)
     process.stderr.write('self-tests skipped: this build has passed them before\n');
-  const replay = foundIn && replayCommand(system, flags, foundIn, simulation.claims);
+  const replay = foundIn && replayCommand(system, flags, foundIn, simulation);
   const { report, save } = await counterexampleOf(system, flags, result);
   const lineCoverage = scope && violations.length === 0 ? await reportCoverage(scope, executed) : undefined;
   tell(system, result, seed, replay, report);

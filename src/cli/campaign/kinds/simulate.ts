@@ -66,7 +66,7 @@ export const planSeeds = async (system: string, flags: SimulateFlags): Promise<P
     mixed,
     drawLightSteps,
     first,
-    firstReplay: replayCommand(system, flags, first, simulation.claims),
+    firstReplay: replayCommand(system, flags, first, simulation),
     twice: options.twice === true,
     stepMsMax: options.stepMsMax,
     shrinkSeconds: shrink ? shrinkLimit : undefined,
@@ -91,7 +91,7 @@ const open = async (settings: Settings, names: LocalNames): Promise<(item: numbe
   const simulation = await simulationNamed(...named);
 
   const withCounterexample = async (ran: Ran, run: RunOptions): Promise<Outcome<Ran>> => {
-    const value = { ...ran, options: run, replay: replayCommand(settings.system, flags, run, simulation.claims) };
+    const value = { ...ran, options: run, replay: replayCommand(settings.system, flags, run, simulation) };
     // A counterexample records steps of the host code.
     if (flags.run === 'protocol') return { value };
     const made = await makeCounterexample({ system, application, run, plant, shrinkSeconds });

@@ -92,7 +92,7 @@ export const simulationPhase = async (
   const { violation, trace, shorten } = isEndless(found)
     ? lastStepReport(found)
     : await counterexampleReport(found, await makeCounterexample(subject), subject);
-  const replay = replayCommand(system, flags, run, simulation.claims);
+  const replay = replayCommand(system, flags, run, simulation);
   const headline = shorten(violationHeadline(violation));
   const lines = [...evidenceLines(violation).map(shorten), '', ...trace];
   // The checker itself threw, so the result is neither a pass nor a violation.

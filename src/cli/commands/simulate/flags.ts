@@ -2,12 +2,13 @@
 import type { Command } from 'commander';
 import type { Shard } from '../../../checks/simulator/campaign/campaign.js';
 import { fullRunsMin } from '../../../checks/simulator/campaign/mix.js';
+import type { Simulation } from '../../../checks/simulator/campaign/simulation.js';
 import { type AnyFaultName, allFaultNames, selectedFaults } from '../../../checks/simulator/faults/faults.js';
 import { allFaultsOf, safeFaults } from '../../../checks/simulator/faults/faults-of-network.js';
 import type { Mutation } from '../../../checks/simulator/guidance/mutation.js';
 import type { RunOptions } from '../../../checks/simulator/run-result.js';
 import type { Claims } from '../../../checks/simulator/simulated-system.js';
-import { currentSimulatorVersion, simulatorVersionOf } from '../../../checks/simulator/simulator-version.js';
+import { currentSimulatorVersion, versionFlagsOf } from '../../../checks/simulator/simulator-version.js';
 import { stepMsMaxDefault } from '../../../checks/simulator/watchdog.js';
 import { networkNames, networks } from '../../../protocol/network.js';
 import { UsageError, wholeFlag } from '../../../system/tools/outcome.js';
@@ -85,8 +86,8 @@ export const seedFlags = ({ seed, steps, tier }: RunOptions): string =>
   `--seed ${seed} --runs 1 --steps ${steps}${tier === 'light' ? ' --tier light' : ''}`;
 
 /** The flags that reproduce `run`. `--faults` is omitted if it has its default value. */
-export const sameRun = (run: RunOptions, claims: Claims): string => {
-  const { simulatedMs, nodes, rate, holdVersion } = run;
+export const sameRun = (run: RunOptions, { claims, protocolVersion }: Simulation): string => {
+  const { simulatedMs, nodes, rate } = run;
   const faults = selectedFaults(run);
   const usual = faults.join() === safeFaults(claims, allFaultNames).join();
   return [
@@ -95,8 +96,7 @@ export const sameRun = (run: RunOptions, claims: Claims): string => {
     ...(nodes === undefined ? [] : [`--nodes ${nodes}`]),
     ...(simulatedMs === undefined ? [] : [`--simulated-ms ${simulatedMs}`]),
     ...(rate === undefined ? [] : [`--rate ${rate}`]),
-    ...(holdVersion === undefined ? [] : [`--hold-version ${holdVersion}`]),
-    ...(simulatorVersionOf(run) < currentSimulatorVersion ? [`--simulator-version ${simulatorVersionOf(run)}`] : []),
+    versionFlagsOf(run, protocolVersion),
     ...(run.everyCrashPoint === true ? ['--every-crash-point'] : []),
     ...faultFlagsOf(run),
     ...systemOptionFlags(run),
@@ -155,7 +155,7 @@ export const withCampaignFlags = (command: Command): Command =>
     .option('--hold-version <n>', 'do not switch to a protocol version above n', wholeFlag('--hold-version', 1))
     .option(
       '--simulator-version <n>',
-      'use 1 for a seed that release 0.3.0 reported',
+      'use 1 for a seed that release 0.3.0 reported, and 2 for one of 0.4.0',
       wholeFlag('--simulator-version', 1, currentSimulatorVersion),
     )
     .option('--shard <i/n>', 'run the i-th of n parts of the seeds', shardFlag)
