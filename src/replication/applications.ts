@@ -18,6 +18,10 @@ export const applications: Readonly<Record<string, AnyApplication>> = { kv, coun
 /** The name of the built-in application that is not in `applications`, because it loads on use. */
 export const etcdApplication = 'etcd';
 
+/** Whether the application ships with Ironkeel. No user's module may have a name that is in `applications`. */
+export const isBuiltIn = (app: AnyApplication): boolean =>
+  app.isBuiltIn === true || Object.hasOwn(applications, app.name);
+
 /** For an application that defines no `piece` and `join`. */
 const inPieces = { piece: compatiblePiece, join: joinPiece };
 

@@ -2,7 +2,7 @@
 
 import { handOversOption } from '../checks/simulator/system-options.js';
 import type { SystemParts } from '../system/define-system.js';
-import { applications, etcdApplication } from './applications.js';
+import { applications, etcdApplication, isBuiltIn } from './applications.js';
 import type { ServiceRoles } from './host/service-host.js';
 import type { EngineTypes, ServiceTypes } from './refinement/types.js';
 import { replyAdmission } from './reply-admission.js';
@@ -51,7 +51,7 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
     changesAdministrators: true,
     joins: true,
     userCode: {
-      machineOf: ({ app }) => (Object.hasOwn(applications, app.name) || app.name === etcdApplication ? undefined : app),
+      machineOf: ({ app }) => (isBuiltIn(app) ? undefined : app),
       stateOf: ({ executor }) => executor.machine.app,
       stateOfHost: ({ executor }) => executor.app,
     },

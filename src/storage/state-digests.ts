@@ -38,7 +38,7 @@ const matchesDigest = (digest: StateDigest, before: unknown, after: unknown): bo
  */
 export const editIn = <T extends HostTypes>(
   { userCode }: SystemDefinition<T>,
-  { refinement }: Replay,
+  { refinement, constants }: Replay,
   me: EndPoint,
   record: StepRecord<unknown>,
   before: T['state'],
@@ -46,6 +46,8 @@ export const editIn = <T extends HostTypes>(
 ): string | undefined => {
   const [{ stateDigest }, stateOf] = [record, userCode?.stateOf];
   if (stateDigest === undefined || stateOf === undefined) return undefined;
+  // Release 0.4.0 also wrote digests for the built-in etcd store, whose state later releases may extend.
+  if (userCode?.machineOf && userCode.machineOf(constants) === undefined) return undefined;
   if (after !== undefined && matchesDigest(stateDigest, stateOf(before), stateOf(after))) return undefined;
   const names = requestsDuring(() => refineStep(refinement, me, before, record)).map((name) => `"${name}"`);
   const unnamed = typeof stateDigest === 'number' ? 'a request, its declaration or a handler' : 'the initial state';

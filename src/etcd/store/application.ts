@@ -89,6 +89,7 @@ const hasBacklog = (state: EtcdState, timeMs: number): boolean =>
 /** The application. Its stored name is not `etcd`, which a user's own module may already have. */
 export const etcd = {
   name: 'etcd-v3',
+  isBuiltIn: true,
   version: storeVersion,
   initial: initialState,
   takesTime: true,

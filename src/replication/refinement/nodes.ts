@@ -5,7 +5,7 @@ import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../
 import type { ServiceAccess } from '../../refinement/service-control.js';
 import { defaultsIn, memberMistakes, type ParameterTable, parameterMistakes } from '../../spec/constants.js';
 import { E } from '../../spec/prelude.js';
-import { applicationApart, applications, etcdApplication } from '../applications.js';
+import { applicationApart, applications, etcdApplication, isBuiltIn } from '../applications.js';
 import { comingBack, isMember } from '../protocol/members.js';
 import { serviceOf } from '../service/application.js';
 import { controlOf, prepareFingerprints } from '../service/control.js';
@@ -170,7 +170,7 @@ export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>)
     },
     fixed: ['constants'],
     varying: ['app', 'version', 'pausedMs', 'lastBatch'],
-    acceptsByteViews: ({ app }) => Object.hasOwn(applications, app.name) || app.name === 'etcd-v3',
+    acceptsByteViews: ({ app }) => isBuiltIn(app),
     toleratesClockLeap: ({ executor }) => versionOf(executor.machine.membership) >= 2,
     versions: {
       current: protocolVersion,

@@ -121,6 +121,8 @@ export interface ServiceCommand {
 
 /** An application whose state the replica does not look into. */
 export interface AnyApplication extends Application<unknown> {
+  /** Marks a built-in application whose name a user's module may also have. Nodes do not check it for code changes. */
+  readonly isBuiltIn?: boolean;
   /**
    * Whether a reply that does not set `timeless` counts as depending on the time. Without `expiry`, it also turns on
    * ticks.

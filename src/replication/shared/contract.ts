@@ -50,6 +50,7 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
   // Drop the hooks of built-in applications. A user's module can inherit them, as in `{ ...kv, apply }`, although its
   // state may not have the shape that they expect.
   const {
+    isBuiltIn: _isBuiltIn,
     upgraded: _upgraded,
     expiry: _expiry,
     quota: _quota,
