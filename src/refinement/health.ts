@@ -42,6 +42,11 @@ export interface NodeHealth {
   readonly requests?: number;
   /** How far the node's execution lags behind the others while it catches up. Absent if it is up to date. */
   readonly behind?: number;
+  /**
+   * Set until the process has learned how far its cluster is, and has executed that far. The node is not ready
+   * meanwhile: `behind` cannot show a lag that no peer has reported yet.
+   */
+  readonly isStarting?: boolean;
   /** The number of accepted requests that this node has not answered yet. */
   readonly owed: number;
   /** The number of requests that arrived for a session that had already ended. */

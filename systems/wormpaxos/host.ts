@@ -80,6 +80,8 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     ageAtMs: 0,
     executedAtHeartbeat: 0,
   };
+  /** The position in the first heartbeat that this process received. It is not protocol state. */
+  readyOpn: number | undefined;
   queue: PositionQueue<Request>;
   readonly queued = new Map<number | string, true>();
   readonly slots = new Map<number, Slot>();
@@ -358,6 +360,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     this.#observe(next, time);
     this.#clocks.report(sender, time, 0, 0);
     this.transfer.reported(source, executed);
+    this.readyOpn ??= executed;
     this.#enterEpoch(epoch);
   }
 

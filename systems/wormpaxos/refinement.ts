@@ -49,7 +49,7 @@ export const restore = (host: PaxosHost, s: Replica): void => {
 
 export const handOver = (host: PaxosHost): boolean => host.handOver();
 
-export const health = ({ control, executor, transfer, members, queue, slots }: PaxosHost): NodeHealth =>
+export const health = ({ control, executor, transfer, members, queue, slots, readyOpn }: PaxosHost): NodeHealth =>
   paxosHealth(control, {
     application: executor.application,
     app: executor.app,
@@ -58,6 +58,8 @@ export const health = ({ control, executor, transfer, members, queue, slots }: P
     opsComplete: executor.opsComplete,
     logStart: executor.logStart,
     isAsking: transfer.source !== null || transfer.inbound !== undefined,
+    inboundOpn: transfer.inbound?.opn,
+    isStarting: executor.opsComplete < (readyOpn ?? Infinity) && control.peers.length > 1,
     uses: executor.sessions.uses,
     sessions: executor.sessions.live.size,
     sessionsMissed: executor.endedAsked,

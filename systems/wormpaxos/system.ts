@@ -56,6 +56,7 @@ export const wormpaxosLayer = systemOf<PaxosTypes>({
       opsComplete,
       logStart,
       isAsking: transfer.source !== null || transfer.inbound !== null,
+      inboundOpn: transfer.inbound?.opn,
       uses: machine.sessions.uses,
       sessions: machine.sessions.live.size,
     }),

@@ -15,8 +15,12 @@ export interface HealthParts {
   /** The most operations that any replica is known to have executed. */
   readonly highestCheckpoint: number;
   readonly truncationPoint: number;
-  /** Whether it is catching up from another replica. */
+  /** Whether it has asked another replica for batches or a state. A request that needs no answer leaves this set. */
   readonly isAsking: boolean;
+  /** The position of the state that it is receiving, which may be beyond `highestCheckpoint`. */
+  readonly inboundOpn?: number | undefined;
+  /** See `NodeHealth`. Only host code knows it. */
+  readonly isStarting?: boolean;
   readonly uses: number;
   readonly sessions: number;
   readonly sessionsMissed?: number;
@@ -44,7 +48,7 @@ const lagMax = 16;
 export const healthFrom = (parts: HealthParts): NodeHealth => {
   const { membership, view, owed, opsComplete, logStart, highestCheckpoint, isAsking, sessionsMissed } = parts;
   const members = membership.members.map(({ address }) => address);
-  const lag = Math.max(0, highestCheckpoint - opsComplete);
+  const lag = Math.max(opsComplete, highestCheckpoint, parts.inboundOpn ?? 0) - opsComplete;
   const quota = parts.application?.quota;
   const seqno = view.seqno % ballotSpan;
   return {
@@ -58,7 +62,8 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
     ...sizeOf(parts),
     ...(quota && quota.isSupported?.(parts.app) !== false && { memory: quota.of(parts.app) ?? {} }),
     leader: { view: `${configurationOf(view)}.${seqno}.${view.proposer}`, address: members[view.proposer] },
-    ...((isAsking || lag > lagMax) && { behind: lag }),
+    ...(lag > (isAsking ? 0 : lagMax) && { behind: lag }),
+    ...(parts.isStarting === true && { isStarting: true }),
     owed,
     ...(sessionsMissed !== undefined && { sessionsMissed }),
     figures: {

@@ -54,7 +54,12 @@ const directoryBytes = (directory: string): number | undefined => {
   }
 };
 
-const reportedHealth = ({ figures, needsLeader: _, ...health }: NodeHealth): ReportedState['health'] => ({
+const reportedHealth = ({
+  figures,
+  needsLeader: _,
+  isStarting: __,
+  ...health
+}: NodeHealth): ReportedState['health'] => ({
   ...health,
   figures: Object.fromEntries(Object.entries(figures).map(([name, [value]]) => [name, value])),
 });
@@ -136,9 +141,11 @@ export class NodeObserver {
     return `the node is catching up: it is ${behind} ${applied?.unit ?? 'batches'} behind`;
   }
 
-  /** Like `unready`, but it also covers the node's gateway. */
+  /** Like `unready`, but it also covers the node's gateway, and the first catch-up after a start. */
   unreadyForClients(): string | undefined {
-    return this.unready() ?? this.#parts.gatewayLoading();
+    const why = this.unready() ?? this.#parts.gatewayLoading();
+    if (why !== undefined || this.#node?.observed().health?.isStarting !== true) return why;
+    return 'the node has not caught up since it started';
   }
 
   readonly report: ReportSource = ({ run, after }, withUserData) => {

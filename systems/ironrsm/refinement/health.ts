@@ -19,6 +19,7 @@ export const replicaHealth = (s: Replica): NodeHealth => {
     app: executor.machine.app,
     truncationPoint: acceptor.truncationPoint,
     isAsking: transfer.source !== null || transfer.inbound !== null,
+    inboundOpn: transfer.inbound?.opn,
     ...{ uses: sessions.uses, sessions: sessions.live.size },
   });
 };

@@ -17,7 +17,16 @@ export { activeVersion, counters };
 export const createHost = (constants: Configuration, me: EndPoint): ReplicaHost => new ReplicaHost(constants, me);
 
 /** A replica's health, derived from its host's state. */
-export const health = ({ executor, members: known, election, proposer, acceptor, transfer, reads }: ReplicaHost) =>
+export const health = ({
+  executor,
+  members: known,
+  election,
+  proposer,
+  acceptor,
+  transfer,
+  reads,
+  firstQuorum,
+}: ReplicaHost) =>
   healthFrom({
     membership: known.current,
     view: election.view,
@@ -28,6 +37,8 @@ export const health = ({ executor, members: known, election, proposer, acceptor,
     highestCheckpoint: acceptor.highestCheckpoint,
     truncationPoint: acceptor.truncationPoint,
     isAsking: transfer.source !== null || transfer.inbound !== undefined,
+    inboundOpn: transfer.inbound?.opn,
+    isStarting: executor.opsComplete < (firstQuorum.checkpoint ?? Infinity),
     ...{ uses: executor.sessions.uses, sessions: executor.sessions.live.size },
     sessionsMissed: executor.endedAsked,
     readsAnswered: executor.readsAnswered,

@@ -27,15 +27,34 @@ export const coreMetrics = ({ term, commit, log }: ServerView): Readonly<Record<
 export const owedBy = ({ lead, log, applied }: ServerView): number =>
   lead === null ? 0 : log.last - applied + Number(lead.handover !== null);
 
-/** The health of a server under `config`. */
-export const coreHealth = (server: ServerView, { members }: Config): NodeHealth => ({
+/** What only the host of a server knows. `reportedCommit` is -1 until a leader has sent its commit index. */
+interface HostView extends Pick<ServerView, 'applied'> {
+  readonly lead: { readonly start: number } | null;
+  readonly reportedCommit: number;
+}
+
+/**
+ * See `NodeHealth.isStarting`. `readyIndex` is the first leader's position. That leader may be deposed before it commits
+ * so far, and a quiet cluster would then never get there, so the current leader's position is enough.
+ */
+export const isStarting = ({ lead, reportedCommit, applied }: HostView, readyIndex = Infinity): boolean =>
+  applied < Math.min(readyIndex, lead?.start ?? (reportedCommit < 0 ? Infinity : reportedCommit));
+
+/** A follower is behind while it receives a snapshot, or lacks entries that the leader has committed. */
+const lagOf = ({ lead, inbound, log, applied }: ServerView, leaderCommit: number): Pick<NodeHealth, 'behind'> => {
+  const behind = Math.max(inbound?.index ?? 0, leaderCommit > log.last ? leaderCommit : 0) - applied;
+  return lead === null && behind > 0 ? { behind } : {};
+};
+
+/** The health of a server under `config`. `leaderCommit` is the leader's commit index, if it is known. */
+export const coreHealth = (server: ServerView, { members }: Config, leaderCommit = 0): NodeHealth => ({
   members: members.voters.map(({ address }) => address),
   quorum: Math.floor(members.voters.length / 2) + 1,
   leader: { view: String(server.term), address: server.leader ?? undefined },
   needsLeader: true,
   role: server.role === 'preCandidate' ? 'candidate' : server.role,
   applied: { value: server.applied, unit: 'entries' },
-  ...(server.inbound !== null && { behind: server.inbound.index - server.applied }),
+  ...lagOf(server, leaderCommit),
   owed: owedBy(server),
   figures: coreMetrics(server),
 });

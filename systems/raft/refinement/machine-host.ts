@@ -57,7 +57,8 @@ export const hostedMachine = (executable: Executable<unknown>, codec: AppliedCod
     newcomers: () => noNewcomers,
   },
   health: ({ consensus: { server }, count, usage }: MachineHost) => ({
-    ...coreHealth(server, server.log.config),
+    ...coreHealth(server, server.log.config, server.reportedCommit),
+    isStarting: server.lead === null && server.reportedCommit < 0,
     requests: count,
     ...(usage && { memory: usage }),
   }),

@@ -12,6 +12,7 @@ import { ReplicaHost } from '../host/replica-host.js';
 import type { Replica } from '../protocol/replica.js';
 import type { RaftConfiguration } from '../shared/replica.js';
 import { coreComponents, restoreCore } from './components.js';
+import { isStarting } from './health.js';
 import { keyedPeers, replicaHealth } from './replica-reports.js';
 
 export { activeVersion, counters } from '../../../src/replication/abstraction/index.js';
@@ -67,7 +68,7 @@ export const members: KnownMembers<ReplicaHost> = {
   newcomers: ({ members: own, consensus: { server } }) => keyedPeers(own.current, server.log.config, server.introduced),
 };
 
-export const health = ({ consensus: { server }, executor, requests, reads }: ReplicaHost): NodeHealth =>
+export const health = ({ consensus: { server }, executor, requests, reads, readyIndex }: ReplicaHost): NodeHealth =>
   replicaHealth(server, server.lead === null ? server.reportedCommit : 0, {
     membership: executor.members.current,
     uses: executor.sessions.uses,
@@ -76,6 +77,7 @@ export const health = ({ consensus: { server }, executor, requests, reads }: Rep
     readsAnswered: executor.readsAnswered,
     application: executor.application,
     app: executor.app,
+    isStarting: isStarting(server, readyIndex),
     queued: requests.queue.length + reads.queue.length,
   });
 

@@ -10,6 +10,7 @@ import type { GroupMemberState as Member } from '../../protocol/groups/member.js
 import type { HostMachine, MachineIo } from '../../shared/groups/machine.js';
 import type { InnerMessage } from '../../shared/groups/messages.js';
 import { coreComponents, restoreCore } from '../components.js';
+import { isStarting } from '../health.js';
 import { ProtocolMachine } from './protocol-machine.js';
 import { type MemberView, memberHealth, membershipStatusBy } from './reports.js';
 import type { ReplicatedTypes } from './types.js';
@@ -113,7 +114,11 @@ const healthOf = (host: GroupHost, inner: NodeHealth | undefined): NodeHealth =>
   const { queue: inputs, reads, readsAnswered } = host.intake;
   const health = memberHealth(viewOf(host), inputs.length + reads.length, inner, host.consensus.server.reportedCommit);
   const answered = [readsAnswered, 'Reads that this node answered as a leader, without the log'] as const;
-  return { ...health, figures: { ...health.figures, reads_answered_total: answered } };
+  return {
+    ...health,
+    isStarting: isStarting(host.consensus.server, host.readyIndex),
+    figures: { ...health.figures, reads_answered_total: answered },
+  };
 };
 
 /** The `host` part of the system that replicates `inner` with `machine`. */

@@ -85,10 +85,8 @@ export const memberHealth = (
 ): NodeHealth => {
   const { server, configs } = view;
   const applied = configs[0] as Config;
-  const health = coreHealth(server, applied);
-  const behind = server.lead === null ? leaderCommit - server.log.last : 0;
+  const health = coreHealth(server, applied, leaderCommit);
   return {
-    ...(behind > 0 && { behind: leaderCommit - server.applied }),
     ...health,
     joining: applied.members.learners.map(({ address }) => address),
     clusterNodes: clusterNodesIn(view, inner),
