@@ -5,13 +5,16 @@
 const { layerFiles } = require('./scripts/layer-files.cjs');
 const { entryPoints, systemGraph } = require('./scripts/system-graph.cjs');
 
-/** `from`, but for its room `except`, may reach nothing of the project's layers but `may`. */
+/** `from`, apart from its directory `except`, may import only `may`. All but the spec may also import `src/platform`. */
 const layer = (name, from, may, except = '') => ({
   name,
   comment: `${from} imports only ${may.join(', ')} of the project`,
   severity: 'error',
   from: except === '' ? { path: `^${from}/` } : { path: `^${from}/`, pathNot: `^${except}/` },
-  to: { path: '^(src|systems|test|bench)/', pathNot: may.map((place) => `^${place}(/|\\.ts$)`) },
+  to: {
+    path: '^(src|systems|test|bench)/',
+    pathNot: [...may, ...(from === 'src/spec' ? [] : ['src/platform'])].map((place) => `^${place}(/|\\.ts$)`),
+  },
 });
 
 /** The files that may name a system: the registry, the list of plants and the demo. */
@@ -59,6 +62,7 @@ const layerEntryPointsOf = (system) =>
 module.exports = {
   forbidden: [
     layer('spec-stands-alone', 'src/spec', ['src/spec']),
+    layer('platform-stands-alone', 'src/platform', ['src/platform']),
     layer('text-stands-alone', 'src/text', ['src/text']),
     layer('protocol-knows-spec', 'src/protocol', ['src/protocol', 'src/spec']),
     layer('network-knows-spec', 'src/network', ['src/network', 'src/spec']),

@@ -3,6 +3,7 @@
  * Redis gateway share them. `applied.ts` defines their semantics.
  */
 import { type IronSchemable, type Schema, schema } from '../network/codec/schema.js';
+import { textMethods } from '../platform/byte-text.js';
 import { natMax } from '../spec/nat.js';
 
 /** When a value is stored: always, only if the key is absent, only if it is present. */
@@ -169,13 +170,7 @@ export const outcomeSchemas = <S>(S: IronSchemable<S>, { valueBytes }: Pick<Wire
 export const outcomeSchemaOf = (bounds: Pick<WireBounds, 'valueBytes'>): Schema<Outcome> =>
   schema((S) => S.sum('tag')(outcomeSchemas(S, bounds)));
 
-/**
- * The method behind a Buffer's `toString('latin1')`. It accepts any Uint8Array, and wrapping each key in a Buffer would
- * more than double the cost.
- */
-const { latin1Slice } = Buffer.prototype as unknown as {
-  latin1Slice(this: Uint8Array, start: number, end: number): string;
-};
+const { slice: latin1Slice } = textMethods('latin1');
 
 type ShortText = (bytes: Uint8Array, from: number) => string;
 

@@ -1,6 +1,8 @@
 /** The Redis commands about the server, including discovery through Sentinel. */
 
+import { getHeapStatistics } from 'node:v8';
 import { eventLoop } from '../network/event-loop.js';
+import { residentBytes } from '../platform/memory.js';
 import { E } from '../spec/prelude.js';
 import { type Args, int64Of, lower, notAnInteger, quoted, textOf } from './arguments.js';
 import {
@@ -28,10 +30,10 @@ const sections: Readonly<Record<string, (connection: ConnectionState) => readonl
   ],
   clients: ({ figures }) => [['connected_clients', figures.connected]],
   memory: ({ figures }) => {
-    const { rss, heapUsed, external } = process.memoryUsage();
+    const { used_heap_size: heapUsed, external_memory: external } = getHeapStatistics();
     return [
       ['used_memory', heapUsed + external],
-      ['used_memory_rss', rss],
+      ['used_memory_rss', residentBytes()],
       ['mem_clients_normal', figures.heldBytes],
       ['maxmemory', 0],
       ['maxmemory_policy', 'noeviction'],

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { Counter, Gauge, type Metric, Registry } from 'prom-client';
 import { isSystemError } from '../host/disk.js';
 import { type Durations, durationBounds } from '../host/durations.js';
+import { residentBytes } from '../platform/memory.js';
 import type { GatewayCounts } from '../redis/server.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { setAsideAmong } from '../storage/set-aside.js';
@@ -64,7 +65,7 @@ class Figures {
 const addProcess = (figures: Figures, stats: NodeStats | undefined): void => {
   const { user, system } = process.cpuUsage();
   figures.add('process_cpu_seconds_total', 'CPU time of the process', (user + system) / 1e6);
-  figures.add('process_resident_bytes', 'Resident memory of the process', process.memoryUsage.rss());
+  figures.add('process_resident_bytes', 'Resident memory of the process', residentBytes());
   figures.add('process_uptime_seconds', 'Time since the process started', process.uptime());
   figures.add('log_dropped_lines_total', 'Lines of stderr and stdout that could not be written', droppedOutputLines());
   if (stats === undefined) return;

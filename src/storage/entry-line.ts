@@ -4,6 +4,7 @@
  */
 
 import { atob, btoa } from 'node:buffer';
+import { textMethods } from '../platform/byte-text.js';
 import { stringBytesMax } from '../protocol/maps/bytes-map.js';
 import type { MapKey } from '../protocol/maps/persistent-map.js';
 import { isPlainObject, type PlainObject } from '../protocol/values/kind.js';
@@ -199,11 +200,7 @@ export const readValue = (plain: unknown): unknown => {
   return value.right;
 };
 
-/** Unlike `write` and `toString`, these need no `Buffer` around a `Uint8Array`. */
-const { base64Write, base64Slice } = Buffer.prototype as {
-  base64Write(this: Uint8Array, text: string, offset: number, length: number): number;
-  base64Slice(this: Uint8Array, start: number, end: number): string;
-};
+const { slice: base64Slice, write: base64Write } = textMethods('base64');
 
 /** As `readValue`, but a byte string gets its memory from `allocate`. */
 const readField = (plain: object, allocate: Allocate): unknown => {

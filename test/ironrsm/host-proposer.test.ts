@@ -166,8 +166,8 @@ describe('the proposer', () => {
 
   test('re-proposes a malformed batch unchanged', () => {
     const lone = new LoneReplica();
-    const io = lone.lead({ votes: [{ opn: 0, ballot: ballot(1, 0), batch: Buffer.from('?') }] });
-    expect(messagesOf('2a', io.sent)[0]?.batch).toEqual(Buffer.from('?'));
+    const io = lone.lead({ votes: [{ opn: 0, ballot: ballot(1, 0), batch: Uint8Array.of(63) }] });
+    expect(messagesOf('2a', io.sent)[0]?.batch).toEqual(Uint8Array.of(63));
   });
 
   test('chooses by ballot among the votes of its promises', () => {

@@ -97,7 +97,11 @@ it('lowers a quota to a smaller default only as far as the data allows, and to -
 it('takes a size for --max-memory, and explains anything else', () => {
   const parse = (text: string): unknown => maxMemoryOption().parseArg?.(text, undefined);
   expect(parse('1.5GiB')).toBe(1.5 * 2 ** 30);
-  for (const text of ['0', '4096', '2GB', '-1', '99999999999GiB']) expect(() => parse(text)).toThrow('such as 512MiB');
+  expect(parse('1.2GiB')).toBe(1_288_490_188);
+  for (const text of ['512Mi', '512mb', '512 MB', '0.5gib', '524288Ki', '536_870_912', '536870912B'])
+    expect(parse(text)).toBe(512 * MiB);
+  for (const text of ['0', '4096', '512m', '100000.000', '1,5GiB', '', '-1', '99999999999GiB'])
+    expect(() => parse(text)).toThrow('such as 512MiB');
 });
 
 it('keeps the bytes of a message that gains an optional field', () => {

@@ -109,6 +109,7 @@ const good = {
 const breaches = [
   ['the spec imports a protocol', 'src/spec/a.ts', imports('../protocol/b.js'), 'spec-stands-alone'],
   ['a protocol imports the network', 'src/protocol/a.ts', importsType('../network/b.js'), 'protocol-knows-spec'],
+  ['the platform imports a protocol', 'src/platform/a.ts', imports('../protocol/b.js'), 'platform-stands-alone'],
   ['a text reader imports a protocol', 'src/text/a.ts', imports('../protocol/b.js'), 'text-stands-alone'],
   ['the network imports a host', 'src/network/a.ts', imports('../host/b.js'), 'network-knows-spec'],
   [

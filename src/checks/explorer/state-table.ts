@@ -3,7 +3,8 @@
  * the order of discovery. One thread uses it alone; several share it, each with a table of its own over the same memory
  * (lock-free insertion by compare-and-swap, as in Laarman, van de Pol and Weber, FMCAD 2010).
  */
-import { totalmem } from 'node:os';
+
+import { machineBytes } from '../../platform/memory.js';
 import { spread } from './fingerprint.js';
 
 /** The `parents` entry of an initial state. */
@@ -58,7 +59,7 @@ export const tableMemory = (capacity: number, shared: boolean): TableMemory => {
 /** A rehashed copy of `memory` with twice the capacity. */
 export const grown = (memory: TableMemory, shared: boolean): TableMemory => {
   // The OS overcommits memory, so an allocation can succeed and the process be killed when it uses the pages.
-  const bytesMax = 0.75 * Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+  const bytesMax = 0.75 * machineBytes();
   if (3 * memory.capacity * bytesPerState > bytesMax || memory.capacity >= capacityMax)
     throw new RangeError('the allocation of a larger state table would exhaust the memory');
   const larger = tableMemory(memory.capacity * 2, shared);

@@ -63,11 +63,14 @@ const callsOf = (koffi: Koffi): SystemCalls => {
   };
 };
 
-/** Returns `undefined` on other platforms, if koffi fails to load, or in a worker, whose exit would leak sockets. */
-export const loadSystemCalls = (): SystemCalls | undefined => {
+/** Returns `undefined` on other platforms, if koffi is unusable, or in a worker, whose exit would leak sockets. */
+export const loadSystemCalls = (
+  load = (): Koffi => createRequire(import.meta.url)('koffi'),
+): SystemCalls | undefined => {
   if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch) || !isMainThread) return undefined;
   try {
-    return callsOf(createRequire(import.meta.url)('koffi') as Koffi);
+    const koffi = load();
+    return typeof koffi.node.poll === 'function' ? callsOf(koffi) : undefined;
   } catch {
     return undefined;
   }

@@ -2,7 +2,7 @@
  * A map of byte strings that no reader can change, so that a host and its judge can keep one copy of a store
  * (docs/reduction.md, "What host and judge share"). The exceptions are `borrowed` and `asStored`, which do not copy.
  */
-import { Buffer } from 'node:buffer';
+import { textMethods } from '../../platform/byte-text.js';
 import { equalBytes } from '../../spec/bytes.js';
 import type { MapValue } from './map-value.js';
 import { type MapDraft, type MapPart, PersistentMap } from './persistent-map.js';
@@ -17,11 +17,7 @@ type Stored = string | Uint8Array;
 type Entry = readonly [string, Uint8Array];
 type AnyBytesMap = MapValue<string, Uint8Array>;
 
-/** Unlike `toString` and `write`, these need no `Buffer` around a `Uint8Array`. */
-const { latin1Slice, latin1Write } = Buffer.prototype as {
-  latin1Slice(this: Uint8Array, start: number, end: number): string;
-  latin1Write(this: Uint8Array, text: string, offset: number, length: number): number;
-};
+const { slice: latin1Slice, write: latin1Write } = textMethods('latin1');
 
 const toStored = (value: Uint8Array): Stored =>
   value.length <= stringBytesMax ? latin1Slice.call(value, 0, value.length) : value;

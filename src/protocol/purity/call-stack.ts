@@ -45,17 +45,19 @@ let isUnoptimized = false;
 /**
  * Calls `run` without optimized code, so that its frames have the same size in every process. To do so, it turns on
  * precise code coverage, during which V8 discards optimized code and generates none. The process is slower for some
- * seconds afterwards. Returns `undefined` if the inspector is not available.
+ * seconds afterwards. Returns `undefined` if the inspector is absent or refuses.
  */
 export const unoptimized = <A>(run: () => A): { readonly result: A } | undefined => {
   if (!process.features.inspector || Reflect.has(process, 'permission')) return undefined;
   const session = new (process.getBuiltinModule('node:inspector').Session)();
   session.connect();
   session.post('Profiler.enable');
-  session.post('Profiler.startPreciseCoverage', { callCount: true });
-  isUnoptimized = true;
+  // A session on its own thread answers before `post` returns.
+  session.post('Profiler.startPreciseCoverage', { callCount: true }, (error) => {
+    isUnoptimized = error === null;
+  });
   try {
-    return { result: run() };
+    return isUnoptimized ? { result: run() } : undefined;
   } finally {
     isUnoptimized = false;
     session.post('Profiler.stopPreciseCoverage');

@@ -1,6 +1,8 @@
 /** Whether restored data fits the memory quota of the new nodes. */
+
+import { machineBytes } from '../../platform/memory.js';
 import { E } from '../../spec/prelude.js';
-import { machineBytes, memoryBudget } from '../serve/memory-limit.js';
+import { memoryBudget } from '../serve/memory-limit.js';
 
 /**
  * What one node may hold. Without `--max-memory`, an old node's quota counts too: it may come from flags that only

@@ -1,5 +1,6 @@
 /** Reads a trace in the Informal Trace Format (Apalache's ADR-015), as Ironkeel, Quint and Apalache write it. */
-import { getHeapStatistics } from 'node:v8';
+
+import { oldSpaceBytes } from '../../platform/heap.js';
 import { E } from '../../spec/prelude.js';
 import type { StatePane } from '../viewer-model.js';
 import { stateRows, type ValueReader, valueLengthMax } from './state-rows.js';
@@ -128,7 +129,7 @@ export const itfTrace = (file: Fields, source: string): E.Either<string, Trace> 
   const { states } = file;
   const loop = file.loop ?? undefined;
   if (!Array.isArray(states) || states.length === 0) return E.left('its field "states" is not a list of states');
-  const heapBytes = getHeapStatistics().heap_size_limit;
+  const heapBytes = oldSpaceBytes();
   if (states.length * stepBytes > heapBytes)
     return E.left(
       `its ${states.length} states do not fit the heap; set NODE_OPTIONS=--max-old-space-size=${Math.ceil((states.length * stepBytes) / 2 ** 20)}`,

@@ -5,8 +5,8 @@ import { closeSync, fstatSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { getHeapStatistics } from 'node:v8';
 import { nodeExecutable } from '../../../network/node-executable.js';
+import { oldSpaceBytes } from '../../../platform/heap.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import type { ChildOutput } from './child.js';
 import { type LincheckReport, type LincheckRequest, lincheckReport } from './report.js';
@@ -20,7 +20,7 @@ const outOfMemory =
 
 const inChild = async (fd: number, request: LincheckRequest): Promise<LincheckReport | undefined> => {
   const script = fileURLToPath(new URL('./child.js', import.meta.url));
-  const heapFlags = process.execArgv.filter((flag) => /^--max[-_].*[-_]size=/.test(flag));
+  const heapFlags = process.execArgv.filter((flag) => /^--max[-_].*[-_]size([-_]percentage)?=/.test(flag));
   const child = spawn(nodeExecutable(), [...heapFlags, script, JSON.stringify(request)], {
     stdio: [fd, 'pipe', 'pipe'],
   });
@@ -44,6 +44,6 @@ const inChild = async (fd: number, request: LincheckRequest): Promise<LincheckRe
 export const isolatedReport = async (fd: number, request: LincheckRequest): Promise<LincheckReport | undefined> => {
   const stats = fstatSync(fd);
   // The size of a pipe's contents is not known in advance.
-  const isSmall = !stats.isFIFO() && stats.size * heapBytesPerByte < getHeapStatistics().heap_size_limit;
+  const isSmall = !stats.isFIFO() && stats.size * heapBytesPerByte < oldSpaceBytes();
   return isSmall ? lincheckReport(fd, request) : inChild(fd, request);
 };

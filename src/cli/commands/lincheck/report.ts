@@ -1,5 +1,4 @@
 /** Reads and checks a history, and describes the result for `ironkeel lincheck`. */
-import { getHeapStatistics } from 'node:v8';
 import {
   explanationLines,
   type JudgedHistory,
@@ -13,6 +12,7 @@ import {
 } from '../../../checks/linearizability/index.js';
 import { readHistoryFile } from '../../../checks/linearizability/read.js';
 import { monotonicNowMs } from '../../../host/real-time.js';
+import { oldSpaceBytes } from '../../../platform/heap.js';
 import { E } from '../../../spec/prelude.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import { placeIn } from '../../../text/text-error.js';
@@ -123,7 +123,7 @@ export const checkHistoryFile = (
   const model = modelNamed(path, history, flag);
   const startMs = monotonicNowMs();
   const time = { limitMs: timeLimit * 1000, nowMs: monotonicNowMs };
-  const memoryBytesMax = Math.min(memoryBytesMaxDefault, getHeapStatistics().heap_size_limit / 2);
+  const memoryBytesMax = Math.min(memoryBytesMaxDefault, oldSpaceBytes() / 2);
   const judged = judgeByName(model, history, { time, memoryBytesMax });
   const seconds = (monotonicNowMs() - startMs) / 1000;
   if (E.isLeft(judged)) {

@@ -1,15 +1,23 @@
 /** The flag `--max-memory`. */
 import { Option } from 'commander';
-import { quantityIn } from '../../../system/cluster-file/units.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 
 /** Redis takes 0 for no limit, and Node's heap flag counts megabytes. Either habit would make the store read-only. */
 const bytesMin = 64 * 1024;
 
-/** The flag's value in bytes. Throws a `UsageError`. */
+/**
+ * `Mi` as in Kubernetes, and `mb` as in Redis and Docker, are powers of 1024. A bare `m` is refused, because those three
+ * disagree about it.
+ */
+const sizeForm = /^(\d+(?:_\d{3})*)(?:(\.\d+)? ?([kmgt])(?:ib|i|b)|(?: ?b| )?)$/i;
+
+/** The flag's value in bytes, rounded down. Throws a `UsageError`. */
 const bytesIn = (text: string): number => {
-  const bytes = quantityIn('memoryBytesMax', text);
-  if (bytes !== undefined && Number.isSafeInteger(bytes) && bytes >= bytesMin) return bytes;
+  const [, whole = '0', fraction = '', prefix = 'b'] = sizeForm.exec(text) ?? [];
+  const bytes = Math.floor(
+    Number(whole.replaceAll('_', '') + fraction) * 1024 ** 'bkmgt'.indexOf(prefix.toLowerCase()),
+  );
+  if (Number.isSafeInteger(bytes) && bytes >= bytesMin) return bytes;
   throw new UsageError(`--max-memory must be a size of at least 64KiB, such as 512MiB or 2GiB, not "${text}"`);
 };
 

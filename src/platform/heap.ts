@@ -1,0 +1,44 @@
+/** The part of V8's heap that holds lasting data. V8 aborts the process when it is full. */
+import { totalmem } from 'node:os';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+const mebibyte = 2 ** 20;
+
+/** The largest default of any supported version: Node 20 has 48 MiB, Node 24 has 192, and Node 26 has 96. */
+const youngBytesMax = 192 * mebibyte;
+
+/** The flags with which Node was started. */
+export const processOptions = (): string => [process.env.NODE_OPTIONS, ...process.execArgv].join(' ');
+
+/** The last value of a numeric flag, or 0. */
+const flagIn = (nodeOptions: string, name: string): number =>
+  Number([...nodeOptions.replaceAll('_', '-').matchAll(new RegExp(`--${name}[= ]([\\d.]+)`, 'g'))].at(-1)?.[1] ?? 0);
+
+/** V8's heap limit without the young generation, whose limit V8 does not report. */
+export const oldSpaceBytes = (
+  heapLimitBytes: number = getHeapStatistics().heap_size_limit,
+  nodeOptions: string = processOptions(),
+): number => {
+  const percent = flagIn(nodeOptions, 'max-old-space-size-percentage');
+  const givenBytes =
+    percent > 0
+      ? Math.floor((percent / 100) * Math.min(process.constrainedMemory() || Infinity, totalmem()))
+      : flagIn(nodeOptions, 'max-old-space-size') * mebibyte;
+  if (givenBytes > 0) return Math.min(heapLimitBytes, givenBytes);
+  return heapLimitBytes - Math.min(heapLimitBytes / 4, youngBytesMax);
+};
+
+/** The heap in use, including garbage. */
+export const usedHeapBytes = (): number => getHeapStatistics().used_heap_size;
+
+let collector: { readonly gc: (() => void) | undefined } | undefined;
+
+/** Runs a full collection. It does nothing if V8 ignores the flag at run time, and callers then count garbage as live. */
+export const collectGarbage = (): void => {
+  if (collector === undefined) {
+    setFlagsFromString('--expose-gc');
+    collector = { gc: runInNewContext('globalThis.gc') };
+  }
+  collector.gc?.();
+};
