@@ -15,6 +15,7 @@ import { E } from '../../spec/prelude.js';
 import { versionSource } from '../../spec/version-source.js';
 import { actionNamesOf } from './action-names.js';
 import { noProgress, type Progress } from './checkers/progress.js';
+import { readiness } from './checkers/readiness.js';
 import { Upgrades } from './checkers/upgrades.js';
 import { boundedRate } from './clock-bound.js';
 import { ClusterLifecycle } from './cluster-lifecycle.js';
@@ -44,6 +45,7 @@ import { RunChecks, wholeCluster } from './run-checks.js';
 import { OutOfTime, type RunOptions, type RunResult } from './run-result.js';
 import { drawSetup, type RunSetup } from './run-setup.js';
 import type { SimulatedSystem } from './simulated-system.js';
+import { simulatorVersionOf } from './simulator-version.js';
 import { faultsBeside } from './storage/storage-losses.js';
 import { systemOptionsOf } from './system-options.js';
 import { TraceHash } from './trace-hash.js';
@@ -407,7 +409,11 @@ class Run<T extends SystemTypes> {
     if (this.#upgrades !== undefined) yield* this.#awaitProgress(this.#upgrades.settled());
     const progress = this.#setup.cluster.progress?.(this.#lifecycle.running);
     this.checks.activity.checksLiveness = progress !== undefined;
-    if (progress !== undefined) yield* this.#awaitProgress(progress);
+    if (progress === undefined) return;
+    yield* this.#awaitProgress(progress);
+    if (this.checks.hasFailed || simulatorVersionOf(this.#setup.options) < 3) return;
+    const ready = readiness(this.#lifecycle.running.running, (host) => this.#nodes.get(host)?.health, progress);
+    yield* this.#awaitProgress(ready, this.#liveness);
   }
 
   *#awaitProgress(progress: Progress, before = { steps: 0, ms: 0 }): Generator<Pace, void> {

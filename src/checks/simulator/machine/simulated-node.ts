@@ -11,6 +11,7 @@ import { Node } from '../../../node/node.js';
 import type { NodeListener } from '../../../node/node-events.js';
 import { NodeJudge } from '../../../node/node-judge.js';
 import { letsForgottenIn } from '../../../refinement/definition.js';
+import type { NodeHealth } from '../../../refinement/health.js';
 import type { Transition } from '../../../refinement/host/transition.js';
 import { ProtocolRunner } from '../../../refinement/run/protocol-runner.js';
 import type { HostOf, HostTypes } from '../../../refinement/system-types.js';
@@ -224,6 +225,10 @@ export class SimulatedNode<T extends HostTypes> {
   /** The nodes with which this one agrees on protocol versions. */
   get members(): readonly EndPoint[] {
     return this.#node.versionMembers;
+  }
+
+  get health(): NodeHealth | undefined {
+    return this.#node.health;
   }
 
   /** Steps that the judge passed. */
