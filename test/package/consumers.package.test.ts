@@ -102,6 +102,7 @@ it('TypeScript: every program in the documents type-checks, and one is compiled 
   const programs = documents.flatMap(programsIn);
   expect(programs.length).toBeGreaterThan(4);
   for (const [i, program] of programs.entries()) file(`program-${i}.ts`, `${program}\nexport {};\n`);
+  file('third-parameter.ts', readFileSync(join(import.meta.dirname, 'third-parameter.ts'), 'utf8'));
   file('session-client.ts', installed('examples/session-client.ts'));
   file('petersons-lock.ts', installed('examples/petersons-lock.ts'));
   const [crossing = ''] = programsIn('docs/exploration.md');

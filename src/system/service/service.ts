@@ -31,15 +31,31 @@ import { allowsRefusal, typeOf } from './shape.js';
 
 type ResultAt<Returns, K> = K extends keyof Returns ? (unknown extends Returns[K] ? 'ok' : TypeOf<Returns[K]>) : 'ok';
 
-/** A request that is not timed gets no third argument, so it may have a third parameter with a default. */
 type ContextAt<Timed, K> = K extends keyof Timed ? (unknown extends Timed[K] ? undefined : ServiceContext) : undefined;
+
+type WithContext<State, Args, Context, Result> = (state: State, args: Args, context: Context) => Result;
+
+/**
+ * A request that is not timed gets no third argument. It may still declare a third parameter: with a default, whose type
+ * it then has, or without one, as `undefined`. TypeScript takes no parameter types from a pair of a plain and a generic
+ * signature, unless one is too short to apply. So the second member types only a required third parameter, and the last
+ * one accepts that function.
+ */
+type WithoutContext<State, Args, Result> =
+  | ((state: State, args: Args) => Result)
+  | (WithContext<State, Args, undefined, Result> & (<_>(state: State, args: Args) => Result))
+  | (WithContext<State, Args, undefined, Result> & (<_>(state: State, args: Args, context: undefined) => Result));
+
+type RequestFunction<State, Args, Context, Result> = [Context] extends [undefined]
+  ? WithoutContext<State, Args, Result>
+  : WithContext<State, Args, Context, Result>;
 
 /** Without the mention of `'ok'`, TypeScript would widen it to `string` in a function without parameters. */
 interface Meaning<State, Args, Result, Context = never, Input = Args> {
   /** Returns the next state and the result, or `{ error }` to refuse. It must be pure. */
-  readonly apply?: (state: State, args: Args, context: Context) => readonly [State, Result | (Result & 'ok')] | Refusal;
+  readonly apply?: RequestFunction<State, Args, Context, readonly [State, Result | (Result & 'ok')] | Refusal>;
   /** In the place of `apply`, for a request that changes nothing: returns the result. */
-  readonly read?: (state: State, args: Args, context: Context) => Result | Refusal;
+  readonly read?: RequestFunction<State, Args, Context, Result | Refusal>;
   /** Arguments for simulated clients, if the service would refuse generated ones. */
   readonly examples?: readonly (Args | Input)[];
 }
