@@ -20,13 +20,16 @@ export const oldSpaceBytes = (
   heapLimitBytes: number = getHeapStatistics().heap_size_limit,
   nodeOptions: string = processOptions(),
 ): number => {
+  const visibleBytes = Math.min(process.constrainedMemory() || Infinity, totalmem());
   const percent = flagIn(nodeOptions, 'max-old-space-size-percentage');
   const givenBytes =
-    percent > 0
-      ? Math.floor((percent / 100) * Math.min(process.constrainedMemory() || Infinity, totalmem()))
-      : flagIn(nodeOptions, 'max-old-space-size') * mebibyte;
+    percent > 0 ? Math.floor((percent / 100) * visibleBytes) : flagIn(nodeOptions, 'max-old-space-size') * mebibyte;
   if (givenBytes > 0) return Math.min(heapLimitBytes, givenBytes);
-  return heapLimitBytes - Math.min(heapLimitBytes / 4, youngBytesMax);
+  const estimate = heapLimitBytes - Math.min(heapLimitBytes / 4, youngBytesMax);
+  // V8's default below 15 GiB. Its young generation is then much smaller than the estimate assumes.
+  const byDefault = Math.min(Math.max(visibleBytes / 2, 256 * mebibyte), 2048 * mebibyte);
+  const isDefault = byDefault < heapLimitBytes && flagIn(nodeOptions, 'max-heap-size') === 0;
+  return isDefault ? Math.max(byDefault, estimate) : estimate;
 };
 
 /** The heap in use, including garbage. */

@@ -56,6 +56,15 @@ it.each([48, 96, 192])('the heap limit leaves out a young generation of %i MiB',
   expect(oldSpaceBytes((4096 + young) * MiB, '')).toBeLessThanOrEqual(4096 * MiB);
 });
 
+it.each([
+  [512, [259, 268], 256],
+  [2048, [1048, 1120, 1072], 1024],
+  [8192, [2096, 2240, 2144], 2048],
+])('in a container of %i MiB, the default heap limits %j hold %i MiB', (container, limits, expected) => {
+  vi.spyOn(process, 'constrainedMemory').mockReturnValue(container * MiB);
+  for (const limit of limits) expect(oldSpaceBytes(limit * MiB, '')).toBe(expected * MiB);
+});
+
 describe('without a private interface', () => {
   const changed = { latin1Slice: () => '', latin1Write: () => 0, base64Slice: () => '', base64Write: () => 0 };
 

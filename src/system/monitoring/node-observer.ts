@@ -5,6 +5,7 @@ import { drawNumber } from '../../bootstrap/draw.js';
 import { isSystemError } from '../../host/disk.js';
 import { Durations } from '../../host/durations.js';
 import { newNodeTimes } from '../../node/node-times.js';
+import { residentBytes } from '../../platform/memory.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ClusterConfig } from '../cluster-file/cluster-file.js';
@@ -189,7 +190,7 @@ export class NodeObserver {
       stepsChecked: stats?.stepsChecked,
       violations: stats?.violations,
       cpuMs: Math.round((user + system) / 1000),
-      memoryBytes: process.memoryUsage.rss(),
+      memoryBytes: residentBytes(),
       storageBytes: this.storageBytes(),
       quota: quota && {
         limitBytes: quota.limitBytes,

@@ -1,0 +1,42 @@
+/** The deployment guide's example of sizing, on a real node that believes it is in that container. */
+import { readFileSync } from 'node:fs';
+import { expect, it, onTestFinished } from 'vitest';
+import { entryBytes } from '../../src/key-value/quota.js';
+import { PipelinedClient } from '../redis/pipelined-client.js';
+import { expectHealthy, patiently, startStore } from './processes.js';
+import { peakMebibytes } from './resident.js';
+
+const guide = readFileSync(new URL('../../docs/guides/deploy.md', import.meta.url), 'utf8');
+const [keys, keyBytes, valueBytes, counted, container] = /^For example, .* need a container .*/m
+  .exec(guide)[0]
+  .replaceAll(',', '')
+  .match(/\d+/g)
+  .map(Number);
+
+it.runIf(process.platform === 'linux')("the guide's container holds its keys, and not many more", async () => {
+  expect(Math.ceil((keys * entryBytes({ length: keyBytes }, { length: valueBytes })) / 2 ** 20)).toBe(counted);
+  expect(container).toBe(10 * counted + 100);
+  const { nodes } = await startStore({
+    system: 'ironrsm',
+    application: 'kv',
+    nodes: 1,
+    // The heap that Node chooses in that container, and the limit that it reports there.
+    execArgv: [
+      `--max-old-space-size=${container / 2}`,
+      `--import=data:text/javascript,process.constrainedMemory=()=>${container}*2**20`,
+    ],
+  });
+  await expect.poll(() => nodes[0].log().map(({ event }) => event), patiently).toContain('quota');
+  const client = new PipelinedClient(nodes[0].respPort);
+  onTestFinished(() => client.close());
+  const pairOf = (n: number) => [String(n).padStart(keyBytes, '0'), 'v'.repeat(valueBytes)];
+  let [stored, reply] = [0, '+OK'];
+  while (reply === '+OK' && stored < 1.1 * keys) {
+    reply = await client.ask('MSET', ...Array.from({ length: 500 }, (_, i) => pairOf(stored + i)).flat());
+    if (reply === '+OK') stored += 500;
+  }
+  expect(reply).toMatch(/^-OOM /);
+  expect(stored).toBeGreaterThanOrEqual(keys);
+  expect(peakMebibytes(nodes[0])).toBeLessThan(container);
+  expectHealthy(nodes);
+});
