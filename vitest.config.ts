@@ -1,4 +1,4 @@
-/** One vitest project per test tier. The file name selects the tier; docs/testing.md says what belongs in each. */
+/** One vitest project per test tier. The file name selects the tier; CONTRIBUTING.md says what belongs in each. */
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
@@ -6,7 +6,7 @@ import type { ProjectConfig } from 'vitest/node';
 import { LongestFirst } from './test/setup/longest-first.ts';
 import { memoryDirectory } from './test/setup/memory-directory.ts';
 
-// No test uses TLS, and with this variable set every Node process that a test starts spends 0.1 s loading certificates.
+// No test needs these certificates, and every Node process that a test starts would spend 0.1 s loading them.
 delete process.env.NODE_EXTRA_CA_CERTS;
 
 const root = fileURLToPath(new URL('.', import.meta.url));
@@ -43,6 +43,7 @@ const optionsOf = (name: string, timeoutMs: number, resources: 'none' | 'sockets
   isolate: false,
   testTimeout: timeoutMs,
   hookTimeout: timeoutMs,
+  expect: { poll: { timeout: 60_000 } },
 });
 
 /** Unit tests run the source, so they need no build and can replace a module's exports. */

@@ -2,11 +2,13 @@
  * Prints the end of a CI run from vitest's JSON reports: the twenty slowest files, every failure, and the totals.
  * Usage: node .ci/summarize.mjs REPORT_DIRECTORY [FAILED_STEP...]. Exits with 1 if anything failed or did not run.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
 const [directory, ...failedSteps] = process.argv.slice(2);
-const testScripts = ['test', 'test:long'];
+const onNewestNode = 'test:newest-node';
+const hasNewestNode = failedSteps.includes(onNewestNode) || existsSync(join(directory, `${onNewestNode}.json`));
+const testScripts = ['test', 'test:long', ...(hasNewestNode ? [onNewestNode] : [])];
 const slowestCount = 20;
 const messageLengthMax = 2500;
 
@@ -25,15 +27,16 @@ for (const script of testScripts) {
     const { success, numPassedTests, testResults } = JSON.parse(
       readFileSync(join(directory, `${script}.json`), 'utf8'),
     );
-    const own = testResults.map((file) => ({ ...file, name: relative('.', file.name) }));
+    const suffix = script === onNewestNode ? ' (newest Node)' : '';
+    const own = testResults.map((file) => ({ ...file, name: relative('.', file.name) + suffix }));
     const found = own.flatMap(failuresIn);
     // For example an unhandled rejection, or a run that found no test.
     if (found.length === 0 && (!success || numPassedTests === 0 || failedSteps.includes(script)))
-      found.push(`npm run ${script} failed outside its tests: see above`);
+      found.push(`step "${script}" failed outside its tests: see above`);
     files.push(...own);
     failures.push(...found);
   } catch (error) {
-    failures.push(`npm run ${script} left no report: ${error.message}`);
+    failures.push(`step "${script}" left no report: ${error.message}`);
   }
 }
 
@@ -44,6 +47,7 @@ for (const file of files.toSorted((a, b) => secondsOf(b) - secondsOf(a)).slice(0
 
 const tests = files.flatMap(({ assertionResults }) => assertionResults);
 const skipped = tests.filter(({ status }) => status !== 'passed' && status !== 'failed');
+if (!hasNewestNode) console.log('Skipped npm test on the newest Node: micromamba is missing or could not install it');
 if (skipped.length > 0) console.log(`${skipped.length} skipped, such as: ${skipped[0].fullName}`);
 for (const failure of failures) console.log(`FAIL ${failure.slice(0, messageLengthMax)}`);
 console.log(`${tests.filter(({ status }) => status === 'passed').length} passed, ${failures.length} failed`);

@@ -1,6 +1,6 @@
 /**
  * Writes the fixtures of one release to test/upgrade/earlier/NAME: every file format, as a build of that commit writes
- * it, together with what that build reads back. docs/compatibility.md says when to run it.
+ * it, together with what that build reads back. CONTRIBUTING.md says when to run it.
  *
  *     npm run fixtures -- COMMIT [--name NAME] [--only PART,...] [--systems SYSTEM,...]
  */

@@ -7,15 +7,22 @@ const importsOf = (file) =>
     join(dirname(file), `${path}.ts`),
   );
 
+/** Maps each TypeScript file in the `directories` to the files that it imports. */
+export const importsUnder = (...directories) =>
+  new Map(
+    directories
+      .flatMap((directory) => readdirSync(directory, { recursive: true }).map((name) => join(directory, name)))
+      .filter((file) => file.endsWith('.ts'))
+      .map((file) => [file, importsOf(file)]),
+  );
+
 /**
  * The campaign tier, and every test that imports test/campaign-size.ts, even indirectly. If there are `filters`, a path
  * must contain one of them. Throws if a filter matches nothing.
  */
 export const campaignFiles = (filters) => {
-  const sources = readdirSync('test', { recursive: true })
-    .filter((name) => name.endsWith('.ts'))
-    .map((name) => join('test', name));
-  const imports = sources.map((file) => [file, importsOf(file)]);
+  const imports = importsUnder('test');
+  const sources = [...imports.keys()];
   const sized = new Set([join('test', 'campaign-size.ts')]);
   for (const reached of sized) for (const [file, imported] of imports) if (imported.includes(reached)) sized.add(file);
   const files = sources.filter((file) => file.endsWith(sized.has(file) ? '.test.ts' : '.campaign.test.ts'));

@@ -1,4 +1,4 @@
-/** Runs one test file at campaign size, and removes its processes and temporary files. */
+/** Runs one test file, by default at campaign size, and removes its processes and temporary files. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -36,12 +36,12 @@ const killAll = ({ pid, exitCode, signalCode }) => {
 };
 
 /** Resolves to `passed`, `failed`, `skipped` (no test ran) or `cut off` (by `signal`). */
-export const runFile = async (file, signal) => {
+export const runFile = async (file, signal, mode = 'campaign') => {
   console.log(`Running ${file}`);
   const scratch = mkdtempSync(join(tmpdir(), 'campaign-'));
   const report = join(scratch, 'report.json');
   // Without --bail, a cut-off would hide a failure earlier in the file.
-  const flags = ['--mode=campaign', '--bail=1', '--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
+  const flags = [`--mode=${mode}`, '--bail=1', '--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
   const child = spawn(process.execPath, [vitest, 'run', file, ...flags], {
     detached: true,
     stdio: ['ignore', 'inherit', 'inherit'],

@@ -1,4 +1,4 @@
-/** The guide starts eleven nodes, too many for CI. test/cli/groups.integration.test.ts covers its operations. */
+/** The guide starts eleven nodes, too many for CI. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { stepsIn } from './page-steps.js';

@@ -51,6 +51,11 @@ it('records seeds, replays them, and replays again only the plants whose files c
   expect(seeds().host).toEqual(recorded.host);
   expect(seeds().both?.seed).toBe(recorded.both?.seed);
   expect(seeds().both?.digest).not.toBe(recorded.both?.digest);
+
+  const host = { ...recorded.host, simulatorVersion: 2 };
+  writeFileSync(seedsFile, JSON.stringify({ version: 3, plants: { ...seeds(), host } }));
+  expect((await plants('--record', '--changed')).json.rows).toMatchObject([{ id: 'host', searched: true }]);
+  expect(seeds().host.simulatorVersion).toBe(recorded.host.simulatorVersion);
 });
 
 it("applies a patch that names one of Ironkeel's files by its path in release 0.3.0", async () => {

@@ -1,9 +1,10 @@
-/** CI's share of the plants: docs/plants.md, "In CI". */
+/** CI's share of the plants: CONTRIBUTING.md, "Continuous integration". */
 
-import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'vitest';
 import type { LocatedPlant } from '../../src/campaign/plants/located-plant.js';
-import { digestOf, hasChanged, recordedSeedOf } from '../../src/campaign/plants/seeds.js';
+import { hasChanged, recordedSeedOf } from '../../src/campaign/plants/seeds.js';
 import { packageRoot } from '../../src/harness/package-root.js';
 import { Bench } from '../cli/command-line.js';
 import { expectExplored, expectReplayed, explored, seeded } from './corpus.js';
@@ -28,17 +29,16 @@ const costOf = (located: LocatedPlant): number => {
   return located.plant.breaks === undefined ? run : 2 * run;
 };
 
-const head = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: packageRoot, encoding: 'utf8' });
-// Without a repository, the patched code itself identifies the revision.
-const commit = head.status === 0 ? head.stdout.trim() : seeded.map(digestOf).join();
-const share = shareOf(process.env.IRONKEEL_PLANT_SHARE, commit);
+/** The digest of the source, so that a change of the manual replays the same plants as its parent. */
+const revision = readFileSync(join(packageRoot, 'dist/.inputs-sha256'), 'utf8');
+const share = shareOf(process.env.IRONKEEL_PLANT_SHARE, revision);
 const candidates = seeded.map((located) => ({
   name: `${located.system}/${located.plant.id}`,
   cost: costOf(located),
   changed: hasChanged(located),
   located,
 }));
-const { rotating, changed, deferred } = select(candidates, share, commit, changedBudget);
+const { rotating, changed, deferred } = select(candidates, share, revision, changedBudget);
 
 let bench: Bench;
 beforeEach(() => {

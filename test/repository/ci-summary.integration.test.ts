@@ -40,6 +40,7 @@ it('lists the twenty slowest files of both reports, and ends with the totals', (
   const slowest = lines.flatMap((line) => / s {2}(.*)\.ts$/.exec(line)?.[1] ?? []);
   expect(slowest).toEqual(['slow', ...Array.from({ length: 19 }, (_, i) => String(24 - i))]);
   expect(lines.slice(-2)).toEqual(['1 skipped, such as: a skipped test', '26 passed, 0 failed']);
+  expect(lines.at(-3)).toContain('Skipped npm test on the newest Node');
   expect(status).toBe(0);
 });
 
@@ -49,6 +50,7 @@ it.each([
   ['a report is missing', undefined, ['test:long'], 'left no report'],
   ['no test ran', report(), [], 'failed outside its tests'],
   ['vitest fails though its tests pass', good, ['test:long'], 'failed outside its tests'],
+  ['the run on the newest Node hangs', good, ['test:newest-node'], 'left no report'],
   ['a check fails', good, ['check'], 'step "check" failed'],
 ])('fails if %s', (_, long, failedSteps, words) => {
   const { status, lines } = summarize(good, long, ...failedSteps);

@@ -92,7 +92,7 @@ const withoutFixture = (formats: readonly string[]): readonly string[] => {
 
 describe('the fixtures', () => {
   it('cover the current version of every format', async () => {
-    const advice = 'Commit the change, then add a fixture with `npm run fixtures` (docs/compatibility.md)';
+    const advice = 'Commit the change, then add a fixture with `npm run fixtures` (CONTRIBUTING.md)';
     expect(withoutFixture(await writtenByThisBuild()), advice).toEqual([]);
   });
 

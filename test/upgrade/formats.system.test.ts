@@ -38,7 +38,7 @@ describe('a format that changes', () => {
     expect(sentence).toMatch(
       /^The format "ping" has changed, and its version 3 has not.*Raise the version \(wireVersion/,
     );
-    expect(sentence).toContain('docs/compatibility.md');
+    expect(sentence).toContain('CONTRIBUTING.md');
     expect(unnoticedChange(formatWith(formOf(changed), 4), kept)).toBeUndefined();
   });
 

@@ -222,6 +222,6 @@ export const unnoticedChange = (format: Format, kept: string): string | undefine
   return (
     `The format "${name}" has changed, and its version ${version} has not, so nodes of two builds would misunderstand ` +
     `each other (${line.trim()}). Raise the version (${versionIn}), go on reading the old format, ` +
-    'add a fixture of the new one (docs/compatibility.md), and update the texts: npx vitest run test/upgrade/formats -u'
+    'add a fixture of the new one (CONTRIBUTING.md), and update the texts: npx vitest run test/upgrade/formats -u'
   );
 };

@@ -2,16 +2,25 @@
 import { expect, it } from 'vitest';
 import { releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { rollingUpgrade, upgradedSystems } from '../../bench/upgrade/rolling-upgrade.js';
-import { sized } from '../campaign-size.js';
+import { campaignOnly } from '../campaign-size.js';
 
+const from = (release: keyof typeof releases, systems: readonly (typeof upgradedSystems)[number][]) =>
+  systems.map((system) => ({ release, system }));
+
+const allBut = (excluded: string) => upgradedSystems.filter((system) => system !== excluded);
+
+/** CI upgrades every system from the latest release, and one from each older release. */
 const upgrades = [
-  { release: '4e1366ef', system: 'ironrsm' },
-  { release: '4e1366ef', system: 'ironkv' },
-  ...upgradedSystems.map((system) => ({ release: '0.2.0', system }) as const),
-  ...sized<typeof upgradedSystems>(['ironrsm', 'raft'], upgradedSystems).map(
-    (system) => ({ release: '0.3.0', system }) as const,
+  ...from('0.4.0', upgradedSystems),
+  ...from('0.3.0', ['ironkv']),
+  ...from('0.2.0', ['raft']),
+  ...from('4e1366ef', ['ironrsm']),
+  ...campaignOnly(
+    ...from('0.3.0', allBut('ironkv')),
+    ...from('0.2.0', allBut('raft')),
+    ...from('4e1366ef', ['ironkv']),
   ),
-] as const;
+];
 
 export const itUpgrades = (operations: number, inFlight: number): void =>
   it.for(upgrades)(

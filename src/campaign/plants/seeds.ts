@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { currentSimulatorVersion } from '../../checks/simulator/simulator-version.js';
 import { fromFile } from '../../system/tools/input-file.js';
 import { UsageError } from '../../system/tools/outcome.js';
 import { readJsonFile } from '../../text/json.js';
@@ -125,4 +126,10 @@ export const hasChanged = (located: LocatedPlant): boolean => {
   const recorded = recordedSeedOf(located)?.digest;
   // Releases up to 0.3.0 digested the whole source.
   return recorded !== digestOf(located) && recorded !== digestWith(located, (source) => source);
+};
+
+/** Whether the plant's seed replays an earlier simulator, and so cannot show that today's still finds the bug. */
+export const isOutdated = (located: LocatedPlant): boolean => {
+  const recorded = recordedSeedOf(located);
+  return recorded !== undefined && (recorded.scope.simulatorVersion ?? 1) < currentSimulatorVersion;
 };

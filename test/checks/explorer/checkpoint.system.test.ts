@@ -46,7 +46,7 @@ const counter = (parts: Partial<StateModel<Counter, Up>> = {}): StateModel<Count
   ...(parts as object),
 });
 
-/** A property of numbers, of counters. */
+/** Applies a property of numbers to a counter's `n`. */
 const ofCounter = (p: Property<number, Up>): Property<Counter, Up> => {
   switch (p.kind) {
     case 'always':

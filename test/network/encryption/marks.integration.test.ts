@@ -35,7 +35,7 @@ const bound = async (address = '127.0.0.1', module = dgram) => {
 };
 type Bound = Awaited<ReturnType<typeof bound>>;
 
-/** A socket behind the longest filter there is. `passed`: how many of some datagrams it hears. */
+/** A socket with the largest filter. `passed` counts the datagrams that get through. */
 const sieved = async (helloShare: number) => {
   const [node, member] = [await bound('127.0.0.1', directDgram(calls as SystemCalls)), await bound('127.0.0.3')];
   const marks = new Marks(randomOf('marks'));
