@@ -102,9 +102,9 @@ export class HostJudge<T extends HostTypes> {
   }
 
   /**
-   * Checks one step (IronFleet's HostNext). `host` is the host after the step, or `undefined` for an understudy, which
-   * has no separate state. On `Left`, the step's packets must not be sent. A spec violation by the protocol takes
-   * precedence over any mistake of the host.
+   * Checks one step (IronFleet's CHNext ⇒ PHNext). `host` is the host after the step, or `undefined` for an
+   * understudy, which has no separate state. On `Left`, the step's packets must not be sent. A spec violation by the
+   * protocol takes precedence over any mistake of the host.
    */
   judge(record: StepRecord<T['action']>, host: T['host'] | undefined): E.Either<Violation, Judged<T>> {
     const before = this.#state;
