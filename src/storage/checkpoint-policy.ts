@@ -37,3 +37,10 @@ export const isCheckpointDue = ({ stateBytes, recordBytes, passedMs }: SinceStat
   const hasTime = passedMs >= Math.max(pauseMsMin, stateBytes / stateBytesPerMs);
   return hasTime && recordBytes >= Math.max(recordBytesMin, stateBytes / 4);
 };
+
+/**
+ * Whether a checkpoint that is due may wait for the end of a state transfer. The wait ends at 1 GiB of WAL by default,
+ * or at four times the state's size, so that transfers without a break cannot fill the disk.
+ */
+export const mayAwaitTransfer = ({ stateBytes, recordBytes }: SinceState, least: number): boolean =>
+  recordBytes < Math.max(256 * least, 4 * stateBytes);

@@ -50,7 +50,7 @@ export class LineBuffer {
 
   /** Adds a line. `text` excludes the newline. */
   addLine(text: string): void {
-    this.#addText(text);
+    this.addText(text);
     this.#addSimple('\n');
   }
 
@@ -75,7 +75,7 @@ export class LineBuffer {
       this.#length = encodeBase64(value, this.#bytes, this.#length);
       this.#addSimple('"}');
     } else if (isRecord(value)) this.#addRecord(value);
-    else this.#addText(plainText(value));
+    else this.addText(plainText(value));
   }
 
   #addRecord(value: PlainObject): void {
@@ -100,7 +100,7 @@ export class LineBuffer {
       if (isSimple(code)) bytes[at++] = code;
       else if (code === 0) for (let j = 0; j < escapedZero.length; j++) bytes[at++] = escapedZero.charCodeAt(j);
       else {
-        this.#addText(JSON.stringify(text));
+        this.addText(JSON.stringify(text));
         return;
       }
     }
@@ -108,7 +108,8 @@ export class LineBuffer {
     this.#length = at;
   }
 
-  #addText(text: string): void {
+  /** Adds a part of a line. */
+  addText(text: string): void {
     this.#reserve(Buffer.byteLength(text));
     this.#length += this.#bytes.write(text, this.#length);
   }

@@ -12,7 +12,7 @@ import type { StepRecord } from '../host/step/step-io.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { reverted, versionField, writtenVersion } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
-import { isCheckpointDue, recordBytesDefault, smallStateBytesMax } from './checkpoint-policy.js';
+import { isCheckpointDue, mayAwaitTransfer, recordBytesDefault, smallStateBytesMax } from './checkpoint-policy.js';
 import {
   type Identity,
   openIdentity,
@@ -36,6 +36,7 @@ import {
   recoveredFrom,
   type StateHead,
   stateFile,
+  withoutTransfers,
 } from './wal-recovery.js';
 
 /** The dependencies of a store. */
@@ -204,6 +205,8 @@ export class NodeStore<T extends HostTypes> {
     if (this.#isWriting || !isCheckpointDue(since, this.#recordBytesMax)) return;
     const now = state();
     if (now === undefined) return;
+    // The steps after a checkpoint could not be replayed without the transfer, and with it the state is stored twice.
+    if (withoutTransfers(this.#parts, now) !== now && mayAwaitTransfer(since, this.#recordBytesMax)) return;
     const place = { incarnation: writer.incarnation, file: writer.turnPage(step) };
     this.#isWriting = true;
     this.#stateAtMs = this.#lastMs;
@@ -220,7 +223,10 @@ export class NodeStore<T extends HostTypes> {
    */
   rest(writer: JournalWriter<T['action']>, step: number, state: T['state']): void {
     this.#isOver = true;
-    this.#writeNow({ incarnation: writer.incarnation, file: writer.turnPage(step) }, state);
+    this.#writeNow(
+      { incarnation: writer.incarnation, file: writer.turnPage(step) },
+      withoutTransfers(this.#parts, state),
+    );
   }
 
   #writeNow(place: Place, state: T['state']): void {

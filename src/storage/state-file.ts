@@ -1,7 +1,7 @@
 /**
  * The file format of checkpoints and snapshots, in JSON lines. The first line has the state's shape, and each entry of
- * its maps has its own line, so the file can be streamed. Arrays and the values of maps are not split, even if they
- * contain maps. The last line is a digest of everything before it.
+ * its maps has its own line, so the file can be streamed. An array or the value of a map stays on one line, which is
+ * written and read in parts if it is long. The last line is a digest of everything before it.
  */
 
 import { createHash } from 'node:crypto';
@@ -12,9 +12,9 @@ import { OrderedMap } from '../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../protocol/maps/persistent-map.js';
 import { SharedOrderedMap } from '../protocol/maps/shared-ordered-map.js';
 import { isPlainObject, type PlainObject } from '../protocol/values/kind.js';
-import { toPlain } from '../protocol/values/plain.js';
 import { E } from '../spec/prelude.js';
 import { type Allocate, type Entry, LineBuffer, readEntry, readValue } from './entry-line.js';
+import { isLong, LongLineParser, objectParts, plainTextParts } from './long-line.js';
 
 /**
  * A state's structure. Each map that is not inside an array or another map is replaced by a number, to which the lines
@@ -29,26 +29,44 @@ type FirstLine = { readonly head: unknown; readonly shape: Shape };
 
 type Entries = MapValue<string | number, unknown>;
 
-const shapeOf = (value: unknown, maps: Entries[]): Shape => {
-  if (value instanceof MapValue) return { map: maps.push(value) - 1, ordered: value instanceof OrderedMap };
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array || !isPlainObject(value))
-    return { plain: toPlain(value) };
-  return { fields: Object.fromEntries(Object.entries(value).map(([name, part]) => [name, shapeOf(part, maps)])) };
-};
+/** The text of the `Shape` of `value`. Appends its maps to `maps`. */
+function* shapeParts(value: unknown, maps: Entries[]): Generator<string> {
+  if (value instanceof MapValue) yield `{"map":${maps.push(value) - 1},"ordered":${value instanceof OrderedMap}`;
+  else if (typeof value === 'object' && value !== null && isPlainObject(value)) {
+    yield '{"fields":';
+    yield* objectParts(value, (field) => shapeParts(field, maps));
+  } else {
+    yield '{"plain":';
+    yield* plainTextParts(value);
+  }
+  yield '}';
+}
 
-/** A piece ends with the line that exceeds this size, so that the node can take steps during a large checkpoint. */
+/** A piece ends once it exceeds this size, so that the node can take steps during a large checkpoint. */
 const pieceBytes = 1 << 16;
+
+/** A piece ends within a line, and a reader parses a line in parts, only beyond this size. */
+const longLineBytes = 1 << 20;
 
 /** Serializes `head` and `state` in pieces. Each buffer is valid until the next is requested. */
 function* piecesOf(head: unknown, state: unknown): Generator<Buffer, Buffer> {
   const maps: Entries[] = [];
   const lines = new LineBuffer();
-  lines.addLine(JSON.stringify({ head, shape: shapeOf(state, maps) }));
+  function* addParts(parts: Iterable<string>, end: string): Generator<Buffer> {
+    for (const part of parts) {
+      if (lines.length > longLineBytes) yield lines.take();
+      lines.addText(part);
+    }
+    lines.addLine(end);
+  }
+  lines.addText(JSON.stringify({ head, shape: 0 }).slice(0, -'0}'.length));
+  yield* addParts(shapeParts(state, maps), '}');
   for (const [number, map] of maps.entries()) {
     const hasTexts = map instanceof BytesMap;
     for (const [key, value] of hasTexts ? map.asStored() : map) {
       if (lines.length > pieceBytes) yield lines.take();
       if (hasTexts && typeof value === 'string') lines.addTextEntry(number, key as string, value);
+      else if (isLong(value)) yield* addParts(plainTextParts([number, key, value]), '');
       else lines.addEntry(number, key, value);
     }
   }
@@ -159,13 +177,19 @@ export const writeSnapshot = (disk: Disk, path: string, head: unknown, state: un
 
 const newline = 0x0a;
 
-/**
- * Passes all lines of a file but the last to `onLines`, many at a time, in a buffer that is valid during the call.
- * Returns the last line, which may lack its newline.
- */
-const readLines = (disk: Disk, path: string, onLines: (lines: Buffer) => void): string => {
+/** Receives the lines of a file. A buffer is valid during the call. */
+interface LineHandlers {
+  /** Gets all the bytes, in order. */
+  readonly onBytes: (bytes: Buffer) => void;
+  readonly onLines: (lines: Buffer) => void;
+  readonly onLongLine: (parsed: unknown) => void;
+}
+
+/** Passes on all lines of a file but the last, many at a time. Returns the last line, which may lack its newline. */
+const readLines = (disk: Disk, path: string, { onBytes, onLines, onLongLine }: LineHandlers): string => {
   const file = disk.open(path, 'r');
-  let bytes = Buffer.allocUnsafe(1 << 20);
+  let bytes = Buffer.allocUnsafe(longLineBytes);
+  let long: LongLineParser | undefined;
   let filled = 0;
   try {
     for (let at = 0; ; ) {
@@ -174,10 +198,20 @@ const readLines = (disk: Disk, path: string, onLines: (lines: Buffer) => void): 
       if (read === 0) return bytes.toString('utf8', 0, filled);
       at += read;
       filled += read;
-      const lastLine = bytes.subarray(0, filled - 1).lastIndexOf(newline) + 1;
-      onLines(bytes.subarray(0, lastLine));
-      bytes.copyWithin(0, lastLine, filled);
-      filled -= lastLine;
+      if (filled === bytes.length && !bytes.includes(newline)) long ??= new LongLineParser();
+      let used = long?.read(bytes.subarray(0, filled)) ?? 0;
+      if (long?.isDone === true) {
+        onLongLine(long.value);
+        long = undefined;
+      }
+      if (long === undefined) {
+        const lastLine = Math.max(used, bytes.subarray(0, filled - 1).lastIndexOf(newline) + 1);
+        onLines(bytes.subarray(used, lastLine));
+        used = lastLine;
+      }
+      onBytes(bytes.subarray(0, used));
+      bytes.copyWithin(0, used, filled);
+      filled -= used;
     }
   } finally {
     disk.close(file);
@@ -248,17 +282,24 @@ export const readSnapshot = (
   const maps: Collected = [];
   const takesText = (map: number): boolean => maps[map] instanceof BytesMap;
   let first: FirstLine | undefined;
+  const onParsed = (line: unknown): void => {
+    if (first === undefined) {
+      first = line as FirstLine;
+      startBytesMaps(first.shape, model, maps);
+    } else {
+      const [number, key, plain] = line as Entry;
+      collect(maps, [number, key, readValue(plain)]);
+    }
+  };
+  const onLines = (lines: Buffer): void => {
+    for (let start = 0, end = 0; start < lines.length; start = end) {
+      end = lines.indexOf(newline, start) + 1;
+      if (first === undefined) onParsed(JSON.parse(lines.toString('utf8', start, end)));
+      else collect(maps, readEntry(lines, start, end, allocate, takesText));
+    }
+  };
   try {
-    const last = readLines(disk, path, (lines) => {
-      digest.update(lines);
-      for (let start = 0, end = 0; start < lines.length; start = end) {
-        end = lines.indexOf(newline, start) + 1;
-        if (first === undefined) {
-          first = JSON.parse(lines.toString('utf8', start, end)) as FirstLine;
-          startBytesMaps(first.shape, model, maps);
-        } else collect(maps, readEntry(lines, start, end, allocate, takesText));
-      }
-    });
+    const last = readLines(disk, path, { onBytes: (bytes) => digest.update(bytes), onLines, onLongLine: onParsed });
     const found = digest.digest('hex');
     if (first === undefined || last !== `${found}\n`) return E.left(damagedSnapshot);
     return E.right({ head: first.head, state: built(first.shape, maps, model), digest: found });

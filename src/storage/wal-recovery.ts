@@ -73,9 +73,17 @@ export interface FollowedParts<T extends HostTypes> extends RecordsParts {
   readonly me: EndPoint;
   /** Whether the node may be running, and appending to the WAL. */
   readonly mayRun?: boolean;
+  /** Stores transfers like any other state. Only the runs of earlier simulator versions set it. */
+  readonly keepsTransfers?: boolean | undefined;
   /** If set, a WAL whose state digests do not match is replayed and reported here, instead of being refused. */
   readonly onStateChanged?: ((message: string) => void) | undefined;
 }
+
+/** `state` as a restart leaves it: without the state transfers in progress. */
+export const withoutTransfers = <T extends HostTypes>(
+  { definition, keepsTransfers }: Pick<FollowedParts<T>, 'definition' | 'keepsTransfers'>,
+  state: T['state'],
+): T['state'] => (keepsTransfers === true ? state : (definition.refinement.trace.transfers?.without(state) ?? state));
 
 /** The result of recovery. */
 export interface Recovered<S> {
@@ -292,7 +300,9 @@ const replayed = <T extends HostTypes>(
     version: number,
     position: WalPosition,
   ): E.Either<string, Recovered<T['state']>> =>
-    E.map((now: T['state']) => ({ state: now, lastMs, version, position }))(ofNow(parts, replay, state));
+    E.map((now: T['state']) => ({ state: withoutTransfers(parts, now), lastMs, version, position }))(
+      ofNow(parts, replay, state),
+    );
   const header = headerAt(parts, identity, place);
   if (E.isLeft(header)) return header;
   if (header.right === undefined)

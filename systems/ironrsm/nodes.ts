@@ -3,6 +3,7 @@
 import type { ClusterDescription, NodeDefinition } from '../../src/refinement/definition.js';
 import type { StepInvariant } from '../../src/refinement/host/host-refinement.js';
 import { serviceNodes } from '../../src/replication/refinement/nodes.js';
+import { storedReplica } from '../../src/replication/refinement/stored.js';
 import { holds, violated } from '../../src/spec/check.js';
 import type { E } from '../../src/spec/prelude.js';
 import { hasLeft, ironrsmProtocol, type Replica, votesFirst } from './protocol/protocol.js';
@@ -66,6 +67,7 @@ export const ironrsmNodes: NodeDefinition<RsmTypes> = {
   codec: rsmCodec,
   stepInvariants,
   health: replicaHealth,
+  stored: storedReplica<RsmTypes>(),
   answersFirst: votesFirst,
   sendsEveryVote: ({ executor }) => executor.machine.membership.members.length > 1,
 };

@@ -32,6 +32,7 @@ import type { ReplicatedTypes } from './refinement/groups/types.js';
 import { groupVersions, innerVersions, startVersionOf } from './refinement/groups/versions.js';
 import { wholeImage } from './refinement/groups/whole-image.js';
 import { raftStepInvariants } from './refinement/invariants.js';
+import { snapshotTransfers } from './refinement/stored.js';
 import { groupConstants, innerCluster, parametersWith } from './shared/groups/configuration.js';
 import type { GroupConstants } from './shared/groups/constants.js';
 import { inputCodecOf } from './shared/groups/entries.js';
@@ -168,6 +169,7 @@ const storedMember = (inner: Stored): NonNullable<Parts['stored']> => ({
     const machine = { ...stored.machine, inner: inner.restore(initial.machine.inner, stored.machine.inner) };
     return { ...initial, ...stored, machine };
   },
+  transfers: snapshotTransfers,
 });
 
 const innerOf = (parts: InnerParts, options: ReplicatedOptions<SystemTypes>): Inner => {

@@ -1,4 +1,5 @@
 /** The system `raft` as one value: the replicated service of IronRSM, with Raft as its engine. */
+
 import { systemOf } from '../../src/index.js';
 import { serviceAudit, servicePlain } from '../../src/replication/checks/index.js';
 import { serviceParts } from '../../src/replication/index.js';
@@ -11,6 +12,7 @@ import { replicaCluster } from './refinement/replica-cluster.js';
 import { keyedPeers, replicaHealth } from './refinement/replica-reports.js';
 import { replicaSnapshots } from './refinement/replica-snapshots.js';
 import type { ReplicaTypes } from './refinement/replica-types.js';
+import { storedServer } from './refinement/stored.js';
 import { coreMistakes } from './shared/core.js';
 import { defaultParameters, parameterTable, raftSchema } from './shared/replica.js';
 import { raft } from './transformer.js';
@@ -38,6 +40,7 @@ export const raftSystem = systemOf<ReplicaTypes>({
     },
   }),
   ...nodes,
+  stored: storedServer(nodes.fixed),
   returning: {
     ...nodes.returning,
     newcomers: (s) => keyedPeers(membershipOf(s), configOf(s.raft), s.raft.introduced),

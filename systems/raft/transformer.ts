@@ -1,4 +1,5 @@
 /** `raft(stateMachine)`: replicates any deterministic state machine (README.md, "The transformer"). */
+
 import { type Call, type CallModel, checkedBy, handOversOption, type Result } from '../../src/checks/index.js';
 import {
   type AskArguments,
@@ -23,6 +24,7 @@ import { machineCluster } from './refinement/machine-cluster.js';
 import { runningService } from './refinement/machine-service.js';
 import { machineSnapshots } from './refinement/machine-snapshots.js';
 import type { MachineTypes } from './refinement/machine-types.js';
+import { storedServer } from './refinement/stored.js';
 import { coreMistakes } from './shared/core.js';
 import { type MachineConstants, type MachineMessage, machineParameterTable, machineSchema } from './shared/machine.js';
 
@@ -105,6 +107,7 @@ export const raft = <A>(
     protocol,
     schema: machineSchema,
     fixed: ['me', 'constants'],
+    stored: storedServer(['me', 'constants']),
     varying: ['app', 'usage'],
     ...(machine.serviceLimits && {
       snapshots: machineSnapshots(machine, `${machine.name} ${machine.version}`),

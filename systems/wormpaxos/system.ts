@@ -1,7 +1,8 @@
 /** WormPaxos as one value: the replication library on WormSpace's registers. */
+
 import { E, entry, joinSchemas, stack, systemOf } from '../../src/index.js';
 import { serviceAudit, serviceParts, servicePlain } from '../../src/replication/index.js';
-import { serviceNodes, serviceSnapshots } from '../../src/replication/refinement/index.js';
+import { serviceNodes, serviceSnapshots, storedReplica } from '../../src/replication/refinement/index.js';
 import { registers } from '../wormspace/public/spec.js';
 import { wormspace } from '../wormspace/public/system.js';
 import { paxosHealth } from './health.js';
@@ -40,6 +41,7 @@ const { changes: _, ...simulationOptions } = shared.simulationOptions;
 export const wormpaxosLayer = systemOf<PaxosTypes>({
   ...shared,
   ...serviceNodes<PaxosTypes>({ parameters: parameterTable, mistakes, hasLeft: () => false, mayGainTime: true }),
+  stored: storedReplica<PaxosTypes>(),
   uses: registers,
   protocol: paxosProtocol,
   schema: paxosSchema,

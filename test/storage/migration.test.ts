@@ -1,4 +1,5 @@
 /** Recovery of a data directory that another version of the protocol wrote, on a simulated disk. */
+
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../src/checks/simulator/random.js';
 import { goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
@@ -13,6 +14,7 @@ import {
   PersistentMap,
   type SystemDefinition,
 } from '../../src/index.js';
+import { storedWithout } from '../../src/refinement/definition.js';
 import type { ProtocolRunner } from '../../src/refinement/run/protocol-runner.js';
 import { DurableNode, type DurableParts } from '../../src/storage/durable-node.js';
 import { NodeStore } from '../../src/storage/node-store.js';
@@ -217,5 +219,27 @@ describe('a recovered byte string', () => {
     const bytes = (state as { table: typeof table }).table.get('key') as Uint8Array;
     expect([...bytes]).toEqual([1, 2]);
     expect(bytes.buffer.byteLength > bytes.length).toBe(isShared);
+  });
+});
+
+describe('a state transfer in progress', () => {
+  // Any sum above 0 stands for a transfer.
+  const without = (s: unknown): unknown => ((s as { sum: number }).sum > 0 ? { ...(s as object), sum: 0 } : s);
+  const stored = { ...storedWithout(v2Eager.parts.fixed), transfers: { without } };
+  const sender = defineSystem({ ...v2Eager.parts, stored: stored as never });
+  const checkpoints = (disk: SimulatedDisk): number => disk.names(directory).filter((n) => /^state/.test(n)).length;
+
+  it('is dropped at a restart, also from the directory of a build that kept it', async () => {
+    expect((await start(v2Eager, await killed(v2Eager, true))).state).not.toMatchObject({ sum: 0 });
+    expect((await start(sender, await killed(v2Eager, true))).state).toMatchObject({ sum: 0 });
+  });
+
+  it('delays a checkpoint, but not until the disk is full', async () => {
+    const disk = new SimulatedDisk();
+    const { add } = await start(sender, disk, { recordBytesMax: 50 });
+    for (let seqno = 1; seqno < 10; seqno++) add(seqno);
+    expect(checkpoints(disk)).toBe(0);
+    for (let seqno = 10; seqno < 200; seqno++) add(seqno);
+    expect(checkpoints(disk)).toBeGreaterThan(0);
   });
 });

@@ -8,6 +8,7 @@ import { systemDisk } from '../../src/host/disk.js';
 import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { toPlain } from '../../src/protocol/values/plain.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { E } from '../../src/spec/prelude.js';
 import { readSnapshot, SnapshotWriter, writeSnapshot } from '../../src/storage/state-file.js';
@@ -105,4 +106,22 @@ it('reads lines that are longer than its buffer, and gives each byte string a bu
   if (E.isLeft(read)) throw new Error(read.left);
   expect(equalValues(read.right.state, state)).toBe(true);
   for (const bytes of (read.right.state as typeof state).values()) expect(bytes.buffer.byteLength).toBe(bytes.length);
+});
+
+it('writes and reads large nested values in parts, in the format of whole lines', () => {
+  const path = join(folder, 'state');
+  const text = (i: number): string => `ü"],\n${'x'.repeat(500 + (i % 7))}\\`;
+  const pairs = Array.from({ length: 3000 }, (_, i) => [`k${i}`, { text: text(i), more: [i, null, NaN] }] as const);
+  const tenant = { jobs: OrderedMap.of(pairs), odd: { '#tag': PersistentMap.of(pairs) }, blob: new Uint8Array(1e6) };
+  const state = { list: pairs, tenants: OrderedMap.of<unknown>(Object.entries({ a: tenant, b: 1 })) };
+  const writer = new SnapshotWriter(systemDisk, path, 5, state);
+  for (let before = 0; writer.write(); before = writer.bytes) expect(writer.bytes - before).toBeLessThan(1.2 * 2 ** 20);
+  writer.finishNow();
+  const shape = { fields: { list: { plain: toPlain(pairs) }, tenants: { map: 0, ordered: true } } };
+  const lines = [{ head: 5, shape }, [0, 'a', toPlain(tenant)], [0, 'b', 1]].map((line) => JSON.stringify(line));
+  expect(readFileSync(path, 'utf8').startsWith(lines.join('\n'))).toBe(true);
+  const read = readSnapshot(systemDisk, path);
+  expect(E.isRight(read) && equalValues(read.right.state, state)).toBe(true);
+  truncateSync(path, writer.bytes - 2e6);
+  expect(readSnapshot(systemDisk, path)).toEqual(E.left('it is damaged or truncated'));
 });

@@ -34,8 +34,8 @@ export interface Incarnation {
 export type Start =
   | { readonly tag: 'initial' }
   | { readonly tag: 'returned'; readonly life: number }
-  /** The state after this step of the previous incarnation that took steps. */
-  | { readonly tag: 'recovered'; readonly step: number };
+  /** The state after this step of the previous incarnation that took steps, as a build of this version recovers it. */
+  | { readonly tag: 'recovered'; readonly step: number; readonly protocolVersion: number };
 
 /** How an incarnation started, or why the audit cannot continue past the restart. */
 export type Restart =
@@ -75,7 +75,7 @@ const fromInitialState = (earlier: readonly Incarnation[], current: Incarnation)
 };
 
 const fromWal = (earlier: readonly Incarnation[], current: Incarnation, { wal, step }: WalStep): Restart => {
-  const { life } = current.header;
+  const { life, protocolVersion = 1 } = current.header;
   const where = `step ${step} of WAL ${wal}`;
   const released = lastReleased(earlier, life);
   const releasedWal = released?.header.recovery?.wal ?? 0;
@@ -89,7 +89,7 @@ const fromWal = (earlier: readonly Incarnation[], current: Incarnation, { wal, s
     const continues = tracksWal(header)
       ? header.life === life && header.recovery?.wal === wal && step <= lastStep
       : previous === earlier[0] && wal === 1 && step === lastStep;
-    if (continues) return { tag: 'recovered', step };
+    if (continues) return { tag: 'recovered', step, protocolVersion };
   }
   return unknown(
     `${current.path} starts after ${where}, which is in none of the given journals: a journal is missing or incomplete, or the node ran without --journal`,
@@ -118,5 +118,8 @@ export const restartOf = (incarnations: readonly Incarnation[]): Restart => {
   // A process that stopped before its first step still wrote a checkpoint, of the state in which it had started.
   const idle = earlier.findLastIndex((other) => other.header.life === life && beganAt(other, wal));
   const wasIdle = step === 0 && idle >= 0 && earlier.slice(idle).every(({ lastStep }) => lastStep === 0);
-  return wasIdle ? restartOf(earlier.slice(0, idle + 1)) : fromWal(earlier, current, recovery.from);
+  if (!wasIdle) return fromWal(earlier, current, recovery.from);
+  const start = restartOf(earlier.slice(0, idle + 1));
+  if (start.tag !== 'recovered') return start;
+  return { ...start, protocolVersion: Math.max(start.protocolVersion, current.header.protocolVersion ?? 1) };
 };

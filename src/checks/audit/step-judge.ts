@@ -123,6 +123,8 @@ export class StepJudge<T extends SystemTypes> {
     // Combine the stored state with the current constants, as a real node does. The configuration may have gained
     // members since the state was stored.
     if (start.tag === 'recovered') state = trace.restore(state, trace.strip(this.#states.get(me) as T['state']));
+    if (start.tag === 'recovered' && start.protocolVersion >= (trace.transfers?.droppedSince ?? 1))
+      state = trace.transfers?.without(state) ?? state;
     if (start.tag === 'returned') state = returning?.from(state, start.life) ?? state;
     this.#states.set(me, state);
     if (isRestart && start.tag === 'returned') this.#cluster.returns(me, state);

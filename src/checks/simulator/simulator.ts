@@ -305,6 +305,7 @@ class Run<T extends SystemTypes> {
         isJustified: (packet) => this.checks.isJustified(packet),
         understudies: options.understudies === true,
         productionSettings: this.#setup.productionSettings,
+        keepsTransfers: simulatorVersionOf(options) < 3,
         hostFailsAt: this.#setup.hostFailsAt[cluster.hosts.indexOf(me)],
         handsOver: () => handOvers === true && !this.#faults.healed,
         onViolation: (host, violation, record) => this.checks.onViolation(host, violation, record),

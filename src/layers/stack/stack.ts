@@ -115,12 +115,22 @@ const configurationParts = (layers: Stack) => {
 const storageParts = ({ systems }: Stack) => {
   const [upper, lower] = [systems.upper.parts, systems.lower.parts];
   const forms = each((side) => systems[side].parts.stored ?? storedWithout<AnyLayer>(systems[side].parts.fixed));
+  const { transfers } = forms.upper;
   return {
     fixed: [],
     stored: {
       strip: (state) => each((side) => forms[side].strip(state[side])),
       restore: (initial, stripped) =>
         each((side) => forms[side].restore(initial[side], (stripped as Layers<unknown>)[side])),
+      ...(transfers && {
+        transfers: {
+          ...transfers,
+          without: (state) => {
+            const kept = transfers.without(state.upper);
+            return kept === state.upper ? state : { ...state, upper: kept };
+          },
+        },
+      }),
     },
     // The sum grows whenever either layer raises its number.
     stateVersion: (upper.stateVersion ?? 1) + (lower.stateVersion ?? 1) - 1,

@@ -91,5 +91,12 @@ export interface HostRefinement<T extends HostTypes> {
   readonly trace: {
     readonly strip: (state: T['state']) => unknown;
     readonly restore: (initial: T['state'], stripped: unknown) => T['state'];
+    /** For a state that holds copies of itself in transit. Checkpoints wait for their end, and a restart drops them. */
+    readonly transfers?: {
+      /** The state without its transfers, or the same object if it has none. */
+      readonly without: (state: T['state']) => T['state'];
+      /** Builds with a lower protocol version kept transfers across a restart. The audit needs to know that. */
+      readonly droppedSince?: number;
+    };
   };
 }

@@ -70,6 +70,8 @@ export interface NodeParts<T extends HostTypes> {
   readonly hostFailsAt: number | undefined;
   /** False for a run that an earlier release saved. */
   readonly productionSettings: boolean;
+  /** Whether checkpoints and restarts keep state transfers, as they did before simulator version 3. */
+  readonly keepsTransfers?: boolean;
   /** Whether to keep asking the host periodically to transfer leadership. */
   readonly handsOver: () => boolean;
   readonly onViolation: (me: EndPoint, violation: Violation, record: StepRecord<T['action']> | undefined) => void;

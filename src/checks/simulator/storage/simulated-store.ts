@@ -25,7 +25,7 @@ import {
 import { NodeStore } from '../../../storage/node-store.js';
 import { currentReplay } from '../../../storage/replay.js';
 import { messageOf, type StorageProblem } from '../../../storage/storage-problem.js';
-import { isMissing } from '../../../storage/wal-recovery.js';
+import { isMissing, withoutTransfers } from '../../../storage/wal-recovery.js';
 import type { OptionalCheck } from '../optional-check.js';
 import type { Random } from '../random.js';
 import {
@@ -66,6 +66,8 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   readonly agreedVersion?: (() => number) | undefined;
   /** Whether reads and writes may be short. */
   readonly productionSettings?: boolean;
+  /** See `FollowedParts`. */
+  readonly keepsTransfers?: boolean;
   readonly withoutChecks: readonly OptionalCheck[];
   /** Present if the node guards its storage against data loss. */
   readonly guarded?: GuardedStoreParts<T['state']> | undefined;
@@ -344,6 +346,7 @@ export class SimulatedStore<T extends HostTypes> {
       waits: false,
       draw: () => random.int(1, Number.MAX_SAFE_INTEGER),
       ...this.#limits,
+      keepsTransfers: this.#parts.keepsTransfers,
       onStateNotWritten: () => undefined,
     };
   }
@@ -505,7 +508,7 @@ export class SimulatedStore<T extends HostTypes> {
     const now = strip(resumed ?? definition.refinement.protocol.init(constants, me));
     const states = [this.#state, ...this.#waiting.map(({ after }) => after)];
     if (this.#rejoinState !== undefined) states.push(this.#rejoinState);
-    return states.findLastIndex((state) => equalValues(strip(state), now));
+    return states.findLastIndex((state) => equalValues(strip(withoutTransfers(this.#parts, state)), now));
   }
 
   #isAllowed(resumed: T['state'] | undefined): Check {
