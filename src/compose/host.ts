@@ -1,6 +1,8 @@
 /** The step I/O that a wrapper's host code gives to an inner host. */
+
 import type { ActionRecord } from '../host/action-record.js';
 import type { StepIo } from '../host/step/step-io.js';
+import type { Links } from '../network/links.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 
@@ -18,11 +20,13 @@ export abstract class NestedIo<M, OM> implements StepIo<M, ActionRecord> {
   /** The I/O of the node's step. */
   protected readonly outer: StepIo<OM, ActionRecord>;
   readonly me: EndPoint;
+  readonly links?: Links | undefined;
   #origins: Origin[] = [];
 
   constructor(outer: StepIo<OM, ActionRecord>) {
     this.outer = outer;
     this.me = outer.me;
+    this.links = outer.links;
   }
 
   /** Must call `delivered` for the packet that it returns. */

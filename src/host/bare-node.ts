@@ -66,11 +66,11 @@ export class RunningNode<M, W> {
     this.journal = new Journal(parts.journalStepsMax, parts.journalBytesMax);
     this.#transport = transport;
     this.#localConnections = new LocalConnectionTransport(transport, process.nextTick);
-    const { inbox } = transport;
+    const { inbox, links } = transport;
     const { me, codec, ghost, time = realTime } = parts;
     this.#loop = new MainLoop({
       host: parts.host,
-      io: new PhasedStepIo<M, W>({ me, inbox, codec, ghost, nowMs: time.nowMs }),
+      io: new PhasedStepIo<M, W>({ me, inbox, links, codec, ghost, nowMs: time.nowMs }),
       transport: this.#localConnections,
       journal: this.journal,
       time,

@@ -3,6 +3,7 @@
  * Invalid input is counted and dropped. The only replies are acks for chunks, and notices to clients with the wrong
  * cluster ID or wire version.
  */
+
 import { addressOf, type EndPoint, isHostName, joinAddress, parseEndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { versionSource } from '../spec/version-source.js';
@@ -22,8 +23,9 @@ import {
   speakerIn,
   wireVersion,
 } from './frame.js';
-import { decodedBytesOf, type Inbox } from './inbox.js';
+import { type Datum, decodedBytesOf, type Inbox } from './inbox.js';
 import type { IncarnationFilter } from './incarnation-filter.js';
+import { ArrivalOrder } from './large-messages/arrival-order.js';
 import { Reassembler, type ReassemblyLimits } from './large-messages/reassembly.js';
 import { envelopeBytes } from './names/envelope.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
@@ -71,6 +73,10 @@ export interface ReceiverParts<M> {
   readonly otherBuild: (source: EndPoint, version: number) => void;
   /** Receives a control-channel message, whose bytes never change. */
   readonly aside: (source: EndPoint, message: Uint8Array) => void;
+  /** Whether a chunked message waits for earlier ones from its source. */
+  readonly keepsOrder: boolean;
+  /** Called when the inbox gains such a message without a datagram. */
+  readonly onLate: () => void;
   /** Sends an ack to the sender of a chunk. */
   readonly answer: (source: EndPoint, ack: Ack) => void;
   /** Receives an ack for a message that this node sent. */
@@ -85,6 +91,7 @@ export class Receiver<M> {
   /** Bytes of the datagram that `correct` sends. */
   readonly #correctionBytes: number;
   readonly #reassembler: Reassembler;
+  readonly #order: ArrivalOrder<Datum<M>>;
   readonly #sources = new Map<string, Map<number, EndPoint>>();
   #sourcesCount = 0;
   readonly #early: ValidDatagram[] = [];
@@ -101,11 +108,22 @@ export class Receiver<M> {
     this.#clusterId = clusterIdOf(parts.clusterName);
     this.#correctionBytes = frameHeaderBytes + 1 + (isHostName(addressOf(parts.me)) ? envelopeBytes : 0);
     this.#reassembler = new Reassembler(parts.reassembly, parts.counters, parts.time, parts.messageIdBase, this.#sizes);
+    this.#order = new ArrivalOrder({
+      time: parts.time,
+      firstArriving: (source) => (parts.keepsOrder ? this.#reassembler.firstArriving(source) : Infinity),
+      deliver: (datum) => this.#enqueue(datum),
+      onLate: parts.onLate,
+    });
   }
 
-  /** The memory held for partial messages, including overhead. */
+  /** The memory held for partial messages and those that wait behind them, including overhead. */
   get heldBytes(): number {
-    return this.#reassembler.heldBytes;
+    return this.#reassembler.heldBytes + this.#order.heldBytes;
+  }
+
+  /** As `Links.isArrivingFrom`. */
+  isArrivingFrom(source: EndPoint): boolean {
+    return this.#reassembler.isArrivingFrom(source);
   }
 
   /**
@@ -207,6 +225,7 @@ export class Receiver<M> {
   /** Drops partial messages and buffered datagrams, and cancels all timers. */
   clear(): void {
     this.#reassembler.clear();
+    this.#order.clear();
     this.#early.length = 0;
   }
 
@@ -216,37 +235,46 @@ export class Receiver<M> {
       const ack = this.#reassembler.ackOf(source, chunk);
       if (ack !== undefined) this.#parts.answer(source, ack);
     }
-    return whole !== undefined && this.#arrive(source, whole);
+    if (whole === undefined) return false;
+    // Decode and authorize it now, because another key may hold the source's address by the time of its delivery.
+    const datum = this.#decode(source, whole, this.#pools === undefined ? whole : whole.slice());
+    if (datum === undefined) return false;
+    return this.#order.add(source, chunk.id, datum, 2 * whole.length + (datum.decodedBytes ?? 0));
   }
 
   #arrive(source: EndPoint, arrived: Uint8Array): boolean {
     const pools = this.#pools;
-    if (pools === undefined) return this.#enqueue(source, arrived, arrived);
-    const own = pools.host.copy(arrived);
-    const bytes = pools.journal.compact(arrived);
-    if (this.#enqueue(source, bytes, own)) return true;
-    pools.host.takeBack(own);
-    pools.journal.takeBack(bytes);
+    const own = pools?.host.copy(arrived) ?? arrived;
+    const bytes = pools?.journal.compact(arrived) ?? arrived;
+    const datum = this.#decode(source, bytes, own);
+    if (datum !== undefined && this.#enqueue(datum)) return true;
+    pools?.host.takeBack(own);
+    pools?.journal.takeBack(bytes);
     return false;
   }
 
-  #enqueue(source: EndPoint, bytes: Uint8Array, own: Uint8Array): boolean {
-    const { codec, inbox, counters, isTrue, me, sourceFor } = this.#parts;
+  #decode(source: EndPoint, bytes: Uint8Array, own: Uint8Array): Datum<M> | undefined {
+    const { codec, counters, isTrue, me, sourceFor } = this.#parts;
     counters.messagesArrived++;
     const message = codec.decode(own);
     if (E.isLeft(message) || isTrue?.(source, message.right) === false) {
       counters.droppedInvalidMessage++;
       if (E.isLeft(message)) this.#parts.otherBuild(source, wireVersion);
-      return false;
+      return undefined;
     }
     const seenAs = sourceFor === undefined ? source : sourceFor(source, message.right);
     if (seenAs === null) {
       counters.droppedInvalidMessage++;
-      return false;
+      return undefined;
     }
     // A client that turns `readsBytes` off drains its inbox after each datagram, so it needs no estimate.
     const decodedBytes = this.#pools === undefined ? 0 : decodedBytesOf(message.right);
-    if (!inbox.push({ packet: { source: seenAs, target: me, message: message.right }, bytes, decodedBytes })) {
+    return { packet: { source: seenAs, target: me, message: message.right }, bytes, decodedBytes };
+  }
+
+  #enqueue(datum: Datum<M>): boolean {
+    const { inbox, counters } = this.#parts;
+    if (!inbox.push(datum)) {
       counters.droppedInboxFull++;
       return false;
     }

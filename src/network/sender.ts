@@ -19,13 +19,16 @@ import {
 } from './frame.js';
 import { chunkAt, chunkableBytesMax } from './large-messages/chunk.js';
 import type { Sent } from './large-messages/flight.js';
-import { Outgoing } from './large-messages/outgoing.js';
-import type { PacingLimits, PeerQueue } from './large-messages/peer-queue.js';
+import { Outgoing, type QueueState } from './large-messages/outgoing.js';
+import type { PacingLimits } from './large-messages/peer-queue.js';
 import { SendOrder } from './large-messages/send-order.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import type { TransportTime } from './transport-time.js';
 
 const datagramBytesMin = 256;
+
+/** Pacing spreads a message over a round trip. Later messages wait that much longer, up to this limit. */
+const pacedOrderMsMax = 100;
 
 /** The dependencies of a `Sender`. */
 export interface SenderParts {
@@ -41,6 +44,8 @@ export interface SenderParts {
   readonly sizes?: TransportSizes;
   readonly time: TransportTime;
   readonly counters: NetworkCounters;
+  /** As in `PeerQueueParts`. */
+  readonly isVerified: (target: EndPoint) => boolean;
   /** Sends a frame, which is never modified afterwards. */
   readonly emit: (frame: Buffer, port: number, address: string, target: EndPoint) => void;
 }
@@ -55,7 +60,7 @@ interface Outbox {
 
 /**
  * Collects messages until `flush`, then bundles the small ones and chunks the large ones. Messages to one destination
- * leave in order, within the limits of `SendOrder`, except that those above `largeMessageBytes` can be overtaken.
+ * leave in order, within the limits of `SendOrder`.
  */
 export class Sender {
   readonly #parts: SenderParts;
@@ -86,7 +91,12 @@ export class Sender {
     this.#clusterId = clusterIdOf(parts.clusterName);
     this.#head = frameHeadOf(this.#clusterId);
     this.#bodyBytesMax = datagramBytesMax - frameHeaderBytes;
-    this.#outgoing = new Outgoing({ ...parts, limits: pacing, emit: this.#emitChunk });
+    this.#outgoing = new Outgoing({
+      ...parts,
+      limits: pacing,
+      emit: this.#emitChunk,
+      onTimer: (target) => this.#order.advance(target),
+    });
     this.#orderMsMax = pacing.orderMsMax ?? 0;
     this.#order = new SendOrder(parts.time, pacing, (target, messages, untilMs) => {
       this.#flush(this.#outboxTo(target), messages, untilMs);
@@ -104,9 +114,9 @@ export class Sender {
     return this.#outgoing.heldBytes + this.#order.heldBytes;
   }
 
-  /** The bytes in flight to `target`, and the size of its congestion window. */
-  windowTo(target: EndPoint): PeerQueue['window'] | undefined {
-    return this.#outgoing.windowTo(target);
+  /** `undefined` without recent large messages to `target`. */
+  stateOf(target: EndPoint): QueueState | undefined {
+    return this.#outgoing.stateOf(target);
   }
 
   /** Reserves another `bytes` in each later datagram for the header of a lower layer. */
@@ -204,12 +214,16 @@ export class Sender {
     this.#emitBundle(outbox, messages, from, messages.length, bodyBytes);
   }
 
-  get #orderEndsMs(): number {
-    return this.#parts.time.nowMs() + this.#orderMsMax;
+  #orderEndsMs(target: EndPoint): number {
+    return (
+      this.#parts.time.nowMs() + this.#orderMsMax + Math.min(this.stateOf(target)?.roundTripMs ?? 0, pacedOrderMsMax)
+    );
   }
 
   #holds({ target }: Outbox, messages: readonly Uint8Array[], from: number, untilMs: number | undefined): boolean {
-    return this.#order.blocks(target) && this.#order.hold(target, messages.slice(from), untilMs ?? this.#orderEndsMs);
+    return (
+      this.#order.blocks(target) && this.#order.hold(target, messages.slice(from), untilMs ?? this.#orderEndsMs(target))
+    );
   }
 
   #flushUnordered(): void {
@@ -222,8 +236,8 @@ export class Sender {
     this.#emit(outbox, writeBundle(messages, from, to, bodyBytes, this.#head));
   }
 
-  #emitChunks({ target }: Outbox, message: Uint8Array, untilMs = this.#orderEndsMs): void {
-    if (this.#orderMsMax === 0 || message.length > largeMessageBytes) {
+  #emitChunks({ target }: Outbox, message: Uint8Array, untilMs = this.#orderEndsMs(target)): void {
+    if (this.#orderMsMax === 0 || (this.#parts.pacing.legacy && message.length > largeMessageBytes)) {
       this.#large.push([target, message]);
       return;
     }

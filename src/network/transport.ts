@@ -2,6 +2,7 @@
  * A node's transport: its UDP sockets and the layers above them. It uses socket events and callbacks, because a promise
  * per datagram would lose incoming packets and slow down sends.
  */
+
 import type * as dgram from 'node:dgram';
 import { isIP } from 'node:net';
 import type { SocketAsPromised } from 'dgram-as-promised';
@@ -18,6 +19,7 @@ import { Inbox } from './inbox.js';
 import { IncarnationFilter, type MembershipStatus } from './incarnation-filter.js';
 import type { PacingLimits, PeerQueue } from './large-messages/peer-queue.js';
 import type { ReassemblyLimits } from './large-messages/reassembly.js';
+import type { Links } from './links.js';
 import { envelopeBytes } from './names/envelope.js';
 import type { NameOptions } from './names/options.js';
 import { bindErrorWords, bindName, followName } from './names/own-name.js';
@@ -114,7 +116,7 @@ export const reassemblyDefaults: ReassemblyLimits = {
 };
 
 /**
- * The default limits for outgoing large messages. The window fits Linux's default receive buffer limit of 208 KiB,
+ * The default limits for outgoing large messages. A burst fits Linux's default receive buffer limit of 208 KiB,
  * which holds 184 datagrams of 1,200 bytes, with a quarter to spare. The memory limit fits two messages of maximum
  * size.
  */
@@ -135,6 +137,8 @@ export class Transport<M> {
   readonly me: EndPoint;
   readonly inbox: Inbox<M>;
   readonly counters: NetworkCounters = newCounters();
+  /** Hints about bulk data in transit; `undefined` with `pacing.legacy`. */
+  readonly links?: Links | undefined;
   readonly #sockets: Sockets;
   readonly #router: Router;
   readonly #stopFollowingName: (() => void) | undefined;
@@ -194,7 +198,9 @@ export class Transport<M> {
     const datagramBytesMax = options.datagramBytesMax - (sealing === undefined ? 0 : sealedOverheadBytes);
     const emit: SenderParts['emit'] =
       sealing === undefined ? this.#emit : (frame, _port, _address, target) => sealing.send(target, frame);
-    const sender = new Sender({ emit, ...common, datagramBytesMax, messageBytesMax, pacing });
+    const isVerified = (target: EndPoint): boolean =>
+      sealing !== undefined || (pacing.clients?.peers().includes(target) ?? true);
+    const sender = new Sender({ emit, ...common, datagramBytesMax, messageBytesMax, pacing, isVerified });
     this.#sender = sender;
     this.#membership = options.member === true ? new IncarnationFilter(options.clusterName) : undefined;
     this.#receiver = new Receiver({
@@ -215,9 +221,12 @@ export class Transport<M> {
       correct: (source) => sender.sendAside(source, anything),
       otherBuild: this.#receivedOtherBuild,
       aside: this.#receiveControl,
+      keepsOrder: pacing.legacy !== true,
+      onLate: () => this.#onMessages(),
       answer: (source, ack) => sender.answer(source, ack),
       acknowledge: (source, ack) => sender.acknowledge(source, ack),
     });
+    this.links = pacing.legacy ? undefined : this.#newLinks();
     if (options.probesWire2 === true) this.#prober = new Wire2Prober(options.clusterName, time.after, this.#emit);
     this.#router = this.#newRouter();
     if (isHostName(addressOf(me)))
@@ -226,6 +235,14 @@ export class Transport<M> {
         this.#sockets,
         time.after,
       );
+  }
+
+  #newLinks(): Links {
+    return {
+      isSendingTo: (peer) => this.#sender.stateOf(peer)?.isSending === true,
+      hasBacklog: (peer) => this.#sender.stateOf(peer)?.hasBacklog === true,
+      isArrivingFrom: (peer) => this.#receiver.isArrivingFrom(peer),
+    };
   }
 
   #newRouter(): Router {
@@ -355,7 +372,7 @@ export class Transport<M> {
 
   /** The bytes in flight to `target`, and its congestion window; `undefined` without recent large messages. */
   windowTo(target: EndPoint): PeerQueue['window'] | undefined {
-    return this.#sender.windowTo(target);
+    return this.#sender.stateOf(target)?.window;
   }
 
   /** Calls back after each datagram from which the inbox gained a packet; the callback must not block. */

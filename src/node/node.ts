@@ -643,14 +643,14 @@ export class Node<T extends HostTypes> {
   #newLoop(time: LoopTime): MainLoop<T['message'], T['action']> {
     const { definition, judge, allowsUnderstudy } = this.#setup;
     const { transport, probes } = this.#environment;
-    const { me, inbox } = transport;
+    const { me, inbox, links } = transport;
     const kept = this.#durable;
     const journal = this.#journal;
     // The WAL and the audit journal also need the host's action records.
     const ghost = judge.compares || kept !== undefined || journal !== undefined;
     const own: LoopParts<T['message'], T['action']> = {
       host: { next: (io) => judge.actor.next(io), wakeAtMs: () => judge.actor.wakeAtMs() },
-      io: new PhasedStepIo({ me, inbox, codec: definition.refinement.codec, ghost, nowMs: time.nowMs }),
+      io: new PhasedStepIo({ me, inbox, links, codec: definition.refinement.codec, ghost, nowMs: time.nowMs }),
       transport: this.#localConnections,
       journal: this.#lastSteps,
       time,

@@ -4,7 +4,7 @@
  * as an ordinary status request, so the warning needs no new protocol version.
  */
 
-/** The size from which a message is slow to deliver and to handle. The transport lets later messages overtake it. */
+/** The size from which a message is slow to deliver and to handle. */
 export const largeMessageBytes = 512 * 1024;
 
 const bytesMax = 40 * 1024 * 1024;

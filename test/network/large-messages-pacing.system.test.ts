@@ -1,27 +1,21 @@
 /** How large messages are paced, and what lying receivers and senders can do. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { clusterIdOf, type Frame, frameHeadOf, readFrame, writeAck, writeChunk } from '../../src/network/frame.js';
-import { E } from '../../src/spec/prelude.js';
+import { clusterIdOf, frameHeadOf, writeAck, writeChunk } from '../../src/network/frame.js';
 import { chunksOf, messageOf } from './chunks.js';
 import { a, b, blobCodec, c, calm, LossyNetwork, sendBlob, takeBlobs } from './lossy-network.js';
-
-const frameOf = (datagram: Uint8Array): Frame | undefined => {
-  const frame = readFrame(datagram, clusterIdOf('test'), 4_096);
-  return E.isRight(frame) ? frame.right : undefined;
-};
 
 const empty = new Uint8Array(0);
 const partial = { id: 100, assembly: 7, status: 'partial', missing: 0, bitmap: empty } as const;
 
 describe('pacing', () => {
-  test('keeps the bytes in flight to a destination within the window, however many messages there are', async () => {
+  test('keeps the bytes in flight on a short link within one burst, however many messages there are', async () => {
     const windowBytesMax = 60_000;
     let widest = 0;
     let narrowest = Infinity;
     await fc.assert(
       fc.asyncProperty(fc.nat(), fc.double({ min: 0, max: 0.2, noNaN: true }), async (seed, loss) => {
-        const network = new LossyNetwork(seed, { ...calm, loss, delayMsMax: 5 });
+        const network = new LossyNetwork(seed, { ...calm, loss, delayMsMax: 2 });
         const from = await network.open(a, { pacing: { windowBytesMax } });
         await network.open(b);
         network.onDatagram = ({ source }) => {
@@ -54,44 +48,27 @@ describe('pacing', () => {
     expect(bytes).toBeLessThanOrEqual(64 * 1024 + 10_000);
   });
 
-  test('lets small messages overtake large ones, in the same flush and after it', async () => {
-    const network = new LossyNetwork(1, calm);
+  test('lets a small message overtake a large one that takes long', async () => {
+    const network = new LossyNetwork(1, { ...calm, delayMsMax: 10 });
     const [from, to] = [await network.open(a), await network.open(b)];
-    const kinds: string[] = [];
-    network.onDatagram = ({ source, bytes }) => {
-      if (source === a) kinds.push(frameOf(bytes)?.tag ?? 'none');
-      return true;
-    };
     from.send(b, blobCodec.encode({ tag: 'blob', bytes: messageOf(3_000_000) }));
     sendBlob(from, b, messageOf(10));
-    expect(kinds[0]).toBe('bundle');
-    network.run(20);
-    sendBlob(from, b, messageOf(11));
-    expect(kinds.at(-1)).toBe('bundle');
-    network.run(2);
-    expect(takeBlobs(to).map((blob) => blob.length)).toEqual([10, 11]);
+    network.run(65);
+    expect(takeBlobs(to).map((blob) => blob.length)).toEqual([10]);
   });
 
-  test('gives each of two large messages the same share of a narrow window', async () => {
+  test.each([
+    ['first', false, 0],
+    ['last in the legacy mode, where messages take turns', true, 40],
+  ])('delivers a long message that precedes short ones %s', async (_, legacy, place) => {
     const network = new LossyNetwork(1, calm);
-    const pacing = { windowBytesMax: 8_192 };
-    const from = await network.open(a, { pacing, datagramBytesMax: 8_192 });
-    const to = await network.open(b);
-    for (const seed of [1, 2]) sendBlob(from, b, messageOf(1_000_000, seed));
-    expect(network.run(10_000, () => to.pending === 1)).toBe(true);
-    network.run(0.5);
-    expect(to.heldBytes === 0 || to.heldBytes > 800_000).toBe(true);
-  });
-
-  test('lets large messages to one destination take turns, so that a shorter one comes first', async () => {
-    const network = new LossyNetwork(1, calm);
-    const [from, to] = [await network.open(a), await network.open(b)];
+    const [from, to] = [await network.open(a, { pacing: { legacy } }), await network.open(b, { pacing: { legacy } })];
     sendBlob(from, b, messageOf(3_000_000));
     for (let i = 0; i < 40; i++) sendBlob(from, b, messageOf(20_000, i));
     network.run(60_000, () => from.unacknowledgedBytes === 0);
     const sizes = takeBlobs(to).map((blob) => blob.length);
     expect(sizes.length).toBe(41);
-    expect(sizes.at(-1)).toBe(3_000_000);
+    expect(sizes.indexOf(3_000_000)).toBe(place);
   });
 });
 

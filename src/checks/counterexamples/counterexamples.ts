@@ -109,8 +109,9 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     }
     const start: Failing<DrawnCluster<T['constants']>> = { cluster, schedule: execution.happened, execution };
     const again = execute(system, cluster, execution.happened, { clients });
-    // A schedule does not record lost writes, so its steps may differ from the run's after a restart from disk.
-    const sameSteps = execution.traceHash === traceHash || recorder.isFromDisk;
+    // A schedule records neither lost writes nor hints, so its steps may differ from the run's. It has just shown the
+    // violation without them.
+    const sameSteps = execution.traceHash === traceHash || recorder.isFromDisk || recorder.hints.size > 0;
     const deterministic = sameSteps && partedAt(execution, again) === undefined;
     const small =
       deterministic && options.shrink !== undefined ? this.#shrunk(system, start, options.shrink) : undefined;

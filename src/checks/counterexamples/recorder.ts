@@ -1,8 +1,10 @@
 /** Records the schedule of a simulated run by watching its hosts and clients. */
+
 import type { Codec } from '../../network/codec/codec.js';
 import type { HostOf, SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ClientIo, ClientProgram, SimulatedSystem } from '../simulator/simulated-system.js';
+import type { Hints } from './hints.js';
 import type { Received, Schedule, ScheduledStep } from './schedule.js';
 import { ScheduleHash } from './schedule-hash.js';
 import { clientStep, type WatchedStep, watched } from './watched-host.js';
@@ -28,6 +30,7 @@ export class Recorder<T extends SystemTypes> {
   readonly #hashWithClients = new ScheduleHash();
   readonly #earlierHash = new ScheduleHash();
   readonly #restarts = new Map<number, Restart<T['state']>>();
+  readonly #hints = new Map<number, Hints>();
   /** Restored hosts that have not stepped yet. Most never do, because they only test a recovery. */
   readonly #restored = new WeakMap<object, Restart<T['state']>>();
   #libraries: readonly EndPoint[] = [];
@@ -75,6 +78,11 @@ export class Recorder<T extends SystemTypes> {
   /** The restarts, keyed by the ID of the node's first step after each. */
   get restarts(): ReadonlyMap<number, Restart<T['state']>> {
     return this.#restarts;
+  }
+
+  /** The transport's hints, by the ID of each step that got any. A schedule does not hold them. */
+  get hints(): ReadonlyMap<number, Hints> {
+    return this.#hints;
   }
 
   /** The judged client libraries, whose steps are in `scheduleWithClients`. */
@@ -204,6 +212,7 @@ export class Recorder<T extends SystemTypes> {
     const life = this.#lives.get(step.node);
     this.#lives.delete(step.node);
     const id = this.#steps.length;
+    if (step.hints?.length) this.#hints.set(id, step.hints);
     this.#steps.push({ id, node: step.node, timeMs, receives, ...(life !== undefined && { life }) });
   }
 }

@@ -1,4 +1,5 @@
 /** One node of a scheduled run: the real host, main loop, step IO and judge, stepped by the schedule alone. */
+
 import { Journal } from '../../host/journal/journal.js';
 import { MainLoop } from '../../host/main-loop.js';
 import { PhasedStepIo } from '../../host/step/phased-step-io.js';
@@ -12,6 +13,7 @@ import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import type { Check, Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { type Hints, replayingLinks } from './hints.js';
 import { type Sides, sidesOf } from './sides.js';
 import { type WatchedStep, watched } from './watched-host.js';
 
@@ -44,6 +46,7 @@ export class ScheduledNode<T extends HostTypes> {
   readonly #inbox = new Inbox<T['message']>(inboxMessagesMax);
   readonly #loop: MainLoop<T['message'], T['action']>;
   #nowMs = 0;
+  #hints: Hints | undefined;
   #refused: StepRecord<T['action']> | undefined;
   #busy: 'host' | 'judge' | undefined;
 
@@ -60,9 +63,10 @@ export class ScheduledNode<T extends HostTypes> {
       definition.restore?.(host, state);
       this.#judge.resume(state);
     }
+    const links = replayingLinks(() => this.#hints);
     this.#loop = new MainLoop({
       host: this.#host,
-      io: new PhasedStepIo<T['message'], T['action']>({ me, inbox: this.#inbox, codec, nowMs, ghost: true }),
+      io: new PhasedStepIo<T['message'], T['action']>({ me, inbox: this.#inbox, links, codec, nowMs, ghost: true }),
       transport: { pending: 0, send: parts.onRelease, flush: () => undefined },
       journal: new Journal(1),
       // The schedule decides when steps happen, so wake-up requests are ignored.
@@ -108,7 +112,8 @@ export class ScheduledNode<T extends HostTypes> {
   }
 
   /** One step, which finds `packets` in its inbox and `timeMs` on its clock. */
-  step(timeMs: number, packets: readonly Delivery[]): void {
+  step(timeMs: number, packets: readonly Delivery[], hints?: Hints): void {
+    this.#hints = hints;
     const { me, definition } = this.#parts;
     this.#nowMs = Math.max(this.#nowMs, timeMs);
     for (const { source, bytes } of packets) {

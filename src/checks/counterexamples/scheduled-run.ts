@@ -17,6 +17,7 @@ import { endless } from '../simulator/endless.js';
 import type { ScheduledClients, SimulatedSystem } from '../simulator/simulated-system.js';
 import { stranger } from '../simulator/users/environment.js';
 import { type Pace, Watchdog } from '../simulator/watchdog.js';
+import type { Hints } from './hints.js';
 import { PacketsOfRun } from './packets-of-run.js';
 import type { DrawnCluster, Restart } from './recorder.js';
 import { packetKey, type Received, type Schedule, type ScheduledStep } from './schedule.js';
@@ -93,6 +94,8 @@ export interface ExecutionOptions<T extends SystemTypes> {
    * with `changes of hosts`.
    */
   readonly restarts?: ReadonlyMap<number, Restart<T['state']>>;
+  /** The transport's hints in the recorded run, by step ID. */
+  readonly hints?: ReadonlyMap<number, Hints>;
   /** The send to which a receive is attributed if equal packets were sent. Default `first`. */
   readonly origin?: 'first' | 'last';
   /** The real time after which a step or its check counts as hung, as in a simulated run. */
@@ -253,7 +256,7 @@ class Run<T extends SystemTypes> {
     const before = last.state;
     const node = this.#restarted(step) ?? (step.life === undefined ? last : this.#comesBack(step.node, step.life));
     const sides = this.#happened.length > (this.#options.sidesFrom ?? Infinity) ? node.sides : undefined;
-    node.step(step.timeMs, receives);
+    node.step(step.timeMs, receives, this.#options.hints?.get(step.id));
     this.#idle.push(this.#released === 0 && node.state === before && this.#found === undefined);
     this.#hashes.push(this.#hash.digest());
     this.#options.onStep?.({

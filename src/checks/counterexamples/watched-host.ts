@@ -1,9 +1,12 @@
 /** Records a host's steps from outside: receives, clock readings, actions and sends. */
+
 import type { Host } from '../../host/host.js';
 import type { StepEvent, StepIo } from '../../host/step/step-io.js';
 import type { Codec } from '../../network/codec/codec.js';
+import type { Links } from '../../network/links.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
+import { type Hints, recordingLinks } from './hints.js';
 
 /** A recorded step, which may have ended in an exception. */
 export interface WatchedStep<W> {
@@ -11,6 +14,7 @@ export interface WatchedStep<W> {
   readonly events: readonly StepEvent[];
   readonly actions: readonly W[];
   readonly threw: boolean;
+  readonly hints?: Hints;
 }
 
 /** Represents a client's receives as a `WatchedStep`. */
@@ -29,6 +33,8 @@ class WatchingIo<M, W> implements StepIo<M, W> {
   readonly me: EndPoint;
   readonly events: StepEvent[] = [];
   readonly actions: W[] = [];
+  readonly hints: string[] = [];
+  readonly links: Links | undefined;
   readonly #io: StepIo<M, W>;
   readonly #codec: Codec<M>;
   readonly #keepsSettled: () => boolean;
@@ -38,6 +44,7 @@ class WatchingIo<M, W> implements StepIo<M, W> {
     this.me = io.me;
     this.#io = io;
     this.#codec = codec;
+    this.links = io.links && recordingLinks(io.links, this.hints);
   }
 
   receiveAll(countMax: number): readonly Packet<M>[] {
@@ -111,7 +118,7 @@ export const watched = <M, W, H extends Host<M, W>>(
       next(watching);
       threw = false;
     } finally {
-      onStep({ node: me, events: watching.events, actions: watching.actions, threw });
+      onStep({ node: me, events: watching.events, actions: watching.actions, hints: watching.hints, threw });
     }
   };
   return host;

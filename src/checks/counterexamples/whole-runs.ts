@@ -129,6 +129,7 @@ export class WholeRuns<T extends SystemTypes> {
       const last = new LastChanges<T>();
       const execution = execute(this.#system, cluster, schedule, {
         ...how,
+        hints: recorder.hints,
         clients: withClients,
         // Waiting hosts retransmit, and a healed network loses little, so the last send is the likely origin.
         origin: 'last',

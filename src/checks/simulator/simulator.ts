@@ -35,6 +35,7 @@ import { GuidedRun } from './guidance/guided-run.js';
 import { LightNetwork } from './light/light-network.js';
 import { withLightFaults } from './light/light-run.js';
 import { LightScheduler } from './light/scheduler.js';
+import { networkForVersion } from './machine/legacy-network.js';
 import { type RunNetwork, type SimulatedDatagram, SimulatedNetwork } from './machine/simulated-network.js';
 import { SimulatedNode } from './machine/simulated-node.js';
 import { drawTransportSizes } from './machine/transport-sizes.js';
@@ -175,7 +176,7 @@ class Run<T extends SystemTypes> {
     };
     const { isLight, hasKeys, participants, cluster } = this.#setup;
     if (isLight) return new LightNetwork(send, mayDrop);
-    const network = new SimulatedNetwork(send);
+    const network = networkForVersion(new SimulatedNetwork(send), this.#setup.options);
     const listeners = [...participants, ...cluster.clients.flatMap(({ bind }) => bind ?? [])];
     return hasKeys ? encrypted(network, listeners, this.#random.fork()) : network;
   }

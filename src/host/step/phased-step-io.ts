@@ -5,6 +5,7 @@
 
 import type { Codec } from '../../network/codec/codec.js';
 import type { Inbox } from '../../network/inbox.js';
+import type { Links } from '../../network/links.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
@@ -14,6 +15,7 @@ import { PhaseError, type StepEvent, type StepIo, type StepRecord, type Touch } 
 export interface StepIoParts<M> {
   readonly me: EndPoint;
   readonly inbox: Pick<Inbox<M>, 'shift' | 'putBack'>;
+  readonly links?: Links | undefined;
   readonly codec: Codec<M>;
   /** The clock in milliseconds; fractions are cut off. */
   readonly nowMs: () => number;
@@ -29,6 +31,7 @@ type Phase = 'receiving' | 'timed' | 'sending' | 'outside';
 /** The step I/O of a node. One instance is reused for all steps, each between `begin` and `finish`. */
 export class PhasedStepIo<M, W> implements StepIo<M, W> {
   readonly me: EndPoint;
+  readonly links?: Links | undefined;
   readonly #parts: StepIoParts<M>;
   #phase: Phase = 'outside';
   #broken: PhaseError | undefined;
@@ -43,6 +46,7 @@ export class PhasedStepIo<M, W> implements StepIo<M, W> {
 
   constructor(parts: StepIoParts<M>) {
     this.me = parts.me;
+    this.links = parts.links;
     this.#parts = parts;
   }
 

@@ -2,6 +2,7 @@
  * The I/O of a host step: `receive*; (clock | timeout)?; send*`. It refuses calls that would break the reduction
  * obligation (IronFleet, SOSP 2015, section 3.6), and records the step for the judge.
  */
+import type { Links } from '../../network/links.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 
@@ -43,6 +44,8 @@ export interface StepRecord<W> {
  */
 export interface StepIo<M, W> {
   readonly me: EndPoint;
+  /** The transport's hints. A host must also work without them, as it does in the model checker. */
+  readonly links?: Links | undefined;
   /**
    * Takes up to `countMax` packets from the inbox, in order. Action records refer to the step's packets by index, from
    * 0.

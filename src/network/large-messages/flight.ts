@@ -24,6 +24,8 @@ export interface Sent {
   readonly ackWanted: boolean;
   /** Whether this is a retransmission, in which case an ack could refer to either copy. */
   readonly again: boolean;
+  /** Whether an earlier copy was still in flight. */
+  readonly isProbe?: boolean;
 }
 
 /**
@@ -34,6 +36,8 @@ export interface Sent {
 export interface Overtaken {
   readonly by: number;
   readonly sentByMs: number;
+  /** After a receiver's pause, the ack of a probe's earlier copy would otherwise make the whole window look lost. */
+  readonly ignoresProbes?: boolean;
 }
 
 /** The effect of an ack. */
@@ -116,7 +120,8 @@ export class Flight {
     }
     const { size, count, message } = this.cut;
     const bytes = index === count - 1 ? message.length - index * size : size;
-    const sent: Sent = { flight: this, index, bytes, atMs: nowMs, serial: this.#serial++, ackWanted, again };
+    const isProbe = former !== undefined;
+    const sent: Sent = { flight: this, index, bytes, atMs: nowMs, serial: this.#serial++, ackWanted, again, isProbe };
     this.#sent.set(index, sent);
     return sent;
   }
@@ -137,6 +142,12 @@ export class Flight {
     const arrived: Sent[] = [];
     const anew = this.#merge(ack, arrived);
     return { arrived, anew, lost: [...forgotten, ...this.#overtaken(arrived, overtaken)] };
+  }
+
+  /** Schedules a chunk in flight to be sent again. */
+  markLost(sent: Sent): void {
+    this.#drop(sent);
+    this.#lost.add(sent.index);
   }
 
   /** Chunks in flight. */
@@ -169,18 +180,15 @@ export class Flight {
   }
 
   /** Marks as lost, and returns, the chunks sent well before an acknowledged one. */
-  #overtaken(arrived: readonly Sent[], { by, sentByMs }: Overtaken): readonly Sent[] {
+  #overtaken(arrived: readonly Sent[], { by, sentByMs, ignoresProbes }: Overtaken): readonly Sent[] {
     let newest = -1;
-    for (const { serial } of arrived) newest = Math.max(newest, serial);
+    for (const { serial, isProbe } of arrived) if (!(isProbe && ignoresProbes)) newest = Math.max(newest, serial);
     const lost: Sent[] = [];
     for (const sent of this.#sent.values()) {
       if (newest - sent.serial < by || sent.atMs > sentByMs) break;
       lost.push(sent);
     }
-    for (const sent of lost) {
-      this.#drop(sent);
-      this.#lost.add(sent.index);
-    }
+    for (const sent of lost) this.markLost(sent);
     return lost;
   }
 

@@ -8,10 +8,10 @@ import type { TransportTime } from '../transport-time.js';
 import { cut } from './chunk.js';
 import { fitsShare, stalledMsMin } from './client-share.js';
 import { Flight, type Sent } from './flight.js';
-import { type FlightEnd, type PacingLimits, PeerQueue } from './peer-queue.js';
+import { type FlightEnd, type PacingLimits, PeerQueue, type PeerQueueParts } from './peer-queue.js';
 
 /** The dependencies of `Outgoing`. */
-export interface OutgoingParts {
+export interface OutgoingParts extends Pick<PeerQueueParts, 'isVerified' | 'onTimer'> {
   readonly limits: PacingLimits;
   readonly sizes?: TransportSizes;
   readonly datagramBytesMax: number;
@@ -22,6 +22,9 @@ export interface OutgoingParts {
   /** Sends a chunk. */
   readonly emit: (sent: Sent) => void;
 }
+
+/** The state of the large messages to one destination. */
+export type QueueState = Pick<PeerQueue, 'window' | 'roundTripMs' | 'isSending' | 'hasBacklog'>;
 
 /** Large messages, by destination and by id. */
 export class Outgoing {
@@ -48,9 +51,9 @@ export class Outgoing {
     return this.#flights.size;
   }
 
-  /** The bytes in flight to `target`, and the size of its congestion window. */
-  windowTo(target: EndPoint): PeerQueue['window'] | undefined {
-    return this.#lanes.get(target)?.window;
+  /** `undefined` without recent large messages to `target`. */
+  stateOf(target: EndPoint): QueueState | undefined {
+    return this.#lanes.get(target);
   }
 
   /**

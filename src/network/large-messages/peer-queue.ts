@@ -1,21 +1,25 @@
 /**
- * Congestion control for the large messages to a destination. They take turns within a shared window, which acks grow
- * and losses halve (after TCP, RFC 5681, with the probes of RFC 9002, section 6.2).
+ * Sends the large messages to one destination, oldest first, within a congestion window. It detects and repairs losses
+ * as in RFC 9002, section 6.
  */
 
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { AckDrop, NetworkCounters } from '../counters.js';
 import type { Ack } from '../frame.js';
+import { answerMs, bulkBytesMin, stalledMs } from '../links.js';
 import { type TransportSizes, transportSizes } from '../sizes.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 import type { ClientShare } from './client-share.js';
+import { type CongestionWindow, windowSizesOf } from './congestion-window.js';
+import { CubicWindow } from './cubic-window.js';
+import { FixedWindow } from './fixed-window.js';
 import type { Flight, Sent } from './flight.js';
 
 /** Congestion control and memory limits for outgoing large messages. */
 export interface PacingLimits {
   /**
-   * The largest congestion window per destination, raised to four datagrams if smaller. It should fit the receiver's
-   * socket buffer while its process is busy.
+   * The largest burst per destination, raised to four datagrams if smaller. It should fit the receiver's socket buffer
+   * while its process is busy. The congestion window holds this much for each 5 ms of round trip, up to 25 times.
    */
   readonly windowBytesMax: number;
   /**
@@ -30,6 +34,11 @@ export interface PacingLimits {
   /** How long a message may wait for the chunks of an earlier one. With 0, small messages always leave first. */
   readonly orderMsMax?: number;
   readonly clients?: ClientShare;
+  /**
+   * Selects the transport of the releases up to 0.4.0, on which their saved simulator runs depend. Large messages take
+   * turns in a window of one burst, arrive in any order, and give hosts no hints.
+   */
+  readonly legacy?: boolean;
 }
 
 /** How a message ended. */
@@ -49,14 +58,13 @@ export interface PeerQueueParts {
   readonly counters: NetworkCounters;
   /** Sends a chunk. It must not call back into the queue. */
   readonly emit: (sent: Sent) => void;
+  /** Whether `target` is a known node or has proved its address. By default, it is. */
+  readonly isVerified?: (target: EndPoint) => boolean;
+  /** Called after a timer may have sent chunks. */
+  readonly onTimer?: (target: EndPoint) => void;
   /** Called once for each message that leaves the queue. */
   readonly onEnd: (flight: Flight, end: FlightEnd) => void;
 }
-
-const windowBytesFirst = 64 * 1024;
-/** Without this floor, 10% random loss would leave too few chunks in flight to detect the next loss. */
-const windowBytesMin = 16 * 1024;
-const windowDatagramsMin = 4;
 
 /** The reordering threshold for declaring a chunk lost (see `Overtaken`). A small window uses a lower one. */
 const overtakenByMax = 3;
@@ -83,38 +91,64 @@ export class PeerQueue {
   readonly #alarm: Alarm;
   /** All messages, the oldest first. */
   readonly #flights = new Set<Flight>();
-  /** The messages being sent, in round-robin order. */
+  /** The messages being sent, in the order of their priority. */
   readonly #active = new Set<Flight>();
   readonly #waiting = new Set<Flight>();
-  /** All chunks in flight, in the order of sending. */
-  readonly #inFlight = new Set<Sent>();
+  /** All chunks in flight, in the order of sending, each with its number in that order. */
+  readonly #inFlight = new Map<Sent, number>();
   #inFlightBytes = 0;
-  readonly #windowBytesMin: number;
-  readonly #windowBytesMax: number;
-  #windowBytes: number;
-  /** The slow-start threshold. */
-  #slowBytes: number;
-  /** When the window was last halved. Losses of chunks sent before then do not halve it again. */
-  #halvedMs = Number.NEGATIVE_INFINITY;
+  #sentCount = 0;
+  /** The highest numbers of an acknowledged chunk, and of an acknowledged probe. */
+  #ackedNumber = -1;
+  #ackedProbeNumber = -1;
+  readonly #window: CongestionWindow;
+  readonly #isLegacy: boolean;
+  /** Whether only pacing holds the next chunk back. */
+  #isPaced = false;
   /** Smoothed round trip and its variation (RFC 6298). */
   #roundTrip: { readonly meanMs: number; readonly variationMs: number } | undefined;
   #backoff = 0;
   /** The time of the last retransmission timeout. */
   #probedMs = Number.NEGATIVE_INFINITY;
   #progressMs = Number.NEGATIVE_INFINITY;
+  /** Since when chunks have awaited an ack without getting any; `Infinity` if all were acknowledged. */
+  #silentSinceMs = Infinity;
+  /** Whether the queue has held bulk data since it was last empty, and when such data last arrived. */
+  #isBulk = false;
+  #bulkArrivedMs = -Infinity;
 
   constructor(target: EndPoint, parts: PeerQueueParts) {
     this.target = target;
     this.#parts = parts;
-    this.#alarm = new Alarm(parts.time, () => this.#onPatience());
-    const { limits, datagramBytesMax } = parts;
-    this.#windowBytesMax = Math.max(limits.windowBytesMax, windowDatagramsMin * datagramBytesMax);
-    this.#windowBytesMin = Math.min(
-      Math.max(windowBytesMin, windowDatagramsMin * datagramBytesMax),
-      this.#windowBytesMax,
+    this.#isLegacy = parts.limits.legacy === true;
+    this.#alarm = new Alarm(parts.time, () => {
+      this.#onPatience();
+      if (!this.#isLegacy) parts.onTimer?.(target);
+    });
+    const sizes = windowSizesOf(parts.limits.windowBytesMax, parts.datagramBytesMax);
+    this.#window = this.#isLegacy
+      ? new FixedWindow(sizes)
+      : new CubicWindow(sizes, () => parts.isVerified?.(target) ?? true);
+  }
+
+  /** As `Links.isSendingTo`. */
+  get isSending(): boolean {
+    const nowMs = this.#parts.time.nowMs();
+    return (
+      nowMs - this.#bulkArrivedMs < answerMs ||
+      (this.#isBulk && nowMs - this.#silentSinceMs < stalledMs + this.roundTripMs)
     );
-    this.#windowBytes = Math.min(Math.max(windowBytesFirst, this.#windowBytesMin), this.#windowBytesMax);
-    this.#slowBytes = this.#windowBytesMax;
+  }
+
+  /** As `Links.hasBacklog`. */
+  get hasBacklog(): boolean {
+    if (this.#isBulk) for (const flight of this.#flights) if (!flight.isSentOnce) return this.isSending;
+    return false;
+  }
+
+  /** The link's round trip without queueing; 0 if it is unknown. */
+  get roundTripMs(): number {
+    return this.#window.roundTripMs;
   }
 
   /** Whether the queue has no messages. */
@@ -124,7 +158,7 @@ export class PeerQueue {
 
   /** The bytes in flight, and the size of the congestion window. */
   get window(): { readonly inFlightBytes: number; readonly bytes: number } {
-    return { inFlightBytes: this.#inFlightBytes, bytes: this.#windowBytes };
+    return { inFlightBytes: this.#inFlightBytes, bytes: this.#window.bytes };
   }
 
   /** The queue's oldest message. */
@@ -138,22 +172,23 @@ export class PeerQueue {
     this.#flights.add(flight);
     this.#waiting.add(flight);
     this.heldBytes += flight.heldBytes;
+    this.#isBulk ||= this.heldBytes >= bulkBytesMin;
+    this.#silentSinceMs = Math.min(this.#silentSinceMs, flight.startedMs);
     this.#pump();
   }
 
   /** Applies an ack for a message in this queue. Returns the reason if the ack is dropped. */
   acknowledge(flight: Flight, ack: Ack): AckDrop | undefined {
     if (ack.status !== 'partial') {
-      this.#progressMs = this.#parts.time.nowMs();
-      this.#backoff = 0;
-      this.end(flight, ack.status === 'complete' ? 'chunkedArrived' : 'chunkedRefused');
+      this.#onLastAck(flight, ack.status === 'complete');
       this.#pump();
       return undefined;
     }
-    const datagrams = this.#windowBytes / this.#parts.datagramBytesMax;
+    const datagrams = this.#window.bytes / this.#parts.datagramBytesMax;
     const progress = flight.acknowledge(ack, {
       by: Math.min(Math.floor(datagrams / 2), overtakenByMax),
       sentByMs: this.#parts.time.nowMs() - this.#roundTripMs(2),
+      ignoresProbes: !this.#isLegacy,
     });
     if (progress === 'givenUp') this.end(flight, 'chunkedGivenUp');
     else if (typeof progress === 'string') return progress;
@@ -169,7 +204,11 @@ export class PeerQueue {
     this.#active.delete(flight);
     this.#waiting.delete(flight);
     this.heldBytes -= flight.heldBytes;
-    if (this.idle) this.#alarm.clear();
+    if (this.idle) {
+      this.#alarm.clear();
+      this.#isBulk = false;
+      this.#isPaced = false;
+    }
     this.#parts.onEnd(flight, how);
   }
 
@@ -184,43 +223,49 @@ export class PeerQueue {
     for (const flight of this.#flights) this.end(flight, 'chunkedAbandoned');
   }
 
+  #onLastAck(flight: Flight, hasArrived: boolean): void {
+    this.#onProgress(flight, hasArrived && !this.#isLegacy ? [...flight.inFlight] : [], [], true);
+    if (hasArrived && this.#isBulk) this.#bulkArrivedMs = this.#progressMs;
+    const [first, second] = this.#active;
+    if (!this.#isLegacy && flight === first && second !== undefined) second.progressMs = this.#progressMs;
+    this.end(flight, hasArrived ? 'chunkedArrived' : 'chunkedRefused');
+    if (this.idle) this.#silentSinceMs = Infinity;
+  }
+
   #onProgress(flight: Flight, arrived: readonly Sent[], lost: readonly Sent[], anew: boolean): void {
     const nowMs = this.#parts.time.nowMs();
     if (anew) {
       this.#backoff = 0;
       this.#progressMs = nowMs;
+      this.#silentSinceMs = nowMs;
       flight.progressMs = nowMs;
     }
     let arrivedBytes = 0;
     let newest = arrived[0];
     for (const sent of arrived) {
+      const number = this.#inFlight.get(sent) ?? -1;
+      if (sent.isProbe) this.#ackedProbeNumber = Math.max(this.#ackedProbeNumber, number);
+      else this.#ackedNumber = Math.max(this.#ackedNumber, number);
       this.#land(sent);
       arrivedBytes += sent.bytes;
       if (newest === undefined || sent.serial > newest.serial) newest = sent;
     }
     // Sample only the newest chunk, as an older one's ack may have been lost. A retransmission's ack is ambiguous.
-    if (newest?.again === false && newest.ackWanted) this.#sample(nowMs - newest.atMs);
+    if (newest?.again === false && newest.ackWanted) this.#sample(nowMs - newest.atMs, nowMs);
     for (const sent of lost) {
       this.#land(sent);
-      if (sent.atMs > this.#halvedMs) this.#halve(nowMs);
+      this.#window.onLost(sent.atMs, nowMs);
     }
-    const slow = this.#windowBytes >= this.#slowBytes;
-    const growth = slow ? (arrivedBytes * this.#parts.datagramBytesMax) / this.#windowBytes : arrivedBytes;
-    this.#windowBytes = Math.min(this.#windowBytes + growth, this.#windowBytesMax);
+    if (newest !== undefined) this.#window.onArrived(arrivedBytes, newest.atMs, nowMs);
   }
 
-  #sample(tripMs: number): void {
+  #sample(tripMs: number, nowMs: number): void {
+    this.#window.onRoundTrip(tripMs, nowMs);
     const { meanMs, variationMs } = this.#roundTrip ?? { meanMs: tripMs, variationMs: tripMs / 2 };
     this.#roundTrip = {
       meanMs: meanMs + (tripMs - meanMs) / 8,
       variationMs: variationMs + (Math.abs(tripMs - meanMs) - variationMs) / 4,
     };
-  }
-
-  #halve(nowMs: number): void {
-    this.#halvedMs = nowMs;
-    this.#windowBytes = Math.max(this.#windowBytes / 2, this.#windowBytesMin);
-    this.#slowBytes = this.#windowBytes;
   }
 
   #land(sent: Sent): void {
@@ -240,9 +285,29 @@ export class PeerQueue {
     return Math.min(onceMs * 2 ** this.#backoff, patienceMsMax);
   }
 
-  /** Sends chunks of the active messages, round robin, until the window is full. */
+  /** Sends chunks until the window is full, or pacing holds them back. */
   #pump(): void {
     const nowMs = this.#parts.time.nowMs();
+    if (this.#isLegacy) this.#sendInTurns(nowMs);
+    else this.#isPaced = this.#sendInOrder(nowMs);
+    const dueMs = Math.min(this.#dueMs(), this.#isPaced ? this.#window.pacedUntilMs : Infinity);
+    if (dueMs < Infinity) this.#alarm.set(dueMs);
+  }
+
+  /** Returns whether pacing has held a chunk back. */
+  #sendInOrder(nowMs: number): boolean {
+    this.#activate(nowMs);
+    for (const flight of this.#active) {
+      for (let index = flight.nextIndex; index !== undefined; index = flight.nextIndex) {
+        if (!this.#mayEmit()) return false;
+        if (this.#window.pacedUntilMs > nowMs) return true;
+        this.#emit(flight.send(index, nowMs, this.#ackEvery()));
+      }
+    }
+    return false;
+  }
+
+  #sendInTurns(nowMs: number): void {
     for (let progress = true; progress; ) {
       progress = false;
       this.#activate(nowMs);
@@ -257,16 +322,15 @@ export class PeerQueue {
         progress = true;
       }
     }
-    this.#setAlarm();
   }
 
   /** The number of chunks per ack request. It is lower in a small window, which a single lost ack could stall. */
   #ackEvery(): number {
-    return Math.min(Math.floor(this.#windowBytes / this.#parts.datagramBytesMax / acksPerWindow), ackEveryMax);
+    return Math.min(Math.floor(this.#window.bytes / this.#parts.datagramBytesMax / acksPerWindow), ackEveryMax);
   }
 
   #mayEmit(): boolean {
-    const fits = this.#inFlightBytes + this.#parts.datagramBytesMax <= this.#windowBytes;
+    const fits = this.#inFlightBytes + this.#parts.datagramBytesMax <= this.#window.bytes;
     return fits || this.#inFlight.size === 0;
   }
 
@@ -282,35 +346,50 @@ export class PeerQueue {
 
   #emit(sent: Sent): void {
     const { counters, emit } = this.#parts;
-    this.#inFlight.add(sent);
+    this.#inFlight.set(sent, this.#sentCount++);
     this.#inFlightBytes += sent.bytes;
+    this.#window.onSent(sent, this.#inFlightBytes, this.#isPaced);
     counters.chunksSent++;
     if (sent.again) counters.chunksSentAgain++;
     emit(sent);
   }
 
-  #setAlarm(): void {
-    const dueMs = this.#dueMs();
-    if (dueMs !== undefined) this.#alarm.set(dueMs);
+  /** When the oldest chunk in flight counts as lost or needs a probe; `Infinity` if there is none. */
+  #dueMs(): number {
+    for (const [sent, number] of this.#inFlight) {
+      const sinceMs = Math.max(sent.atMs, this.#probedMs, this.#isLegacy ? -Infinity : this.#progressMs);
+      return this.#lostAtMs(sent, number) ?? sinceMs + this.#patienceMs();
+    }
+    return Infinity;
   }
 
-  /** When the retransmission timeout expires; `undefined` while nothing is in flight. */
-  #dueMs(): number | undefined {
-    const [first] = this.#inFlight;
-    return first === undefined ? undefined : Math.max(first.atMs, this.#probedMs) + this.#patienceMs();
+  /**
+   * When a chunk counts as lost, or `undefined` if no later one has arrived. This finds the losses at the end of a
+   * message, which that message's own acks cannot show.
+   */
+  #lostAtMs({ atMs }: Sent, number: number): number | undefined {
+    if (this.#isLegacy) return undefined;
+    if (number < this.#ackedNumber) return atMs + this.#patienceMs();
+    // The ack may have been for the probe's earlier copy. The acks of the other chunks then follow without a pause.
+    return number < this.#ackedProbeNumber ? this.#progressMs + this.#patienceMs() / 2 : undefined;
   }
 
   /** Handles a retransmission timeout: abandons stalled messages, and resends the oldest chunks as probes. */
   #onPatience(): void {
     const nowMs = this.#parts.time.nowMs();
     this.#giveUpOld(nowMs);
-    const dueMs = this.#dueMs();
-    if (dueMs !== undefined && dueMs <= nowMs) {
+    for (const [sent, number] of this.#inFlight) {
+      if ((this.#lostAtMs(sent, number) ?? Infinity) > nowMs) break;
+      this.#land(sent);
+      sent.flight.markLost(sent);
+      this.#window.onLost(sent.atMs, nowMs);
+    }
+    if (this.#dueMs() <= nowMs) {
       this.#probedMs = nowMs;
       this.#backoff = Math.min(this.#backoff + 1, backoffMax);
       // One timeout may be a random loss. Two in a row indicate congestion.
-      if (this.#backoff === 2) this.#halve(nowMs);
-      for (const sent of [...this.#inFlight].slice(0, probes)) {
+      if (this.#backoff === 2) this.#window.onSilence(nowMs);
+      for (const sent of [...this.#inFlight.keys()].slice(0, probes)) {
         this.#land(sent);
         this.#emit(sent.flight.send(sent.index, nowMs, 1));
       }
@@ -322,6 +401,8 @@ export class PeerQueue {
     const { giveUpMs } = this.#parts.limits;
     for (const flight of this.#active) {
       if (nowMs - (flight.progressMs ?? nowMs) >= giveUpMs) this.end(flight, 'chunkedGivenUp');
+      // The other messages wait behind this one, so they have not stalled.
+      else if (!this.#isLegacy) break;
     }
     for (const flight of this.#waiting) {
       if (nowMs - Math.max(flight.startedMs, this.#progressMs) < giveUpMs) return;

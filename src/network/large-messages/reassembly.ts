@@ -6,6 +6,7 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ChunkDrop, NetworkCounters } from '../counters.js';
 import type { Ack, Chunk } from '../frame.js';
+import { answerMs, bulkBytesMin, stalledMs } from '../links.js';
 import { type TransportSizes, transportSizes } from '../sizes.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 import { Assembly, assemblyBytesMax } from './assembly.js';
@@ -48,6 +49,8 @@ export class Reassembler {
   /** All partial messages, least recently advanced first. */
   readonly #byProgress = new Set<Assembly>();
   readonly #finished = new Map<EndPoint, Set<number>>();
+  /** When each source last completed a bulk message. */
+  readonly #bulkArrivedMs = new Map<EndPoint, number>();
   #heldBytes = 0;
   #nextToken: number;
 
@@ -75,6 +78,20 @@ export class Reassembler {
   /** The number of partial messages. */
   get messagesHeld(): number {
     return this.#byProgress.size;
+  }
+
+  /** The lowest ID of a partial message from `source` that has not stalled and has at least `bytesMin`, or `Infinity`. */
+  firstArriving(source: EndPoint, bytesMin = 0): number {
+    let first = Infinity;
+    for (const { id, length, progressMs } of this.#shares.get(source)?.assemblies.values() ?? [])
+      if (id < first && length >= bytesMin && this.#time.nowMs() - progressMs < stalledMs) first = id;
+    return first;
+  }
+
+  /** As `Links.isArrivingFrom`. */
+  isArrivingFrom(source: EndPoint): boolean {
+    const arrivedMs = this.#bulkArrivedMs.get(source) ?? -Infinity;
+    return this.#time.nowMs() - arrivedMs < answerMs || this.firstArriving(source, bulkBytesMin) < Infinity;
   }
 
   /** Adds a chunk that `readFrame` accepted, and returns the message if it is now complete. Counts each chunk once. */
@@ -126,6 +143,8 @@ export class Reassembler {
     const message = assembly.whole();
     if (message === undefined) return 'droppedChunkDigest';
     this.#remember(source, chunk.id);
+    if (message.length >= bulkBytesMin)
+      trim(this.#bulkArrivedMs.set(source, this.#time.nowMs()), this.#sizes.finishedSourcesMax);
     return message;
   }
 
@@ -141,10 +160,10 @@ export class Reassembler {
     if (length > 2 * clients.bytesMax && length > (clients.borrowedBytesMax?.() ?? 0))
       return clients.peers().includes(source);
     if (this.#heldBytes === 0 || (length <= smallBytesMax && 2 * this.#heldBytes < clients.bytesMax)) return true;
-    const stalledMs = this.#time.nowMs() - stalledMsMin;
+    const stalledBeforeMs = this.#time.nowMs() - stalledMsMin;
     const reserved = Array.from(
       this.#byProgress,
-      (one) => [one.source, { heldBytes: one.progressMs < stalledMs ? one.heldBytes : one.length }] as const,
+      (one) => [one.source, { heldBytes: one.progressMs < stalledBeforeMs ? one.heldBytes : one.length }] as const,
     );
     return fitsShare(clients, source, length, reserved);
   }

@@ -30,13 +30,15 @@ type Resume = (target: EndPoint, messages: readonly Uint8Array[], untilMs: numbe
 export class SendOrder {
   readonly #time: TransportTime;
   readonly #resume: Resume;
-  /** The limit on queued bytes across all destinations, 8 MiB by default. Further messages are sent out of order. */
+  /** The limit on queued bytes across all destinations, 8 MiB by default. Beyond it, messages do not wait. */
   readonly #bytesMax: number;
   readonly #queues = new Map<EndPoint, Queue>();
+  readonly #isLegacy: boolean;
   #heldBytes = 0;
 
   constructor(time: TransportTime, limits: PacingLimits, resume: Resume) {
     this.#bytesMax = Math.min(limits.queuedBytesMax / 4, limits.unacknowledgedBytesMax / 128);
+    this.#isLegacy = limits.legacy === true;
     this.#time = time;
     this.#resume = resume;
   }
@@ -62,13 +64,18 @@ export class SendOrder {
   hold(target: EndPoint, messages: readonly Uint8Array[], untilMs: number): boolean {
     const queue = this.#queues.get(target);
     const bytes = messages.reduce((sum, { length }) => sum + length + messageOverheadBytes, 0);
-    if (queue === undefined || this.#heldBytes + bytes > this.#bytesMax) return false;
+    if (queue === undefined) return false;
+    if (this.#heldBytes + bytes > this.#bytesMax) {
+      // The earlier messages go first, so that the large ones keep their order.
+      if (!this.#isLegacy) this.#release(target, -Infinity);
+      return false;
+    }
     queue.batches.push({ messages, untilMs, bytes });
     this.#heldBytes += bytes;
     return true;
   }
 
-  /** Call this after an acknowledgement from `target`, which may have let the last chunk leave. */
+  /** Call this after an acknowledgement or a timer, which may have let the last chunk to `target` leave. */
   advance(target: EndPoint): void {
     if (this.#queues.get(target)?.flight.isSentOnce === true) this.#release(target);
   }
@@ -80,14 +87,14 @@ export class SendOrder {
     this.#heldBytes = 0;
   }
 
-  #release(target: EndPoint): void {
+  #release(target: EndPoint, untilMsMax = Infinity): void {
     const queue = this.#queues.get(target);
     if (queue === undefined) return;
     queue.alarm.clear();
     this.#queues.delete(target);
     for (const { messages, untilMs, bytes } of queue.batches) {
       this.#heldBytes -= bytes;
-      this.#resume(target, messages, untilMs);
+      this.#resume(target, messages, Math.min(untilMs, untilMsMax));
     }
   }
 }

@@ -2,7 +2,9 @@
  * Gives a replica's roles access to the current step: its clock reading, its outgoing and self-addressed packets, and
  * its ghost journal.
  */
+
 import type { StepIo } from '../../host/step/step-io.js';
+import type { Links } from '../../network/links.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ServiceMessage } from '../shared/messages.js';
 import type { ServiceAction } from './action.js';
@@ -11,6 +13,7 @@ import type { Cluster } from './cluster.js';
 /** The part of a `StepScope` that the library's own roles use. */
 export interface ServiceScope {
   readonly now: number;
+  readonly links?: Links | undefined;
   send(target: EndPoint, message: ServiceMessage): void;
   sendToOthers(message: ServiceMessage): void;
   answer(client: EndPoint, message: ServiceMessage, settled: boolean): void;
@@ -24,6 +27,8 @@ export class StepScope<M, A> {
   now = 0;
   /** The bytes of this step's answers to reads. */
   answeredBytes = 0;
+  /** The transport's hints, if there are any. */
+  links?: Links | undefined;
   readonly #cluster: Cluster;
   #io: StepIo<M, A> | undefined;
   // Parallel arrays with one cursor, so that a self-addressed packet allocates no object.
@@ -39,6 +44,7 @@ export class StepScope<M, A> {
   begin(io: StepIo<M, A>, now: number): void {
     this.#io = io;
     this.now = now;
+    this.links = io.links;
     this.answeredBytes = 0;
   }
 

@@ -32,7 +32,8 @@ export class Consensus {
     this.#snapshots = new Snapshots(this.server, this.replication);
   }
 
-  begin(io: PeerIo, nowMs: number): void {
+  begin(io: PeerIo, nowMs: number, links = io.links): void {
+    this.server.links = links;
     this.server.io = io;
     this.server.now = nowMs;
   }

@@ -2,13 +2,12 @@
  * Keeps a leader from sending a large append again while the transport is still delivering it. Each heartbeat overtakes
  * such an append, and the follower reports a gap. Another copy for each report would delay the first one without end.
  */
+
 import { largeMessageBytes } from '../../../src/host/index.js';
 import type { Entry } from '../shared/messages.js';
+import { handlingMs } from './server.js';
 
 // Not simulated in this file: no entry of a run is large enough.
-
-/** A generous estimate of the time that a busy server needs to receive, store and apply `bytes`. */
-export const handlingMs = (bytes: number): number => Math.ceil(bytes / 2048);
 
 interface Follower {
   readonly next: number;

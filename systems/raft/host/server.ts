@@ -4,11 +4,13 @@ import { type ActionRecord, drawInt, type EndPoint, largeMessageBytes, type Step
 import { type Measurement, measuredSince, type SeenBatch } from '../../../src/replication/shared/index.js';
 import { type CoreParameters, clockLagPeriodMs, type Image, type Pieces } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peer, PeerMessage, ServerId } from '../shared/messages.js';
-import { handlingMs } from './large-appends.js';
 import { Log } from './log.js';
 
+/** A generous estimate of the time that a busy server needs to store and apply `bytes`. */
+export const handlingMs = (bytes: number): number => Math.ceil(bytes / 2048);
+
 /** What the core does with the I/O of a step. */
-export type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, 'send' | 'record' | 'touch'>;
+export type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, 'send' | 'record' | 'touch' | 'links'>;
 
 /** What a server knows from its cluster configuration. */
 export interface ServerOptions {
@@ -111,6 +113,8 @@ export class Server {
   now = 0;
   /** The I/O of the current step; `undefined` before the first. */
   io: PeerIo | undefined;
+  /** The transport's hints, if there are any. */
+  links?: PeerIo['links'];
   readonly me: EndPoint;
   readonly parameters: CoreParameters;
   readonly contacts: readonly EndPoint[];

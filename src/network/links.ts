@@ -1,0 +1,25 @@
+/** The transport's hints about bulk data in transit (docs/adr/0006-large-messages.md). */
+import type { EndPoint } from '../spec/endpoint.js';
+
+/** Hints ignore less data than this, because a copy of it costs less than a wait. */
+export const bulkBytesMin = 16 * 1024;
+
+/** A transfer counts as stalled after this long without progress. It exceeds the longest retransmission timeout. */
+export const stalledMs = 500;
+
+/** A hint outlasts its transfer by this long, so that the receiver has time to store the message and to answer. */
+export const answerMs = 100;
+
+/**
+ * Tells a host that a retransmission or a timeout would be premature. No journal records a hint. A host may therefore
+ * use one only to delay an enabled action, or to choose a witness that it records. Without hints, it must act as if
+ * every answer were no. A change does not wake the host.
+ */
+export interface Links {
+  /** Whether bulk data is on its way to `peer`, or has only just arrived. False once the peer stops acknowledging. */
+  isSendingTo(peer: EndPoint): boolean;
+  /** Whether some of that data has not left yet, so that a further large message would wait. */
+  hasBacklog(peer: EndPoint): boolean;
+  /** Whether a bulk message from `peer` is arriving, or has only just arrived. False once the peer stops sending. */
+  isArrivingFrom(peer: EndPoint): boolean;
+}
