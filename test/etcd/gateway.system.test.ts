@@ -1,5 +1,6 @@
 /** Watches and long reads, step by step. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { Random } from '../../src/checks/simulator/random.js';
 import { EtcdError } from '../../src/etcd/api/errors.js';
 import {
   deleteRequest,
@@ -11,6 +12,7 @@ import {
   watchResponse,
 } from '../../src/etcd/api/messages.js';
 import { type Response, WatchStream } from '../../src/etcd/gateway/watch-stream.js';
+import { position } from '../../src/etcd/store/state.js';
 import { LocalStore } from './local-store.js';
 
 /** A stream with one watch, whose client takes `room` more responses. */
@@ -136,4 +138,42 @@ test('a refused watch skips no ID', () => {
   client.ask({ cancel: { watchId: '1' } });
   client.ask({ create: { key: 'k' } });
   expect(client.responses.at(-1)).toMatchObject({ created: true, watchId: '1' });
+});
+
+test('a quiet watch resumes without reading the changes of other keys', () => {
+  const store = new LocalStore();
+  const client = watching(store, { key: 'unused', rangeEnd: '' });
+  for (let i = 0; i < 5000; i++) store.put('busy');
+  store.put('k');
+  store.settle();
+  const scans = vi.spyOn(store.state.changes, 'entriesFrom');
+  client.ask({ create: { key: 'k', startRevision: 1 } });
+  expect([client.revisions(), scans.mock.calls]).toEqual([[5002], [[position(5002)]]]);
+});
+
+test('a resumed watch gets exactly the changes of its range, also while writes go on', () => {
+  const [store, random] = [new LocalStore(), new Random(1)];
+  const keys = ['a', 'a\0', 'a\0b', 'a1', 'ab', 'b', 'b9', 'c'];
+  const changes: { readonly key: string; readonly revision: number }[] = [];
+  const change = (key: string): void => {
+    if (store.state.live.has(key) && random.next() < 0.5) store.run('deleteRange', deleteRequest.encode({ key }));
+    else store.put(key);
+    changes.push({ key, revision: store.state.revision });
+  };
+  while (store.state.revision < 4000) {
+    change(random.next() < 0.01 ? random.pick(keys) : 'z');
+    if (store.state.revision === 500) store.compact();
+  }
+  store.wait(1000);
+  for (let i = 0; i < 60; i++) {
+    const [key, startRevision] = [random.pick(keys), random.int(500, 4000)];
+    const rangeEnd = random.pick([`${key}\0`, `${key}\xff`, 'd']);
+    const client = watching(store);
+    client.take(2);
+    client.ask({ create: { key, rangeEnd, startRevision } });
+    change(random.pick(keys));
+    client.take(Infinity);
+    const expected = changes.filter((one) => one.revision >= startRevision && one.key >= key && one.key < rangeEnd);
+    expect(client.revisions()).toEqual(expected.map(({ revision }) => revision));
+  }
 });
