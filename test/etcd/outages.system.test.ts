@@ -102,7 +102,7 @@ test('local reads need a leader only until the replica has caught up', () => {
 
 test.each([
   ['periodic', '10s', 12],
-  ['revision', '3', 19],
+  ['revision', '3', -1],
   ['periodic', '1', -1],
 ])('automatic compaction in the mode %s keeps %s', (mode, amount, compacted) => {
   const store = new LocalStore();
@@ -115,6 +115,24 @@ test.each([
     store.settle();
   }
   expect(store.state).toMatchObject({ revision: 22, compacted });
+});
+
+test.each([
+  [2 ** 20, 300_000],
+  [8000, 5000],
+])('under a quota of %d bytes, a retention in revisions applies after %d ms', (limitBytes, periodMs) => {
+  const store = new LocalStore();
+  store.install(etcd.quota.set(store.state, limitBytes));
+  for (let i = 0; i < 10; i++) store.put('k');
+  store.gateway.replica.tick();
+  store.settle();
+  const compaction = new AutoCompaction(store.gateway.replica, { revisions: 3 });
+  const compactedAt = (nowMs: number): number => {
+    compaction.tick(nowMs);
+    store.settle();
+    return store.state.compacted;
+  };
+  expect([0, periodMs - 1, periodMs].map(compactedAt)).toEqual([-1, -1, 8]);
 });
 
 test('automatic compaction is off by default and at 0, and its durations add up', () => {
