@@ -27,6 +27,24 @@ beforeAll(async () => {
 afterAll(async () => expect((await cluster.stop(60_000))[0]?.exit.code).toBe(0));
 
 describe('JSON', () => {
+  test('each response of a watch is one HTTP chunk, however large it is', async () => {
+    const success = [...'abc'].map((key) => ({
+      request_put: { key: btoa(`chunk/${key}`), value: 'A'.repeat(400_000) },
+    }));
+    const { header } = await post(port, 'kv/txn', { success });
+    const watch = { key: btoa('chunk/'), range_end: btoa('chunk0'), start_revision: header?.revision };
+    const body = JSON.stringify({ create_request: watch });
+    let received = '';
+    const socket = connectTcp(port, '127.0.0.1').on('data', (data) => {
+      received += data;
+    });
+    onTestFinished(() => void socket.destroy());
+    socket.write(`POST /v3/watch HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+    await vi.waitUntil(() => received.length > 1_200_000 && received.endsWith('\n\r\n'), patiently);
+    const chunks = (received.split('\r\n\r\n')[1] ?? '').split('\r\n').filter((_, i) => i % 2 === 1);
+    expect(chunks.map((chunk) => JSON.parse(chunk).result.events?.length)).toEqual([undefined, 3]);
+  });
+
   test('bad requests and web pages get their errors, and change nothing', async () => {
     const before = await revision();
     const cases: readonly (readonly [string, number, string])[] = [

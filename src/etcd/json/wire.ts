@@ -52,6 +52,11 @@ export class JsonWire implements Wire {
     this.#route = route;
   }
 
+  /** Some clients, such as OpenStack's etcd3gw, parse each HTTP chunk of a stream as one response. */
+  get writesWhole(): boolean {
+    return this.#route.isStream === true;
+  }
+
   lengthOf(input: Buffer, isAll: boolean): number {
     const length = this.#scanner.lengthOf(input);
     if (length === 0 && isAll) throw invalid('unexpected EOF');
@@ -72,7 +77,6 @@ export class JsonWire implements Wire {
     return (chunks, isLast) => {
       const text = chunks.reduce((before, chunk) => before + printer.print(chunk), start);
       start = '';
-      // Some clients parse each HTTP chunk as one response, so the line's end must not be a write of its own.
       const bytes = Buffer.from(isLast && isStream ? `${text}}\n` : text);
       this.#respond(200, isLast && !isStream ? bytes.length : undefined);
       return bytes;

@@ -16,6 +16,8 @@ interface Outgoing {
   /** The unsent parts, last first. */
   readonly parts: Part[];
   readonly encode: Encoder;
+  /** The slices that wait for the last one, if the format needs a single write. */
+  readonly encoded: Uint8Array[];
   readonly onSent: (() => void) | undefined;
 }
 
@@ -43,7 +45,7 @@ export class Outbox {
       return;
     }
     this.#charge(heldBytesOf(parts));
-    if (this.#queue.push({ parts: parts.toReversed(), encode, onSent }) === 1) this.#writeSlice();
+    if (this.#queue.push({ parts: parts.toReversed(), encode, encoded: [], onSent }) === 1) this.#writeSlice();
   }
 
   /** Calls back once all responses have been passed to Node. */
@@ -74,7 +76,7 @@ export class Outbox {
   }
 
   #writeSlice(): void {
-    const { parts, encode } = this.#queue[0] as Outgoing;
+    const { parts, encode, encoded } = this.#queue[0] as Outgoing;
     const some: Part[] = [];
     for (let bytes = 0; bytes < sliceBytes && parts.length > 0; ) {
       const part = parts.pop() as Part;
@@ -83,7 +85,16 @@ export class Outbox {
     }
     this.#charge(-heldBytesOf(some));
     // A write to a fast client completes at once. Without a pause, the node would take no step until the last slice.
-    this.#write(encode(chunksOf(some), parts.length === 0), () => setImmediate(() => this.#sliceSent()));
+    const next = (): void => void setImmediate(() => this.#sliceSent());
+    const slice = encode(chunksOf(some), parts.length === 0);
+    if (this.#wire.writesWhole === true && parts.length > 0) {
+      encoded.push(slice);
+      this.#charge(slice.length);
+      next();
+      return;
+    }
+    this.#charge(-lengthOf(encoded));
+    this.#write(encoded.length === 0 ? slice : Buffer.concat([...encoded.splice(0), slice]), next);
   }
 
   #sliceSent(): void {

@@ -44,6 +44,8 @@ export type Encoder = (chunks: Chunks, isLast: boolean) => Uint8Array;
 export interface Wire {
   /** How long a request may take to arrive, if that is limited. */
   readonly arrivalMsMax?: number;
+  /** Whether each response must be a single write, however large it is. */
+  readonly writesWhole?: boolean;
   /** The number of bytes at the start of `input` that lie between two messages. */
   paddingOf?(input: Buffer): number;
   /** The length of the first message, or 0 while it is incomplete. `input` only grows until it is complete. */
