@@ -3,17 +3,17 @@ import type { ClientMemory, Holder } from '../../ports/memory/client-memory.js';
 import { Gate } from '../../ports/memory/gate.js';
 import { Upload, uploadBytesMin } from '../../ports/memory/upload.js';
 import { Download } from './download.js';
+import { narrowBytes, type UploadWindow } from './upload-window.js';
 
 /** The objects of an open call in Node and in the gateway. */
 const callBytes = 8 * 1024;
-
-/** A paused stream still receives one flow-control window. */
-const windowBytes = 64 * 1024;
 
 /** What one connection holds. */
 export class Account implements Holder {
   bytes = 0;
   stalledSinceMs: number | undefined;
+  /** Only for HTTP/2. */
+  window: UploadWindow | undefined;
   readonly memory: ClientMemory;
   readonly downloads: Gate;
   readonly #close: () => void;
@@ -67,11 +67,15 @@ export class CallAccount {
   /** Returns whether to read more of a request, of which `bytes` have arrived. If not, `resume` is called later. */
   mayUpload(bytes: number, resume: () => void): boolean {
     if (bytes < uploadBytesMin) return true;
-    this.#upload ??= new Upload(this.connection.memory.uploads, () => {
-      this.add(-windowBytes);
+    const { memory, window } = this.connection;
+    this.#upload ??= new Upload(memory.uploads, () => {
+      this.add(-narrowBytes);
       resume();
     });
-    if (!this.#upload.isWaiting && !this.#upload.mayContinue(bytes)) this.add(windowBytes);
+    // A paused stream still receives one flow-control window.
+    if (!this.#upload.isWaiting && !this.#upload.mayContinue(bytes)) this.add(narrowBytes);
+    if (this.#upload.isWaiting) window?.narrow();
+    else if (memory.uploads.isOpen && !memory.crowded) window?.widen();
     return !this.#upload.isWaiting;
   }
 

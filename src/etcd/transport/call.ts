@@ -43,6 +43,7 @@ export class ServerCall {
       this.#outbox.close();
       this.#stop();
       this.account.close();
+      exchange.connection.window?.setPaused(this.#input, false);
     };
     if (headers['grpc-timeout'] !== undefined) this.#setDeadline(String(headers['grpc-timeout']));
   }
@@ -62,7 +63,7 @@ export class ServerCall {
     let request: Uint8Array | undefined;
     const resume = (): void => {
       this.#arrival?.refresh();
-      this.#input.resume();
+      this.#setPaused(false);
     };
     this.#listen(() => {
       if (request === undefined) {
@@ -73,7 +74,7 @@ export class ServerCall {
       if (request !== undefined && this.#inbox.length > 0) this.end(secondRequest);
       if (this.hasEnded) return;
       if (!this.#hasAllInput) {
-        if (!this.account.mayUpload(this.#inbox.length, resume)) this.#input.pause();
+        if (!this.account.mayUpload(this.#inbox.length, resume)) this.#setPaused(true);
         return;
       }
       this.#arrived();
@@ -87,7 +88,7 @@ export class ServerCall {
   /** Calls back when `read` may have a request. No more input is accepted until `read` has returned all. */
   receiveMany(onReadable: () => void): void {
     this.#listen(() => {
-      this.#input.pause();
+      this.#setPaused(true);
       onReadable();
     });
   }
@@ -97,7 +98,7 @@ export class ServerCall {
     const request = this.#next();
     if (request !== undefined || this.#hasAllInput) this.#arrived();
     else if (this.#inbox.length > 0) this.#expect();
-    if (request === undefined) this.#input.resume();
+    if (request === undefined) this.#setPaused(false);
     return request;
   }
 
@@ -111,6 +112,12 @@ export class ServerCall {
     if (this.hasEnded) return;
     this.#stop();
     this.#outbox.whenEmpty(() => this.#wire.end(error));
+  }
+
+  #setPaused(isPaused: boolean): void {
+    this.account.connection.window?.setPaused(this.#input, isPaused);
+    if (isPaused) this.#input.pause();
+    else this.#input.resume();
   }
 
   #stop(): void {

@@ -2,9 +2,11 @@
 import { createServer, type Http2Server, type ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { ClientMemory } from '../../ports/memory/client-memory.js';
+import { Gate } from '../../ports/memory/gate.js';
 import { Account } from './accounts.js';
 import { Http2Exchange } from './http2-exchange.js';
 import { limitsResets, ResetGuard } from './reset-guard.js';
+import { UploadWindow } from './upload-window.js';
 
 const pingPeriodMs = 120_000;
 const pingMsMax = 20_000;
@@ -37,8 +39,10 @@ export class Http2Connections {
 
   constructor(memory: ClientMemory, maxConcurrentStreams: number, serve: (exchange: Http2Exchange) => void) {
     this.#server = createServer({ ...limits, settings: { maxConcurrentStreams } });
+    const wideWindows = new Gate(memory.bytesMax / 8);
     this.#server.on('session', (session) => {
       const account = new Account(memory, () => session.destroy());
+      account.window = new UploadWindow(session, wideWindows, (bytes) => account.add(bytes));
       const guard = limitsResets ? new ResetGuard(() => session.close()) : undefined;
       this.#sessions.add(session);
       keepAlive(session);
