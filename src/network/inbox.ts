@@ -12,6 +12,9 @@ export interface Datum<M> {
   readonly decodedBytes?: number;
 }
 
+/** See `Inbox.resequence`. */
+export type Resequencer<M> = (arrived: Datum<M>, append: (datum: Datum<M>) => boolean) => boolean;
+
 /** The approximate V8 sizes of an object or view, and of an array slot. */
 const [objectBytes, itemBytes] = [112, 16];
 
@@ -35,6 +38,8 @@ const shortBytesMax = 1024;
 export class Inbox<M> {
   /** May replace a packet as it arrives. */
   screen?: (datum: Datum<M>) => Datum<M>;
+  /** May delay packets. It passes each to `append` in its turn, and returns whether the arriving one was taken. */
+  resequence?: Resequencer<M>;
   /** While the inbox holds more than this many bytes, it drops packets above `shortBytesMax`. */
   crowdedBytes?: number;
   readonly #capacity: number;
@@ -71,6 +76,10 @@ export class Inbox<M> {
 
   /** Appends a packet. If the inbox is full, counts a drop and returns `false`. */
   push(arrived: Datum<M>): boolean {
+    return this.resequence?.(arrived, (datum) => this.#append(datum)) ?? this.#append(arrived);
+  }
+
+  #append(arrived: Datum<M>): boolean {
     const datum = this.screen?.(arrived) ?? arrived;
     const bytes = this.#bytes + countedBytes(datum);
     const mustWait = this.#bytes > (this.crowdedBytes ?? Infinity) && datum.bytes.length > shortBytesMax;

@@ -3,6 +3,7 @@
 import { handOversOption } from '../checks/simulator/system-options.js';
 import type { SystemParts } from '../system/define-system.js';
 import { applications, etcdApplication, isBuiltIn } from './applications.js';
+import { EarlyRequests } from './early-requests.js';
 import type { ServiceRoles } from './host/service-host.js';
 import type { EngineTypes, ServiceTypes } from './refinement/types.js';
 import { replyAdmission } from './reply-admission.js';
@@ -79,6 +80,8 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
           return { app, replyBytes: sessions.replyBytes };
         }, queueBytes);
       },
+      resequencer: ({ host, state }) =>
+        new EarlyRequests((id) => (state?.()?.executor.machine ?? host.executor).sessions.live.get(id)).resequence,
       problem: ({ application }) =>
         application === kv.name
           ? undefined

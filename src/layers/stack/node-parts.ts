@@ -94,7 +94,13 @@ const upperParts = ({ constants, host, state, ...same }: RespStoreParts<AnyStack
   ...(state && { state: () => state()?.upper }),
 });
 
-const gatewayOf = ({ service, watched, ...gateway }: GatewayParts<AnyLayer>): GatewayParts<AnyStack> => ({
+/** The upper layer's resequencer is dropped, because it cannot read the messages of the stack. */
+const gatewayOf = ({
+  service,
+  watched,
+  resequencer: _,
+  ...gateway
+}: GatewayParts<AnyLayer>): GatewayParts<AnyStack> => ({
   ...gateway,
   open: (parts) => gateway.open(upperParts(parts)),
   ...(watched && { watched: (parts) => watched(upperParts(parts)) }),

@@ -1,6 +1,6 @@
 /**
- * The backend of a gateway in a replica's process (README.md, "The gateway of the Redis protocol"). It uses ordered
- * sessions, whose requests are journaled and judged like any other client's packets.
+ * The backend of a gateway in a replica's process (README.md, "The gateway of the Redis protocol"). Its
+ * sessions' requests are journaled and judged like any other client's packets.
  */
 
 import { drawToken } from '../../client/draw-token.js';
@@ -19,6 +19,8 @@ import { type ClientOptions, membersMs, naming, openClientTransport } from './po
 export interface GatewayParts extends GatewayPlace<ServiceMessage> {
   readonly cluster: ClientOptions;
   readonly configuration: Configuration;
+  /** In an ordered session, the default, a lost request delays all later ones until its retry. */
+  readonly ordered?: boolean;
 }
 
 const retries = { retryMs: 150, retryMsMax: 1000, paced: true, random: Math.random, membersMs };
@@ -55,5 +57,6 @@ export const openRsmGateway = async (parts: GatewayParts): Promise<E.Either<stri
   const transport = await openClientTransport(parts.cluster);
   if (E.isLeft(transport)) return transport;
   const { replicas } = parts.cluster;
-  return E.right(rsmSessionsOn(transport.right, parts, parts.configuration.parameters, { replicas }));
+  const { ordered = true } = parts;
+  return E.right(rsmSessionsOn(transport.right, parts, parts.configuration.parameters, { replicas, ordered }));
 };

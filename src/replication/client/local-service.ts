@@ -18,6 +18,8 @@ const replyIn = (outcome: Outcome): Uint8Array | CommandFailure => {
 
 /**
  * Opens two sessions, so that reads do not queue behind writes. The commands of one event-loop turn share a request.
+ * The sessions are unordered, as concurrent calls are. An abandoned request still cannot execute after one that
+ * was sent since: all have the same timeout, so the later request's floor is above it.
  * Returns `Left` with the reason on failure.
  */
 export const openLocalService = async <H extends ServiceRoles>(
@@ -25,7 +27,7 @@ export const openLocalService = async <H extends ServiceRoles>(
 ): Promise<E.Either<string, LocalService>> => {
   const { config, constants, host, state, me, openDoor, timeoutMs } = parts;
   const cluster = { ...clientSocketFor(config), replicas: [...constants.replicas, ...(constants.joined ?? [])] };
-  const opened = await openRsmGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
+  const opened = await openRsmGateway({ cluster, configuration: constants, me, openDoor, timeoutMs, ordered: false });
   if (E.isLeft(opened)) return opened;
   const gateway = opened.right;
   const [reader, writer] = [gateway.session(), gateway.session()];

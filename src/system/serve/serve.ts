@@ -5,7 +5,7 @@ import type { Peer } from '../../bootstrap/peer-watch.js';
 import type { OpenDoor } from '../../client/gateway-sessions.js';
 import type { LocalService } from '../../client/local-service.js';
 import { realTime } from '../../host/real-time.js';
-import type { Inbox } from '../../network/inbox.js';
+import type { Inbox, Resequencer } from '../../network/inbox.js';
 import { type HostGuard, hostGuard } from '../../node/host-guard.js';
 import type { JudgedSteps } from '../../node/judged-steps.js';
 import type { QuotaStatus } from '../../node/memory-quota.js';
@@ -46,6 +46,8 @@ export interface ServedNode {
   stats(): NodeStats;
   /** The node's current status, for monitoring. `health` is `undefined` if the system reports none. */
   observed(): ObservedNode;
+  /** The system's own health report, which is cheaper than `observed`. */
+  health?(): NodeHealth | undefined;
   /** Probes the other members. Their replies appear in `observed`. */
   askPeers(): void;
   /** Starts to transfer leadership before a shutdown. Returns whether the node has anything to transfer. */
@@ -123,6 +125,8 @@ export interface GatewayParts<T extends HostTypes> {
     parts: RespStoreParts<T>,
     queueBytes: number,
   ) => ((message: T['message'], source: EndPoint) => boolean) | undefined;
+  /** Restores the order of requests that the network has reordered. */
+  readonly resequencer?: (parts: RespStoreParts<T>) => Resequencer<T['message']>;
   /** Why this configuration cannot have a Redis gateway, or `undefined` if it can. */
   readonly problem?: (config: ClusterConfig) => string | undefined;
 }
@@ -192,6 +196,7 @@ export const serveNode = async <T extends HostTypes>(
   });
   serveWatches?.(started.right, gatewayParts(0));
   filterInbox(transport.inbox, gateway, gatewayParts(0), doors);
+  if (gateway?.resequencer) transport.inbox.resequence = gateway.resequencer(gatewayParts(0));
   const openService = gateway?.service;
   let gatewayFigures: (() => NodeHealth['figures']) | undefined;
   return E.right({
@@ -227,6 +232,7 @@ export const serveNode = async <T extends HostTypes>(
         ...(versions && { versions }),
       };
     },
+    health: () => node.health,
     askPeers: () => node.askPeers(),
     handOver: () => node.handOver(),
     turnClientsAway: () => transport.turnClientsAway(),
