@@ -3,10 +3,14 @@ import { E } from '../spec/prelude.js';
 import { KeyQueue } from './key-queues.js';
 import type { RespStore, StoreSession } from './store.js';
 
+const unreachable = 'the node is cut off from its quorum or its leader; use another node';
+
 /** The store of a port, once it has one. */
 export class Backing {
   #store: E.Either<string, RespStore> = E.left('the node is starting');
   #stopping: string | undefined;
+  /** While it is set, commands are refused. Each would otherwise wait for its timeout, and have an unknown outcome. */
+  isUnreachable = false;
   /** Shared by the `KeyQueue` of every connection. */
   readonly lastTurns = new Map<string, Promise<boolean>>();
 
@@ -29,7 +33,7 @@ export class Backing {
   ready(): E.Either<string, RespStore> {
     if (this.#stopping !== undefined) return E.left(this.#stopping);
     if (E.isLeft(this.#store)) return this.#store;
-    const why = this.#store.right.loading?.();
+    const why = this.#store.right.loading?.() ?? (this.isUnreachable ? unreachable : undefined);
     return why === undefined ? this.#store : E.left(why);
   }
 

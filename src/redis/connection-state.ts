@@ -19,6 +19,8 @@ export interface GatewayMetrics {
   readonly formerNames?: readonly string[] | undefined;
   /** Set while the node cannot reach a quorum. */
   readonly isCutOff?: boolean;
+  /** The store's memory quota. Both fields are absent until one is set. */
+  readonly quota?: () => { readonly limitBytes?: number; readonly usedBytes?: number } | undefined;
   readonly connected: number;
   readonly connections: number;
   readonly commands: number;

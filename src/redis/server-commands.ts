@@ -31,11 +31,13 @@ const sections: Readonly<Record<string, (connection: ConnectionState) => readonl
   clients: ({ figures }) => [['connected_clients', figures.connected]],
   memory: ({ figures }) => {
     const { used_heap_size: heapUsed, external_memory: external } = getHeapStatistics();
+    // Monitors compare these two, because Redis refuses writes when one reaches the other.
+    const { usedBytes = heapUsed + external, limitBytes = 0 } = figures.quota?.() ?? {};
     return [
-      ['used_memory', heapUsed + external],
+      ['used_memory', usedBytes],
       ['used_memory_rss', residentBytes()],
       ['mem_clients_normal', figures.heldBytes],
-      ['maxmemory', 0],
+      ['maxmemory', limitBytes],
       ['maxmemory_policy', 'noeviction'],
     ];
   },
@@ -71,19 +73,19 @@ const info = (args: Args, connection: ConnectionState): Reply | Promise<Reply> =
 };
 
 /** The settings that clients read with CONFIG GET when they connect. */
-const settings: readonly (readonly [string, string])[] = [
+const settingsOf = ({ figures }: ConnectionState): readonly (readonly [string, string])[] => [
   ['save', ''],
   ['appendonly', 'no'],
-  ['maxmemory', '0'],
+  ['maxmemory', String(figures.quota?.()?.limitBytes ?? 0)],
   ['maxmemory-policy', 'noeviction'],
   ['databases', '1'],
 ];
 
 const configSubcommands = new Map(Object.entries({ get: -3, help: 2 }));
 
-const config = ([subcommand, ...patterns]: Args): Reply => {
+const config = ([subcommand, ...patterns]: Args, connection: ConnectionState): Reply => {
   if (lower(subcommand) === 'help') return helpOf('CONFIG', configSubcommands);
-  const pairs = settings.flatMap(([name, value]): (readonly [Reply, Reply])[] => {
+  const pairs = settingsOf(connection).flatMap(([name, value]): (readonly [Reply, Reply])[] => {
     const pattern = patterns.find((one) => isMatch(lower(one), name));
     if (pattern === undefined) return [];
     // Redis repeats an exact name as the client spelled it.

@@ -52,6 +52,12 @@ export interface GatewayCounts {
   readonly heldBytes: number;
 }
 
+/** What a gateway reads from its node's health report. */
+export interface StoreHealth {
+  readonly memory?: { readonly limitBytes?: number; readonly usedBytes?: number };
+  readonly groups?: { readonly members?: readonly unknown[] };
+}
+
 /** A busy node accepts slowly. With Node's default of 511, a burst of new clients would get some of them reset. */
 const backlog = 4096;
 
@@ -74,6 +80,8 @@ export class RespPort {
   readonly #held: ClientMemory;
   readonly #scripts: Scripts;
   readonly #standing: { isCutOff: boolean };
+  #health: (() => StoreHealth | undefined) | undefined;
+  #isSharded = false;
   /** A live view of the counters. */
   readonly counts: GatewayCounts;
 
@@ -95,6 +103,7 @@ export class RespPort {
       connectionsMax,
       rejected: 0,
       isCutOff: false,
+      quota: () => this.#health?.()?.memory,
       get connected() {
         return open.size;
       },
@@ -172,16 +181,19 @@ export class RespPort {
 
   /**
    * Reports that the node has lost or regained its quorum. At a loss, each connection ends after its last reply, so
-   * that its client chooses a gateway again. New connections are still served: the keys of other groups may be
+   * that its client chooses a gateway again. Further commands are refused, unless the keys of other groups may be
    * reachable.
    */
   quorumChanged(isReachable: boolean): void {
     this.#standing.isCutOff = !isReachable;
+    this.#backing.isUnreachable = !isReachable && (!this.#isSharded || this.#health?.()?.groups?.members?.length === 1);
     if (!isReachable) for (const connection of this.#connections.values()) connection.drain();
   }
 
   /** Serves `store` to current and future connections, and takes ownership of it. Call it once. */
-  serve(store: RespStore): RespGateway {
+  serve(store: RespStore, health?: () => StoreHealth | undefined): RespGateway {
+    this.#health = health;
+    this.#isSharded = store.apart === true;
     this.#backing.serve(pacedStore(store, this.#held.requests));
     return new RespGateway(this, store);
   }

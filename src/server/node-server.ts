@@ -307,7 +307,7 @@ export class NodeServer {
     const store = await this.#node?.openRespStore?.(this.#flags.respTimeout ?? respTimeoutMsDefault);
     if (store === undefined) throw new Error('a gateway was requested for a system that has none');
     if (E.isLeft(store)) throw new UsageError(`The gateway cannot start: ${store.left}.`);
-    this.#gateway = port.serve(store.right);
+    this.#gateway = port.serve(store.right, () => this.#node?.health?.());
   }
 
   #logViolation(what: string, violation: Violation, step: number, trace?: string): void {

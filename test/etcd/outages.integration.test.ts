@@ -98,6 +98,7 @@ test.each(campaignOnly('raft'))('a %s node without a link to its leader sends Re
   await client.rest();
   expect(await readiness()).toContain('no leader');
   await redis().says(command('ROLE'), '*5\r\n$5\r\nslave');
+  await redis().says(command('SET', 'k', 'w'), '-LOADING the node is cut off');
   cut();
   await expect.poll(readiness, patiently).toBe('ready\n');
   await redis().says(command('ROLE'), '*3\r\n$6\r\nmaster');

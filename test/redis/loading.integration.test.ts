@@ -47,6 +47,32 @@ const storeOf = (more: Partial<RespStore> = {}): RespStore => ({
 
 const starting = '-LOADING the node is starting\r\n';
 
+describe('a port with a store', () => {
+  const [served, refused] = ['$1\r\nv\r\n', '-LOADING the node is cut off'];
+
+  it.each([
+    ['refuses the commands of an unsharded store', false, [], refused],
+    ['refuses the commands of a single group', true, ['g1'], refused],
+    ['still serves if there are other groups', true, ['g1', 'g2'], served],
+  ])('%s while its node is cut off', async (_, apart, members, reply) => {
+    const port = await takePort();
+    port.serve(storeOf({ apart }), () => ({ groups: { members } }));
+    port.quorumChanged(false);
+    await client(port).says(command('GET', 'k'), reply);
+    port.quorumChanged(true);
+    await client(port).says(command('GET', 'k'), served);
+  });
+
+  it('reports the quota as maxmemory', async () => {
+    const port = await takePort();
+    port.serve(storeOf(), () => ({ memory: { limitBytes: 4096, usedBytes: 100 } }));
+    const raw = client(port);
+    await raw.says(command('CONFIG', 'GET', 'maxmemory'), '*2\r\n$9\r\nmaxmemory\r\n$4\r\n4096\r\n');
+    raw.socket.end(command('INFO', 'memory'));
+    expect(await raw.rest()).toMatch(/used_memory:100\r\n.*maxmemory:4096\r\n/s);
+  });
+});
+
 describe('a port without a store', () => {
   it('answers LOADING to commands that need a store, and other commands normally', async () => {
     const raw = client(await takePort());

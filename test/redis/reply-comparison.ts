@@ -29,6 +29,13 @@ const anonymous = (value: Value): Value =>
     ? value
     : { type: value.type, items: value.items.map((item, i) => (i === 3 || i === 7 ? shape(item) : item)) };
 
+/** CONFIG GET's reply without the number of `maxmemory`, which is the store's quota. */
+const withoutQuota = (value: Value): Value => {
+  if (typeof value === 'string') return value;
+  const isQuota = (i: number): boolean => /^\$maxmemory,\$\d+$/i.test(`${value.items[i - 1]},${value.items[i]}`);
+  return { type: value.type, items: value.items.map((item, i) => (isQuota(i) ? shape(item) : item)) };
+};
+
 const unitsMs = new Map(Object.entries({ ttl: 1000, pttl: 1, expiretime: 1000, pexpiretime: 1 }));
 
 /** The two servers execute a command at different times, and the gateway caps a TTL. */
@@ -77,6 +84,7 @@ export class ReplyComparison {
     if (name === 'keys' || name === 'scan') return same(sorted);
     if (name === 'randomkey') return this.#lastKeys.includes(actual);
     if (name === 'hello') return same(anonymous);
+    if (name === 'config') return same(withoutQuota);
     const isAboutServer =
       ['time', 'info'].includes(name) ||
       ['client id', 'client info', 'command count'].includes(`${name} ${subcommand}`);
