@@ -63,7 +63,7 @@ export class EtcdPort {
 
   constructor(options: PortOptions) {
     this.#options = options;
-    this.#info = new ClusterInfo({ ...options, health: () => this.#node?.observed().health });
+    this.#info = new ClusterInfo({ ...options, health: () => this.#node?.health?.() });
     this.#services = new Services(this.#info, options.onAnswered);
     const serve = (exchange: Exchange): void => dispatch(this.#services, exchange);
     this.#http1 = new Http1Connections(options.memory, serve);
@@ -143,6 +143,8 @@ export class EtcdPort {
 
   #start(service: LocalService, steps: JudgedSteps): void {
     const gateway = new Gateway(service, steps, { soon: setImmediate, nowMs: () => performance.now() });
+    steps.onStep(() => this.#info.stepped());
+    this.#info.stepped();
     this.#service = service;
     this.#gateway = gateway;
     this.#services.gateway = gateway;
@@ -170,7 +172,6 @@ export class EtcdPort {
     replica.tick();
     replica.checkLeader();
     this.#compaction?.tick(performance.now());
-    this.#info.refresh();
     // Clients take a progress notification as a sign that their watch is healthy.
     if (!replica.hasLeader) this.#endLeaderStreams();
     else if (++this.#ticks % ticksPerNotification === 0)

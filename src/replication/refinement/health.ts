@@ -2,12 +2,14 @@
 import type { NodeHealth } from '../../refinement/health.js';
 import { quorumSize } from '../protocol/state.js';
 import type { AnyApplication } from '../shared/application.js';
-import { type Ballot, ballotSpan, configurationOf, type Membership } from '../shared/messages.js';
+import { type Ballot, ballotSpan, configurationOf, type Membership, versionOf } from '../shared/messages.js';
 
 /** The inputs of a health report, from either the host or the protocol. */
 export interface HealthParts {
   readonly membership: Membership;
   readonly view: Ballot;
+  /** Whether the members lead in turn under one `seqno`, which starts at 1. */
+  readonly leadsInTurn?: boolean;
   /** Requests and reads that wait at the leader. */
   readonly owed: number;
   readonly opsComplete: number;
@@ -44,6 +46,16 @@ const sizeOf = ({ application, app }: HealthParts): Pick<NodeHealth, 'size'> => 
 /** A lag of up to this many batches is normal, because some are always in flight. */
 const lagMax = 16;
 
+/** All members must switch together, or etcd clients would take those with the lower numbers for stale. */
+const countedTurnsVersion = 5;
+
+/** A number that rises with each leader of a configuration. The etcd gateway derives its term from it. */
+const viewNumber = ({ view, membership, leadsInTurn }: HealthParts): number => {
+  const seqno = view.seqno % ballotSpan;
+  if (leadsInTurn !== true || seqno === 0 || versionOf(membership) < countedTurnsVersion) return seqno;
+  return (seqno - 1) * membership.members.length + view.proposer + 1;
+};
+
 /** Builds a replica's health report and metrics. */
 export const healthFrom = (parts: HealthParts): NodeHealth => {
   const { membership, view, owed, opsComplete, logStart, highestCheckpoint, isAsking, sessionsMissed } = parts;
@@ -71,7 +83,7 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
         configurationOf(view),
         'Configuration number, which rises with each change of members or parameters',
       ],
-      view: [seqno, "The replica's current view, which changes with the leader"],
+      view: [viewNumber(parts), "The replica's current view, which changes with the leader"],
       log_batches: [opsComplete - logStart, 'Executed batches that are kept for lagging replicas'],
       log_undecided_batches: [
         Math.max(0, opsComplete - parts.truncationPoint),

@@ -12,6 +12,7 @@ export const replicaHealth = (s: Replica): NodeHealth => {
   return healthFrom({
     membership: membershipOf(s),
     view: s.election.view,
+    leadsInTurn: true,
     owed: isLeading(s) ? queued + Math.max(0, proposer.nextOpn - executor.opsComplete) : 0,
     ...{ opsComplete: executor.opsComplete, logStart: executor.logStart },
     highestCheckpoint: Math.max(...acceptor.checkpoints),

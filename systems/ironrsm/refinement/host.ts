@@ -30,6 +30,7 @@ export const health = ({
   healthFrom({
     membership: known.current,
     view: election.view,
+    leadsInTurn: true,
     owed: proposer.isMine()
       ? proposer.queue.length + Math.max(0, proposer.nextOpn - executor.opsComplete) + reads.queue.length
       : 0,
