@@ -94,16 +94,18 @@ const upperParts = ({ constants, host, state, ...same }: RespStoreParts<AnyStack
   ...(state && { state: () => state()?.upper }),
 });
 
-/** The upper layer's resequencer is dropped, because it cannot read the messages of the stack. */
 const gatewayOf = ({
   service,
   watched,
-  resequencer: _,
+  admission,
+  resequencer,
   ...gateway
 }: GatewayParts<AnyLayer>): GatewayParts<AnyStack> => ({
   ...gateway,
   open: (parts) => gateway.open(upperParts(parts)),
   ...(watched && { watched: (parts) => watched(upperParts(parts)) }),
+  ...(admission && { admission: (parts, queueBytes) => admission(upperParts(parts), queueBytes) }),
+  ...(resequencer && { resequencer: (parts) => resequencer(upperParts(parts)) }),
   ...(service && { service: (parts) => service(upperParts(parts)) }),
 });
 
