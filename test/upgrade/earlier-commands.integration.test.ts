@@ -68,7 +68,9 @@ describe('a counterexample', () => {
     release === firstRelease ? file.includes('L1') : !file.includes('lock-L'),
   );
 
-  const inCi = replayed.filter(({ release, file }) => release !== '0.3.0' || /lockserv|raft/.test(file));
+  const inCi = replayed.filter(
+    ({ release, file }) => !['0.3.0', '0.4.0'].includes(release) || /lockserv|raft/.test(file),
+  );
 
   it.each(sized(inCi, replayed))('is replayed by the same steps: $release, $file', async (row) => {
     const { code, stdout } = await bench.run('replay', pathOf(row.release, row.file), '--json');
