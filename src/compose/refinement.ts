@@ -20,13 +20,14 @@ export const projectedComponent = <H, S, OH, OS>(
     protocol: (state: OS) => value.protocol(stateOf(state)),
   });
   if (component.kind !== 'table') return ofValue(component);
-  const { copiedFrom, ...table } = component;
+  const { copiedFrom, adopt, ...table } = component;
   return {
     ...table,
     hostAt: (host, key) => component.hostAt(hostOf(host), key),
     hostKeys: (host) => component.hostKeys(hostOf(host)),
     hostSize: (host) => component.hostSize(hostOf(host)),
     protocol: (state) => component.protocol(stateOf(state)),
+    ...(adopt && { adopt: (host: OH, key, value) => adopt(hostOf(host), key, value) }),
     ...(copiedFrom && { copiedFrom: ofValue(copiedFrom) }),
   };
 };

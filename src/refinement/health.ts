@@ -47,6 +47,8 @@ export interface NodeHealth {
    * meanwhile: `behind` cannot show a lag that no peer has reported yet.
    */
   readonly isStarting?: boolean;
+  /** The states that the node is sending. `isOutrun`: it has dropped log entries that the receiver still needs. */
+  readonly transfers?: readonly { readonly to: EndPoint; readonly doneBytes: number; readonly isOutrun: boolean }[];
   /** The number of accepted requests that this node has not answered yet. */
   readonly owed: number;
   /** The number of requests that arrived for a session that had already ended. */

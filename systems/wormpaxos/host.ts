@@ -51,6 +51,7 @@ import {
   type Parameters,
   type PaxosMessage,
   type Peer,
+  retainedLogVersion,
   rotates,
   type Slot,
   segmentAt,
@@ -553,7 +554,11 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     else if (this.transfer.inbound !== undefined) this.transfer.retry();
     else if (frontier > opsComplete) {
       const ahead = control.peers.findIndex((peer) => !peer.suspected && peer.executed === frontier);
-      this.transfer.ask(this.#service.cluster.replicas[ahead] as EndPoint);
+      const { replicas } = this.#service.cluster;
+      const source =
+        this.members.version < retainedLogVersion ? -1 : replicas.indexOf(this.transfer.source as EndPoint);
+      const { suspected = true, executed = 0 } = control.peers[source] ?? {};
+      this.transfer.ask(replicas[suspected || executed <= opsComplete ? ahead : source] as EndPoint);
     }
   }
 }

@@ -43,6 +43,7 @@ import {
   type Parameters,
   type PaxosMessage,
   type Peer,
+  retainedLogVersion,
   rotates,
   type Slot,
   segmentAt,
@@ -344,6 +345,11 @@ const caughtUp = (s: Replica): Step => {
   if (opsComplete !== s.control.executedAtHeartbeat)
     return nothing(withControl(s, { executedAtHeartbeat: opsComplete }));
   if (s.transfer.inbound !== null) return service.inboundChecked(s, s.transfer.inbound);
+  const { source } = s.transfer;
+  if (source !== null && versionOf(s.executor.machine.membership) >= retainedLogVersion) {
+    const peer = s.control.peers[service.indexIn(s, source)];
+    if (peer?.suspected === false && peer.executed > opsComplete) return service.askedToCatchUp(s, source);
+  }
   const frontier = frontierOf(s);
   const ahead = s.control.peers.findIndex((peer) => !peer.suspected && peer.executed === frontier);
   return frontier > opsComplete ? service.askedToCatchUp(s, service.addressOf(s, ahead)) : nothing(s);

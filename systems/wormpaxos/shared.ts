@@ -136,3 +136,6 @@ export interface OpenCall {
   readonly op: 'write' | 'alloc' | 'captureSegment' | 'trim';
   readonly at: number;
 }
+
+/** From this protocol version on, the supplier of a state retains the log after it, so its receiver keeps asking it. */
+export const retainedLogVersion = 5;

@@ -137,6 +137,7 @@ export class ComponentComparison<H, S> {
       const check = compareWhole(c, host, state);
       if (E.isLeft(check)) return check;
       if (c.kind === 'persistent') this.#hostLast[i] = c.host(host);
+      if (c.kind === 'table') this.#adopt(c, host, c.protocol(state));
     }
     return holds;
   }
@@ -158,6 +159,15 @@ export class ComponentComparison<H, S> {
       if (E.isLeft(check)) return check;
     }
     return this.#compareSlice(host, after);
+  }
+
+  /** Offers the host entries that were found equal; by default all. */
+  #adopt({ adopt }: TableComponent<H, S>, host: H, table: Table, keys?: readonly Key[]): void {
+    if (!this.#sharesValues || adopt === undefined) return;
+    for (const key of keys ?? table.keys()) {
+      const value = table.get(key);
+      if (value !== undefined) adopt(host, key, value);
+    }
   }
 
   #declare(touches: readonly Touch[]): Check {
@@ -187,7 +197,9 @@ export class ComponentComparison<H, S> {
         this.#touchedKeys[i] = undefined;
         if (this.#touched[i]) return compareWhole(c, host, after);
         const changed = was === is ? noKeys : (is as Table).diff(was as Table);
-        return compareTable(c, declared === undefined ? changed : union(declared, changed), host, after);
+        const check = compareTable(c, declared === undefined ? changed : union(declared, changed), host, after);
+        if (E.isRight(check)) this.#adopt(c, host, is as Table, changed);
+        return check;
       }
       case 'persistent': {
         const hostWas = this.#hostLast[i];

@@ -44,6 +44,11 @@ export interface TableComponent<H, S> {
    * compared, so a new snapshot costs almost nothing.
    */
   readonly copiedFrom?: PersistentComponent<H, S>;
+  /**
+   * Lets a deployed host keep the protocol's bytes of an entry that was just found equal to its own. The judge cannot
+   * see a later change of those bytes in place, so the simulator never calls it.
+   */
+  readonly adopt?: (host: H, key: string | number, value: unknown) => void;
 }
 
 /**

@@ -1,10 +1,13 @@
 /** The abstraction function of the library's host parts (IronFleet, SOSP 2015, section 3.5). */
+
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Component, PersistentComponent, TableComponent } from '../../refinement/host/host-refinement.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { InboundState } from '../host/inbound-state.js';
 import type { ServiceRoles } from '../host/service-host.js';
-import type { Inbound, ServiceReplica } from '../protocol/state.js';
+import type { Inbound, Outbound, ServiceReplica } from '../protocol/state.js';
+import type { DoneRecord } from '../shared/messages.js';
+import { hasLongReply } from '../shared/session-parts.js';
 
 type Components = readonly Component<ServiceRoles, ServiceReplica>[];
 
@@ -51,7 +54,11 @@ export const positions = <H, S>(
 });
 
 /** The metadata of an inbound transfer, without the received data. */
-const progressOf = ({ supplier, opn, at, fresh, tries }: InboundState | Inbound) => [supplier, opn, at, fresh, tries];
+const progressOf = (i: InboundState | Inbound) => [i.supplier, i.opn, i.at, i.fresh, i.tries, i.offset ?? null];
+
+/** The receivers for which a host holds a state. */
+const receiversOf = ({ transfer }: ServiceRoles): readonly EndPoint[] =>
+  [...transfer.outbound].flatMap(([target, { app }]) => (app === undefined ? [] : [target]));
 
 const app: PersistentComponent<ServiceRoles, ServiceReplica> = {
   kind: 'persistent',
@@ -150,11 +157,17 @@ const tables: Components = [
     (h) => h.executor.sessions.highs,
     (s) => s.executor.machine.sessions.highs,
   ),
-  table(
-    'executor.done',
-    (h) => h.executor.sessions.done,
-    (s) => s.executor.machine.sessions.done,
-  ),
+  {
+    ...table<ServiceRoles, ServiceReplica>(
+      'executor.done',
+      (h) => h.executor.sessions.done,
+      (s) => s.executor.machine.sessions.done,
+    ),
+    adopt: (h, key, value) => {
+      const record = value as DoneRecord;
+      if (hasLongReply(record)) h.executor.sessions.done.set(key as number, { ...record });
+    },
+  },
   table(
     'executor.log',
     (h) => h.executor.log,
@@ -165,17 +178,27 @@ const tables: Components = [
     (h) => h.transfer.supplied,
     (s) => s.transfer.supplied,
   ),
-  table(
-    'transfer.inboundSessions',
-    (h) => h.transfer.inbound?.sessions ?? none,
-    (s) => s.transfer.inbound?.sessions ?? none,
-  ),
+  {
+    ...table<ServiceRoles, ServiceReplica>(
+      'transfer.inboundSessions',
+      (h) => h.transfer.inbound?.sessions ?? none,
+      (s) => s.transfer.inbound?.sessions ?? none,
+    ),
+    adopt: (h, offset, bytes) => h.transfer.inbound?.sessions.set(offset as number, bytes as Uint8Array),
+  },
   {
     kind: 'table',
     name: 'transfer.outbound',
     hostAt: (h, target) => {
       const o = h.transfer.outbound.get(target as EndPoint);
-      return o && { opn: o.opn, sessions: o.sessions, fresh: o.fresh };
+      if (o === undefined) return undefined;
+      const { app: _, ...rest } = o;
+      return rest;
+    },
+    // Otherwise the judge would compare all the sessions again for each piece.
+    adopt: (h, target, value) => {
+      const { sessions, tail } = value as Outbound;
+      Object.assign(h.transfer.outbound.get(target as EndPoint) ?? {}, { sessions }, tail && { tail });
     },
     hostKeys: (h) => h.transfer.outbound.keys(),
     hostSize: (h) => h.transfer.outbound.size,
@@ -185,8 +208,8 @@ const tables: Components = [
     kind: 'table',
     name: 'transfer.outboundApps',
     hostAt: (h, target) => h.transfer.outbound.get(target as EndPoint)?.app,
-    hostKeys: (h) => h.transfer.outbound.keys(),
-    hostSize: (h) => h.transfer.outbound.size,
+    hostKeys: receiversOf,
+    hostSize: (h) => receiversOf(h).length,
     protocol: (s) => s.transfer.outboundApps as unknown as Table,
     copiedFrom: app,
   },

@@ -27,10 +27,10 @@ const recordOf = ({ time, sessions, membership }: Machine): SessionsRecord => ({
   membership,
 });
 
-const inboundOf = ({ supplier, opn, at, sessions, app, fresh, tries }: Inbound): InboundState => {
+const inboundOf = ({ supplier, opn, at, sessions, app, fresh, tries, offset }: Inbound): InboundState => {
   const inbound = new InboundState(supplier, opn, app);
   fill(inbound.sessions, ascending(sessions));
-  return Object.assign(inbound, { at, fresh, tries });
+  return Object.assign(inbound, { at, fresh, tries, offset });
 };
 
 const restoreExecutor = ({ executor }: ServiceRoles, { executor: e }: ServiceReplica): void => {

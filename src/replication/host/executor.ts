@@ -66,6 +66,8 @@ export class Executor {
   endedAsked = 0;
   /** Reads answered without the log; only for monitoring. */
   readsAnswered = 0;
+  /** Whether the first batch of `log` must stay for the receiver of a state. `Transfer` sets it. */
+  isLogPinned?: () => boolean;
   readonly sessions: Sessions;
   readonly members: Members;
   readonly comparison: Comparison;
@@ -369,6 +371,7 @@ export class Executor {
       this.logBytes > retainBytesMax ||
       (this.logStart < needed && (this.log.size > catchUpOpsMax || this.logBytes > catchUpBytesMax))
     ) {
+      if (this.isLogPinned?.() === true) break;
       const first = this.logStart++;
       this.logBytes -= (this.log.get(first) as Uint8Array).length;
       this.log.delete(first);

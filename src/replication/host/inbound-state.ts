@@ -17,6 +17,8 @@ export class InboundState {
   fresh = true;
   /** The number of retries for the next piece. */
   tries = 0;
+  /** Only in a streamed transfer: the bytes received so far. */
+  offset?: number | undefined;
   /** The replica that sends it. */
   readonly supplier: EndPoint;
   /** The number of operations that the state reflects. */

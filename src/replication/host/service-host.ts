@@ -1,4 +1,5 @@
 /** The host code that every engine shares: its roles, and the messages that need no consensus. */
+
 import type { ActionRecord } from '../../host/action-record.js';
 import { quotaVersion } from '../../key-value/quota.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -17,6 +18,7 @@ import {
   type TransferMessage,
   wireMax,
 } from '../shared/messages.js';
+import { streamingVersion } from '../shared/streaming.js';
 import type { ServiceAction } from './action.js';
 import { ApplicationFailure } from './application-failure.js';
 import { Cluster } from './cluster.js';
@@ -80,7 +82,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
         return this.#onClose(source, message);
       // Not simulated: Raft promotes a server without a join request; IronRSM needs one.
       case 'join':
-        return this.members.requestOf(source, message);
+        return message.isBehind === true ? undefined : this.members.requestOf(source, message);
       case 'change':
         return this.members.orderOf(source, message);
       case 'upgrade':
@@ -157,10 +159,11 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
   }
 
   // Not simulated: only IronRSM calls this.
-  /** Asks every known replica to make this incarnation a voting member. */
-  askToJoin(): void {
+  /** Asks every known replica to make this incarnation a voting member, unless it `isBehind`. */
+  askToJoin(isBehind = false): void {
     const { current, life, outsiders } = this.members;
-    const message = { tag: 'join', configuration: current.configuration, life } as const;
+    const join = { tag: 'join', configuration: current.configuration, life } as const;
+    const message = isBehind && this.members.version >= streamingVersion ? { ...join, isBehind } : join;
     this.scope.sendToOthers(message);
     for (const outsider of outsiders) if (outsider !== this.cluster.me) this.scope.send(outsider, message);
   }

@@ -1,4 +1,5 @@
 /** The session tables of the replicated state, and their eviction (README.md, "Executing a batch"). */
+
 import { TurnoverMap } from '../../host/turnover-map.js';
 import { successor } from '../../spec/nat.js';
 import type { Limits } from '../shared/configuration.js';
@@ -13,6 +14,7 @@ import {
   sessionIdsMax,
   sessionsCodec,
 } from '../shared/messages.js';
+import { type ByteParts, hasLongReply, sessionParts } from '../shared/session-parts.js';
 import type { Cluster } from './cluster.js';
 import { executeKey } from './keys.js';
 import { ownBytes } from './own-bytes.js';
@@ -136,6 +138,15 @@ export class Sessions {
 
   /** Encodes the sessions for a state transfer at the log's `time`. It visits every session and reply. */
   encode(time: number, membership: Membership): Uint8Array {
+    return sessionsCodec.encode(this.#record(time, membership));
+  }
+
+  /** The bytes of `encode`, without a copy of the long replies. */
+  encodeParts(time: number, membership: Membership): ByteParts {
+    return sessionParts(this.#record(time, membership));
+  }
+
+  #record(time: number, membership: Membership): SessionsRecord {
     const sessions: SessionRecord[] = [];
     // Insertion order is ID order, both for opened and for transferred sessions.
     for (const [id, { token, floor, high, ordered, opener, use, usedAt }] of this.live) {
@@ -147,7 +158,7 @@ export class Sessions {
     const ended: EndedRecord[] = [];
     for (let position = first; position < next; position++) ended.push(this.ended.at(position) as EndedRecord);
     const { uses, nextId: nextSession } = this;
-    return sessionsCodec.encode({ time, uses, nextSession, sessions, done, first, ended, membership });
+    return { time, uses, nextSession, sessions, done, first, ended, membership };
   }
 
   /** Replaces all sessions with those from a state transfer. */
@@ -158,9 +169,14 @@ export class Sessions {
     for (const { id, token, floor, high, ordered, opener, use, usedAt } of sessions) {
       this.#add(id, { token, floor, high, ordered, opener, use, usedAt });
     }
-    // The replies are views, and each would keep the whole transferred buffer alive.
+    // The replies are views, and each would keep the whole transferred buffer alive. A long one is not copied,
+    // because the judge's bytes replace it after this step.
     const { sizes } = this.#cluster;
-    for (const record of done) this.#setDone({ ...record, reply: record.reply && ownBytes(record.reply, sizes) });
+    for (const record of done)
+      this.#setDone({
+        ...record,
+        reply: hasLongReply(record) ? record.reply : record.reply && ownBytes(record.reply, sizes),
+      });
     this.ended = this.ended.emptyAt(first);
     for (const record of ended) this.#pushEnded(record);
     this.#byUse = new UseOrder(this.live);

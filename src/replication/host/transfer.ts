@@ -7,6 +7,18 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { AnyApplication } from '../shared/application.js';
 import { type Cursor, digestOf, type Message, type ServiceMessage, sessionsCodec } from '../shared/messages.js';
+import { concatenated, sliceOfParts } from '../shared/session-parts.js';
+import {
+  giveUpRound,
+  idleEpochsMax,
+  logAllowance,
+  piecesPerRequest,
+  retryRounds,
+  type Stream,
+  shortPieceShare,
+  streamingVersion,
+  windowPieces,
+} from '../shared/streaming.js';
 import { actions } from './action.js';
 import type { Cluster } from './cluster.js';
 import type { ExecutedState, Executor } from './executor.js';
@@ -19,6 +31,10 @@ export interface Outbound {
   readonly opn: number;
   readonly app: unknown;
   readonly sessions: Uint8Array;
+  /** The rest of the encoded sessions, if they have long replies. */
+  readonly tail?: readonly Uint8Array[];
+  /** From protocol version 5 on. It replaces `fresh`. Once it is installed, `app` is `undefined`. */
+  stream?: Stream;
   /** Whether the receiver has requested a piece since the last `endEpoch`. If not, the next call drops the state. */
   fresh: boolean;
 }
@@ -44,12 +60,16 @@ export class Transfer {
     this.#cluster = cluster;
     this.#scope = scope;
     this.#executor = executor;
+    executor.isLogPinned = () => this.outbound.size > 0 && this.#isLogPinned();
   }
 
   /** Sends the requested batches, or starts a state transfer if the log no longer has them. */
   onCatchUpRequest(sender: EndPoint, { opn }: Message<'catchUpRequest'>): void {
     const executor = this.#executor;
-    if (opn >= executor.opsComplete) return;
+    if (opn >= executor.opsComplete) {
+      this.#movePin(sender, opn, opn);
+      return;
+    }
     if (opn < executor.logStart) {
       this.offer(sender, opn);
       return;
@@ -63,6 +83,7 @@ export class Transfer {
       if (batches.length > 0 && (batches.length >= catchUpOpsMax || bytes > catchUpBytesMax)) break;
       batches.push(batch);
     }
+    this.#movePin(sender, opn, opn + batches.length);
     this.#send(sender, { tag: 'catchUpSupply', opn, batches, opsComplete: executor.opsComplete });
   }
 
@@ -78,9 +99,13 @@ export class Transfer {
   }
 
   /** A replica asks for the next piece of a state. */
-  onStateRequest(sender: EndPoint, { opn, at }: Message<'stateRequest'>): void {
+  onStateRequest(sender: EndPoint, { opn, at, offset }: Message<'stateRequest'>): void {
     const outbound = this.outbound.get(sender);
     if (outbound === undefined || outbound.opn !== opn) return;
+    if (outbound.stream !== undefined) {
+      if (offset !== undefined) this.#continueStream(sender, outbound, outbound.stream, at, offset);
+      return;
+    }
     const piece = this.#pieceOf(outbound, at);
     if (piece === undefined) return;
     this.#refresh(sender, outbound);
@@ -106,19 +131,17 @@ export class Transfer {
     inbound.at = next;
     inbound.fresh = true;
     inbound.tries = 0;
+    if (message.offset !== undefined) inbound.offset = message.offset + bytes.length;
     this.#scope.touch('transfer');
-    this.#send(sender, { tag: 'stateRequest', opn, at: next });
+    this.#requestPiece(inbound);
     return undefined;
   }
 
   /** Drops the snapshot for `sender` once it reports that it has executed at least that far. */
   reported(sender: EndPoint, opsComplete: number): void {
     const outbound = this.outbound.get(sender);
-    if (outbound !== undefined && outbound.opn <= opsComplete) {
-      this.outbound.delete(sender);
-      this.#scope.touch('transfer.outbound', sender);
-      this.#scope.touch('transfer.outboundApps', sender);
-    }
+    // The receiver of a stream still needs the log after the snapshot.
+    if (outbound !== undefined && outbound.opn <= opsComplete && !outbound.stream?.receivedBytes) this.#drop(sender);
   }
 
   /**
@@ -139,14 +162,14 @@ export class Transfer {
     if (this.inbound !== undefined && this.inbound.opn <= opsComplete) this.#setInbound(undefined);
   }
 
-  /** Frees the snapshots that were not requested since the last call. The engine calls this periodically. */
+  /** Frees the snapshots whose receivers have been idle for too long. The engine calls this periodically. */
   endEpoch(): void {
     for (const [target, outbound] of this.outbound) {
-      if (!outbound.fresh) {
-        this.outbound.delete(target);
-        this.#scope.touch('transfer.outboundApps', target);
-      }
-      outbound.fresh = false;
+      const { stream } = outbound;
+      const epochsMax = stream?.receivedBytes ? idleEpochsMax.begun : idleEpochsMax.offered;
+      if (stream === undefined ? !outbound.fresh : stream.idleEpochs >= epochsMax) this.#drop(target);
+      else if (stream === undefined) outbound.fresh = false;
+      else outbound.stream = { ...stream, idleEpochs: stream.idleEpochs + 1 };
       this.#scope.touch('transfer.outbound', target);
     }
   }
@@ -178,12 +201,14 @@ export class Transfer {
       inbound.fresh = false;
       return false;
     }
-    if (inbound.tries >= this.#cluster.parameters.transferTriesMax) {
+    const { transferTriesMax } = this.#cluster.parameters;
+    if (inbound.tries >= (inbound.offset === undefined ? transferTriesMax : giveUpRound * transferTriesMax)) {
       this.#setInbound(undefined);
       return false;
     }
     inbound.tries++;
-    this.#send(inbound.supplier, { tag: 'stateRequest', opn: inbound.opn, at: inbound.at });
+    if (inbound.offset !== undefined && retryRounds.every((n) => n * transferTriesMax !== inbound.tries)) return false;
+    this.#requestPiece(inbound);
     return true;
   }
 
@@ -191,24 +216,94 @@ export class Transfer {
   offer(sender: EndPoint, opn = -1): void {
     const { opsComplete, app, sessions, time, members } = this.#executor;
     let outbound = this.outbound.get(sender);
-    // A duplicate request must not restart a transfer that is in flight and still useful.
-    if (outbound === undefined || outbound.opn <= opn) {
-      outbound = { opn: opsComplete, app, sessions: sessions.encode(time, members.current), fresh: true };
+    const unsent = { next: firstCursor, sentBytes: 0, receivedBytes: 0, idleEpochs: 0, isInstalled: false };
+    const { isInstalled, receivedBytes } = outbound?.stream ?? unsent;
+    // A duplicate request must not restart a transfer that is in flight and still useful. After a whole window, the
+    // request comes from a receiver that has restarted.
+    if (outbound === undefined || outbound.opn <= opn || isInstalled || receivedBytes > this.#windowBytes) {
+      const { head, tail } = sessions.encodeParts(time, members.current);
+      outbound = { opn: opsComplete, app, sessions: head, ...(tail && { tail }), fresh: true };
+      if (members.version >= streamingVersion) outbound.stream = unsent;
       this.outbound.set(sender, outbound);
       this.#scope.touch('transfer.outboundApps', sender);
     }
     this.#refresh(sender, outbound);
-    const piece = this.#pieceOf(outbound, firstCursor);
-    if (piece !== undefined) this.#send(sender, piece);
+    if (outbound.stream === undefined)
+      this.#send(sender, this.#pieceOf(outbound, firstCursor) as Message<'statePiece'>);
+    else this.#sendPieces(sender, outbound, { ...unsent, idleEpochs: outbound.stream.idleEpochs }, 1);
   }
 
-  #pieceOf({ opn, app, sessions }: Outbound, at: Cursor): Message<'statePiece'> | undefined {
+  get #windowBytes(): number {
+    return windowPieces * this.#cluster.parameters.pieceBytesMax;
+  }
+
+  #continueStream(receiver: EndPoint, outbound: Outbound, before: Stream, at: Cursor, offset: number): void {
+    if (before.isInstalled || offset < before.receivedBytes) return;
+    const isRetry = offset === before.receivedBytes;
+    const stream = { ...before, receivedBytes: offset };
+    if (!isRetry) stream.idleEpochs = 0;
+    if (isRetry || offset >= stream.sentBytes) {
+      stream.next = at;
+      stream.sentBytes = offset;
+    }
+    this.#sendPieces(receiver, outbound, stream, isRetry ? 1 : piecesPerRequest);
+  }
+
+  #sendPieces(receiver: EndPoint, outbound: Outbound, from: Stream, count: number): void {
+    const stream = { ...from };
+    for (let i = 0; i < count && stream.next !== null; i++) {
+      const inFlight = stream.sentBytes - stream.receivedBytes;
+      const piece = inFlight < this.#windowBytes ? this.#pieceOf(outbound, stream.next) : undefined;
+      if (piece === undefined) break;
+      if (inFlight > 0 && piece.bytes.length < shortPieceShare * this.#cluster.parameters.pieceBytesMax) break;
+      this.#send(receiver, { ...piece, offset: stream.sentBytes });
+      stream.next = piece.next;
+      stream.sentBytes += piece.bytes.length;
+    }
+    outbound.stream = stream;
+    this.#scope.touch('transfer.outbound', receiver);
+  }
+
+  #requestPiece({ supplier, opn, at, offset }: InboundState): void {
+    const request = { tag: 'stateRequest', opn, at } as const;
+    this.#send(supplier, offset === undefined ? request : { ...request, offset });
+  }
+
+  /** The receiver of a stream gets the batches from `opn` up to `end`. Frees its state, and what it has executed. */
+  #movePin(receiver: EndPoint, opn: number, end: number): void {
+    const outbound = this.outbound.get(receiver);
+    if (outbound?.stream === undefined || outbound.opn > opn) return;
+    this.#drop(receiver);
+    if (end >= this.#executor.opsComplete) return;
+    const stream = { ...outbound.stream, isInstalled: true };
+    if (opn > outbound.opn) stream.idleEpochs = 0;
+    this.outbound.set(receiver, { opn, app: undefined, sessions: new Uint8Array(), fresh: true, stream });
+  }
+
+  #isLogPinned(): boolean {
+    const { log, logStart, logBytes } = this.#executor;
+    const { retainOpsMax, retainBytesMax } = this.#cluster.parameters;
+    for (const { opn, stream } of this.outbound.values()) {
+      const extra = opn === logStart && stream !== undefined && logAllowance(stream.receivedBytes);
+      if (extra && log.size - extra.ops <= retainOpsMax && logBytes - extra.bytes <= retainBytesMax) return true;
+    }
+    return false;
+  }
+
+  #drop(receiver: EndPoint): void {
+    this.outbound.delete(receiver);
+    this.#scope.touch('transfer.outbound', receiver);
+    this.#scope.touch('transfer.outboundApps', receiver);
+  }
+
+  #pieceOf({ opn, app, sessions: head, tail }: Outbound, at: Cursor): Message<'statePiece'> | undefined {
     const { pieceBytesMax } = this.#cluster.parameters;
     if (at.tag === 'sessions') {
-      if (at.offset >= sessions.length) return undefined;
-      const offset = Math.min(at.offset + pieceBytesMax, sessions.length);
-      const bytes = sessions.subarray(at.offset, offset);
-      const next: Cursor = offset < sessions.length ? { tag: 'sessions', offset } : { tag: 'app', after: null };
+      const { bytes, hasMore } = sliceOfParts({ head, tail }, at.offset, pieceBytesMax);
+      if (bytes.length === 0) return undefined;
+      const next: Cursor = hasMore
+        ? { tag: 'sessions', offset: at.offset + bytes.length }
+        : { tag: 'app', after: null };
       return { tag: 'statePiece', opn, at, bytes, next, digest: digestOf(bytes) };
     }
     const piece = this.#application.piece(app, at.after, pieceBytesMax);
@@ -233,7 +328,7 @@ export class Transfer {
   }
 
   #whole({ supplier, opn, app, sessions: pieces }: InboundState): ExecutedState | undefined {
-    const sessions = sessionsCodec.decode(new Uint8Array(Buffer.concat([...pieces.values()])));
+    const sessions = sessionsCodec.decode(concatenated([...pieces.values()]));
     this.#setInbound(undefined);
     const { sessionWindow } = this.#cluster.parameters;
     if (E.isLeft(sessions) || !isConsistent(sessions.right, sessionWindow)) return undefined;

@@ -100,7 +100,7 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
       return admitClose(s, source, m);
     // Not simulated: Raft promotes a server without a join request; IronRSM needs one.
     case 'join':
-      return { request: joinRequest(s, source, m) };
+      return m.isBehind === true ? ignored : { request: joinRequest(s, source, m) };
     case 'change':
       return { request: changeRequest(s, source, m) };
     case 'upgrade':

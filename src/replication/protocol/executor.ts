@@ -1,13 +1,15 @@
 /** Executes decided batches (README.md, "Executing a batch"; IronFleet, SOSP 2015, section 5.1). */
+
 import { successor } from '../../spec/nat.js';
 import type { Request, View } from '../shared/messages.js';
+import { logAllowance } from '../shared/streaming.js';
 import { type Answer, batchIn, ran } from './machine.js';
 import { expectsNewcomer } from './members.js';
 import { type Decided, type Executor, indexOf, type ServiceReplica, type Transfer } from './state.js';
 
 /**
  * Appends a batch to the executed log and trims the log. Batches that no member needs are kept while the log fits one
- * `catchUpSupply`, for a replica that has just been removed.
+ * `catchUpSupply`, for a replica that has just been removed. The receiver of a stream pins the batches after its state.
  */
 const logged = (
   s: ServiceReplica,
@@ -24,7 +26,14 @@ const logged = (
     draft.set(e.opsComplete, batch);
     const isSpare = (): boolean =>
       logStart < Math.min(needed, e.opsComplete) && (draft.size > catchUpOpsMax || logBytes > catchUpBytesMax);
-    while (draft.size > retainOpsMax || (logBytes > retainBytesMax && draft.size > 0) || isSpare()) {
+    const isPinned = (): boolean =>
+      s.transfer.outbound.size > 0 &&
+      [...s.transfer.outbound.values()].some(({ opn, stream }) => {
+        if (stream === undefined || opn !== logStart) return false;
+        const { ops, bytes } = logAllowance(stream.receivedBytes);
+        return draft.size <= retainOpsMax + ops && logBytes <= retainBytesMax + bytes;
+      });
+    while ((draft.size > retainOpsMax || (logBytes > retainBytesMax && draft.size > 0) || isSpare()) && !isPinned()) {
       logBytes -= (draft.get(logStart) as Uint8Array).length;
       draft.delete(logStart);
       logStart++;

@@ -9,7 +9,7 @@ export { type Answer, batchIn, type Machine, ran } from './machine.js';
 export { askingToJoin, comingBack, expectsNewcomer, isMember, isOutsider, outsiders, wasRemoved } from './members.js';
 export { changed } from './membership.js';
 export { appended, dropped, itemsOf, type Queue, queueOf } from './queue.js';
-export { decodeSessions, encodeSessions } from './sessions.js';
+export { decodeSessions, encodeSessionParts, encodeSessions } from './sessions.js';
 export {
   addressOf,
   type Constants,

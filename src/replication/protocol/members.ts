@@ -1,7 +1,9 @@
 /** Membership queries. They use the configuration as of the replica's last executed batch. */
+
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
-import type { ServiceMessage } from '../shared/messages.js';
+import { type ServiceMessage, versionOf } from '../shared/messages.js';
+import { streamingVersion } from '../shared/streaming.js';
 import { indexIn, membershipOf, packetTo, type ServiceReplica } from './state.js';
 
 /** Whether this incarnation of the replica is a voting member of its current configuration. */
@@ -29,13 +31,14 @@ export const expectsNewcomer = (s: ServiceReplica): boolean => {
 export const isOutsider = (s: ServiceReplica, address: EndPoint): boolean => outsiders(s).includes(address);
 
 // Not simulated: only IronRSM calls this.
-/** The `join` packets that a non-member sends instead of heartbeats. */
-export const askingToJoin = (s: ServiceReplica): readonly Packet<ServiceMessage>[] => {
+/** The `join` packets that a non-member sends instead of heartbeats. While it `isBehind`, it is not admitted. */
+export const askingToJoin = (s: ServiceReplica, isBehind = false): readonly Packet<ServiceMessage>[] => {
   const { configuration, members } = membershipOf(s);
   const all = [...members.map(({ address }) => address), ...outsiders(s)];
+  const waits = isBehind && versionOf(membershipOf(s)) >= streamingVersion;
   return all
     .filter((address) => address !== s.constants.me)
-    .map((address) => packetTo(s, address, { tag: 'join', configuration, life: s.life }));
+    .map((address) => packetTo(s, address, { tag: 'join', configuration, life: s.life, ...(waits && { isBehind }) }));
 };
 
 /**

@@ -1,4 +1,5 @@
 /** The session tables of the replicated state (README.md, "Executing a batch"). */
+
 import { type MapDraft, PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { E } from '../../spec/prelude.js';
 import type { Configuration, Limits } from '../shared/configuration.js';
@@ -7,8 +8,10 @@ import {
   type EndedRecord,
   type Membership,
   type SessionRecord,
+  type SessionsRecord,
   sessionsCodec,
 } from '../shared/messages.js';
+import { type ByteParts, sessionParts } from '../shared/session-parts.js';
 
 /** A live session. `high`: the highest seqno executed; `use` and `usedAt`: the number and the time of its last use. */
 export type Session = Omit<SessionRecord, 'id'>;
@@ -109,8 +112,7 @@ export const doneOf = (s: Sessions, session: number, seqno: number, window: numb
   return entry?.seqno === seqno ? entry : undefined;
 };
 
-/** Encodes the replicated state for a transfer, without the application's part. */
-export const encodeSessions = ({ time, sessions: s, membership }: Encoded, window: number): Uint8Array => {
+const recordOf = ({ time, sessions: s, membership }: Encoded, window: number): SessionsRecord => {
   const sessions = [...s.live].map(([id, session]) => ({ id, ...session })).sort((a, b) => a.id - b.id);
   const key = (d: DoneRecord): number => slotOf(d.session, d.seqno, window);
   const done = [...s.done.values()].sort((a, b) => key(a) - key(b));
@@ -118,8 +120,15 @@ export const encodeSessions = ({ time, sessions: s, membership }: Encoded, windo
   const ended: EndedRecord[] = [];
   for (let position = first; position < next; position++) ended.push(items.get(position) as EndedRecord);
   const { uses, nextSession } = s;
-  return sessionsCodec.encode({ time, uses, nextSession, sessions, done, first, ended, membership });
+  return { time, uses, nextSession, sessions, done, first, ended, membership };
 };
+
+/** Encodes the replicated state for a transfer, without the application's part. */
+export const encodeSessions = (state: Encoded, window: number): Uint8Array =>
+  sessionsCodec.encode(recordOf(state, window));
+
+/** The bytes of `encodeSessions`, without a copy of the long replies. Read them with `sliceOfParts`. */
+export const encodeSessionParts = (state: Encoded, window: number): ByteParts => sessionParts(recordOf(state, window));
 
 // Not simulated: only IronRSM calls this.
 /** Whether the table has a free slot or an idle session at `time`. Takes linear time if it is full. */

@@ -1,10 +1,12 @@
 /** The part of a replica's protocol state that every engine shares. */
+
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { Configuration, ServiceParameters } from '../shared/configuration.js';
 import type { Ballot, Cursor, Member, Membership, ServiceMessage } from '../shared/messages.js';
+import type { Stream } from '../shared/streaming.js';
 import { initMachine, type Machine } from './machine.js';
 import { type Queue, queueOf } from './queue.js';
 
@@ -39,13 +41,19 @@ export interface Inbound {
   readonly app: unknown;
   readonly fresh: boolean;
   readonly tries: number;
+  /** Only in a streamed transfer: the bytes received so far. */
+  readonly offset?: number;
 }
 
 /** A snapshot after `opn` operations that is being sent. The application's part is in `Transfer.outboundApps`. */
 export interface Outbound {
   readonly opn: number;
   readonly sessions: Uint8Array;
+  /** The rest of the encoded sessions, if they have long replies. */
+  readonly tail?: readonly Uint8Array[];
   readonly fresh: boolean;
+  /** From protocol version 5 on. It replaces `fresh`. */
+  readonly stream?: Stream;
 }
 
 /** The state of catch-up: what this replica is receiving, and the snapshots that it is sending to others. */

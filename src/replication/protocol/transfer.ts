@@ -1,12 +1,24 @@
 /** How a lagging replica catches up (README.md, "Catch-up and state transfer"). */
+
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { equalBytes } from '../../spec/bytes.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
-import { type Cursor, digestOf, type Message, type ServiceMessage, wireMax } from '../shared/messages.js';
+import { type Cursor, digestOf, type Message, type ServiceMessage, versionOf, wireMax } from '../shared/messages.js';
+import { concatenated, sliceOfParts } from '../shared/session-parts.js';
+import {
+  giveUpRound,
+  idleEpochsMax,
+  piecesPerRequest,
+  retryRounds,
+  type Stream,
+  shortPieceShare,
+  streamingVersion,
+  windowPieces,
+} from '../shared/streaming.js';
 import type { Machine } from './machine.js';
-import { decodeSessions, encodeSessions } from './sessions.js';
+import { decodeSessions, encodeSessionParts } from './sessions.js';
 import {
   type Effect,
   type Inbound,
@@ -55,21 +67,70 @@ const pieceAt = (s: ServiceReplica, o: Outbound, state: unknown, at: Cursor): Me
     digest: digestOf(bytes),
   });
   if (at.tag === 'sessions') {
-    const { length } = o.sessions;
-    if (at.offset >= length) return undefined;
-    const bytes = o.sessions.subarray(at.offset, at.offset + max);
-    const end = at.offset + bytes.length;
-    return piece(bytes, end < length ? { tag: 'sessions', offset: end } : { tag: 'app', after: null });
+    const { bytes, hasMore } = sliceOfParts({ head: o.sessions, tail: o.tail }, at.offset, max);
+    if (bytes.length === 0) return undefined;
+    return piece(bytes, hasMore ? { tag: 'sessions', offset: at.offset + max } : { tag: 'app', after: null });
   }
   const part = app.piece(state, at.after, max);
   if (part === undefined) return undefined;
   return piece(part.bytes, part.next === null ? null : { tag: 'app', after: part.next });
 };
 
-const firstPiece = (s: ServiceReplica, o: Outbound, app: unknown, to: EndPoint): readonly Packet<ServiceMessage>[] => {
-  const piece = pieceAt(s, o, app, start);
-  // Not simulated: every state has a first piece.
-  return piece === undefined ? [] : [packetTo(s, to, piece)];
+const windowBytes = (s: ServiceReplica): number => windowPieces * s.constants.configuration.parameters.pieceBytesMax;
+
+/** Sends up to `count` pieces from `stream.next` on, as far as the window allows. */
+const streamed = <S extends ServiceReplica>(
+  s: S,
+  to: EndPoint,
+  o: Outbound,
+  stream: Stream,
+  count: number,
+): Effect<S> => {
+  const shortBytes = shortPieceShare * s.constants.configuration.parameters.pieceBytesMax;
+  const sends: Packet<ServiceMessage>[] = [];
+  let { next, sentBytes } = stream;
+  while (next !== null && sends.length < count && sentBytes - stream.receivedBytes < windowBytes(s)) {
+    const piece = pieceAt(s, o, s.transfer.outboundApps.get(to), next);
+    if (piece === undefined || (sentBytes > stream.receivedBytes && piece.bytes.length < shortBytes)) break;
+    sends.push(packetTo(s, to, { ...piece, offset: sentBytes }));
+    next = piece.next;
+    sentBytes += piece.bytes.length;
+  }
+  const outbound = s.transfer.outbound.set(to, { ...o, stream: { ...stream, next, sentBytes } });
+  return { state: withTransfer(s, { outbound }), sends };
+};
+
+/** A request acknowledges the pieces before it. One that acknowledges nothing new is a retry, and rewinds the stream. */
+const acknowledged = <S extends ServiceReplica>(
+  s: S,
+  source: EndPoint,
+  o: Outbound,
+  stream: Stream,
+  { at, offset = -1 }: Message<'stateRequest'>,
+): Effect<S> => {
+  if (stream.isInstalled || offset < stream.receivedBytes) return nothing(s);
+  const rewound = { ...stream, next: at, sentBytes: offset };
+  if (offset === stream.receivedBytes) return streamed(s, source, o, rewound, 1);
+  const from = offset < stream.sentBytes ? stream : rewound;
+  return streamed(s, source, o, { ...from, receivedBytes: offset, idleEpochs: 0 }, piecesPerRequest);
+};
+
+const unsent: Stream = { next: start, sentBytes: 0, receivedBytes: 0, idleEpochs: 0, isInstalled: false };
+
+const firstPieceSent = <S extends ServiceReplica>(s: S, to: EndPoint, o: Outbound): Effect<S> => {
+  if (o.stream !== undefined) return streamed(s, to, o, { ...unsent, idleEpochs: o.stream.idleEpochs }, 1);
+  const piece = pieceAt(s, o, s.transfer.outboundApps.get(to), start) as Message<'statePiece'>;
+  return { state: withTransfer(s, { outbound: s.transfer.outbound.set(to, o) }), sends: [packetTo(s, to, piece)] };
+};
+
+/** The receiver of a stream asks for the log from `opn` on, so it no longer needs the state or the batches before. */
+const logRequested = <S extends ServiceReplica>(s: S, source: EndPoint, opn: number, isLast: boolean): S => {
+  const o = s.transfer.outbound.get(source);
+  if (o?.stream === undefined || opn < o.opn) return s;
+  const { outbound, outboundApps } = withoutOutbound(s.transfer, source);
+  const stream = { ...o.stream, isInstalled: true, idleEpochs: opn > o.opn ? 0 : o.stream.idleEpochs };
+  const rest: Outbound = { opn, sessions: new Uint8Array(), fresh: true, stream };
+  return withTransfer(s, { outbound: isLast ? outbound : outbound.set(source, rest), outboundApps });
 };
 
 const suppliedFromLog = (s: ServiceReplica, opn: number): Message<'catchUpSupply'> => {
@@ -86,14 +147,20 @@ const suppliedFromLog = (s: ServiceReplica, opn: number): Message<'catchUpSupply
   return { tag: 'catchUpSupply', opn, batches, opsComplete };
 };
 
+const logSupplied = <S extends ServiceReplica>(s: S, source: EndPoint, opn: number): Effect<S> => {
+  const supply = suppliedFromLog(s, opn);
+  const isLast = opn + supply.batches.length >= supply.opsComplete;
+  return { state: logRequested(s, source, opn, isLast), sends: [packetTo(s, source, supply)] };
+};
+
 const processCatchUpRequest = <S extends ServiceReplica>(
   s: S,
   source: EndPoint,
   { opn }: Message<'catchUpRequest'>,
 ): Effect<S> => {
   const { opsComplete, logStart } = s.executor;
-  if (opn >= opsComplete) return nothing(s);
-  if (opn >= logStart) return { state: s, sends: [packetTo(s, source, suppliedFromLog(s, opn))] };
+  if (opn >= opsComplete) return nothing(logRequested(s, source, opn, true));
+  if (opn >= logStart) return logSupplied(s, source, opn);
   return stateOffered(s, source, opn);
 };
 
@@ -106,20 +173,18 @@ export const stateOffered = <S extends ServiceReplica>(s: S, source: EndPoint, o
   const { outbound, outboundApps } = s.transfer;
   const known = outbound.get(source);
   const { sessionWindow } = s.constants.configuration.parameters;
-  if (known !== undefined && known.opn > opn) {
-    const state = withTransfer(s, { outbound: outbound.set(source, { ...known, fresh: true }) });
-    return { state, sends: firstPiece(s, known, outboundApps.get(source), source) };
-  }
-  const o: Outbound = {
+  // So late in a transfer, this is no duplicate: the receiver has restarted, and a newer state needs less of the log.
+  const isLate =
+    known?.stream !== undefined && (known.stream.isInstalled || known.stream.receivedBytes > windowBytes(s));
+  if (known !== undefined && known.opn > opn && !isLate) return firstPieceSent(s, source, { ...known, fresh: true });
+  const { head, tail } = encodeSessionParts(machine, sessionWindow);
+  return firstPieceSent(withTransfer(s, { outboundApps: outboundApps.set(source, machine.app) }), source, {
     opn: opsComplete,
-    sessions: encodeSessions(machine, sessionWindow),
+    sessions: head,
+    ...(tail && { tail }),
     fresh: true,
-  };
-  const state = withTransfer(s, {
-    outbound: outbound.set(source, o),
-    outboundApps: outboundApps.set(source, machine.app),
+    ...(versionOf(machine.membership) >= streamingVersion && { stream: unsent }),
   });
-  return { state, sends: firstPiece(s, o, machine.app, source) };
 };
 
 const processCatchUpSupply = <S extends ServiceReplica>(s: S, source: EndPoint, m: Message<'catchUpSupply'>): S => {
@@ -138,12 +203,13 @@ const processCatchUpSupply = <S extends ServiceReplica>(s: S, source: EndPoint, 
 const processStateRequest = <S extends ServiceReplica>(
   s: S,
   source: EndPoint,
-  { opn, at }: Message<'stateRequest'>,
+  m: Message<'stateRequest'>,
 ): Effect<S> => {
   const { outbound } = s.transfer;
   const o = outbound.get(source);
-  if (o === undefined || o.opn !== opn) return nothing(s);
-  const piece = pieceAt(s, o, s.transfer.outboundApps.get(source), at);
+  if (o === undefined || o.opn !== m.opn) return nothing(s);
+  if (o.stream !== undefined) return acknowledged(s, source, o, o.stream, m);
+  const piece = pieceAt(s, o, s.transfer.outboundApps.get(source), m.at);
   if (piece === undefined) return nothing(s);
   const state = o.fresh ? s : withTransfer(s, { outbound: outbound.set(source, { ...o, fresh: true }) });
   return { state, sends: [packetTo(s, source, piece)] };
@@ -164,7 +230,7 @@ const installed = <S extends ServiceReplica>(s: S, { opn, supplier }: Inbound, m
 /** Concatenates the pieces of the encoded sessions. */
 const joinedSessions = (parts: PersistentMap<number, Uint8Array>): Uint8Array => {
   const inOrder = [...parts].sort(([a], [b]) => a - b);
-  return new Uint8Array(Buffer.concat(inOrder.map(([, bytes]) => bytes)));
+  return concatenated(inOrder.map(([, bytes]) => bytes));
 };
 
 /** Adds a piece to the inbound state. Returns `undefined` if the application rejects it. */
@@ -173,6 +239,9 @@ const takenIn = (s: ServiceReplica, i: Inbound, bytes: Uint8Array): Inbound | un
   const app = s.constants.configuration.app.join(i.app, bytes);
   return E.isLeft(app) ? undefined : { ...i, app: app.right };
 };
+
+const nextRequest = (s: ServiceReplica, { supplier, opn, at, offset }: Inbound): Packet<ServiceMessage> =>
+  packetTo(s, supplier, { tag: 'stateRequest', opn, at, ...(offset !== undefined && { offset }) });
 
 const processStatePiece = <S extends ServiceReplica>(s: S, source: EndPoint, m: Message<'statePiece'>): Effect<S> => {
   const { opn, at, bytes, next } = m;
@@ -194,9 +263,9 @@ const processStatePiece = <S extends ServiceReplica>(s: S, source: EndPoint, m: 
   const taken = sound ? takenIn(s, i, bytes) : undefined;
   if (taken === undefined) return nothing(without);
   if (next !== null) {
-    const inbound: Inbound = { ...taken, at: next, fresh: true, tries: 0 };
-    const request = packetTo(s, source, { tag: 'stateRequest', opn, at: next });
-    return { state: withTransfer(s, { inbound }), sends: [request] };
+    const counted = m.offset === undefined ? taken : { ...taken, offset: m.offset + bytes.length };
+    const inbound: Inbound = { ...counted, at: next, fresh: true, tries: 0 };
+    return { state: withTransfer(s, { inbound }), sends: [nextRequest(s, inbound)] };
   }
   const sessions = decodeSessions(joinedSessions(taken.sessions), configuration);
   if (E.isLeft(sessions)) return nothing(without);
@@ -237,10 +306,13 @@ export const newsHeard = <S extends ServiceReplica>(s: S, source: EndPoint): S =
 /** Checks an inbound transfer for progress. Waits one check after each piece, then retries, and finally gives up. */
 export const inboundChecked = <S extends ServiceReplica>(s: S, i: Inbound): Effect<S> => {
   if (i.fresh) return nothing(withTransfer(s, { inbound: { ...i, fresh: false } }));
-  if (i.tries >= s.constants.configuration.parameters.transferTriesMax)
-    return nothing(withTransfer(s, { inbound: null }));
-  const again: Packet<ServiceMessage> = packetTo(s, i.supplier, { tag: 'stateRequest', opn: i.opn, at: i.at });
-  return { state: withTransfer(s, { inbound: { ...i, tries: i.tries + 1 } }), sends: [again] };
+  const { transferTriesMax } = s.constants.configuration.parameters;
+  const isStreamed = i.offset !== undefined;
+  if (i.tries >= (isStreamed ? giveUpRound : 1) * transferTriesMax) return nothing(withTransfer(s, { inbound: null }));
+  const tries = i.tries + 1;
+  // A retry makes the supplier build, check and log its pieces again, so the pauses double.
+  const asks = !isStreamed || retryRounds.includes(tries / transferTriesMax);
+  return { state: withTransfer(s, { inbound: { ...i, tries } }), sends: asks ? [nextRequest(s, i)] : [] };
 };
 
 /**
@@ -276,15 +348,25 @@ const withoutOutbound = (t: Transfer, target: EndPoint): Transfer => ({
 /** Drops the snapshot for `target` once the `opsComplete` that it reports has reached the snapshot's position. */
 export const positionReported = (t: Transfer, target: EndPoint, opsComplete: number): Transfer => {
   const outbound = t.outbound.get(target);
+  // The receiver of a stream still needs the log after the snapshot.
+  if (outbound?.stream !== undefined && outbound.stream.receivedBytes > 0) return t;
   return outbound !== undefined && outbound.opn <= opsComplete ? withoutOutbound(t, target) : t;
 };
 
-/** Drops the outbound states that have not been requested since the last call. */
+const aged = (o: Outbound): Outbound | undefined => {
+  if (o.stream === undefined) return o.fresh ? { ...o, fresh: false } : undefined;
+  const { idleEpochs, receivedBytes } = o.stream;
+  const waits = idleEpochs < idleEpochsMax[receivedBytes > 0 ? 'begun' : 'offered'];
+  return waits ? { ...o, stream: { ...o.stream, idleEpochs: idleEpochs + 1 } } : undefined;
+};
+
+/** Drops the outbound states whose receivers have been idle for too long. An engine calls it after each timeout. */
 export const outboundAged = (before: Transfer): Transfer => {
   let transfer = before;
   for (const [target, o] of before.outbound) {
-    transfer = o.fresh
-      ? { ...transfer, outbound: transfer.outbound.set(target, { ...o, fresh: false }) }
+    const kept = aged(o);
+    transfer = kept
+      ? { ...transfer, outbound: transfer.outbound.set(target, kept) }
       : withoutOutbound(transfer, target);
   }
   return transfer;

@@ -71,5 +71,6 @@ export {
   versionOf,
   wireMax,
 } from './requests.js';
+export { sliceOfParts } from './session-parts.js';
 export { defaultSizes, type Sizes } from './sizes.js';
 export { type Ballot, ballotOrd, configurationOf, firstBallotOf, type View, viewFields, viewOf } from './view.js';

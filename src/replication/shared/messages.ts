@@ -1,7 +1,7 @@
 /** The messages that every engine shares: those of clients, administrators and state transfer. */
 import type { Codec } from '../../network/codec/codec.js';
 import { codecOf } from '../../network/codec/message-codec.js';
-import type { IronSchemable, Schema } from '../../network/codec/schema.js';
+import { type IronSchemable, type Schema, withOptional } from '../../network/codec/schema.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { HKT } from '../../spec/prelude.js';
 import type { ServiceCommand } from './application.js';
@@ -72,7 +72,13 @@ export type ServiceMessage =
       readonly batches: readonly Uint8Array[];
       readonly opsComplete: number;
     }
-  | { readonly tag: 'stateRequest'; readonly opn: number; readonly at: Cursor }
+  | {
+      readonly tag: 'stateRequest';
+      readonly opn: number;
+      readonly at: Cursor;
+      /** Only in a streamed transfer: the bytes of the pieces before `at`. */
+      readonly offset?: number;
+    }
   | {
       readonly tag: 'statePiece';
       readonly opn: number;
@@ -80,9 +86,17 @@ export type ServiceMessage =
       readonly bytes: Uint8Array;
       readonly next: Cursor | null;
       readonly digest: Uint8Array;
+      /** Only in a streamed transfer: the bytes of the pieces before this one. */
+      readonly offset?: number;
     }
   | { readonly tag: 'stateDigest'; readonly opn: number; readonly digest: number }
-  | { readonly tag: 'join'; readonly configuration: number; readonly life: number }
+  | {
+      readonly tag: 'join';
+      readonly configuration: number;
+      readonly life: number;
+      /** From version 5 on: the sender is still catching up, and must not become a voter yet. */
+      readonly isBehind?: boolean;
+    }
   | {
       readonly tag: 'change';
       readonly configuration: number;
@@ -197,17 +211,22 @@ const otherMessages = <S>(S: IronSchemable<S>) => {
       batches: S.list(batch, wireMax.votes),
       opsComplete: S.nat,
     }),
-    stateRequest: S.struct({ tag: S.literal('stateRequest'), opn: S.nat, at }),
-    statePiece: S.struct({
-      tag: S.literal('statePiece'),
-      opn: S.nat,
-      at,
-      bytes: S.bytes(wireMax.pieceBytes),
-      next: S.nullable(at),
-      digest,
-    }),
+    stateRequest: withOptional(S, { tag: S.literal('stateRequest'), opn: S.nat, at }, 'offset', S.nat),
+    statePiece: withOptional(
+      S,
+      {
+        tag: S.literal('statePiece'),
+        opn: S.nat,
+        at,
+        bytes: S.bytes(wireMax.pieceBytes),
+        next: S.nullable(at),
+        digest,
+      },
+      'offset',
+      S.nat,
+    ),
     stateDigest: S.struct({ tag: S.literal('stateDigest'), opn: S.nat, digest: S.nat }),
-    join: S.struct({ tag: S.literal('join'), configuration: S.nat, life: S.nat }),
+    join: withOptional(S, { tag: S.literal('join'), configuration: S.nat, life: S.nat }, 'isBehind', S.boolean),
     change: S.struct({
       tag: S.literal('change'),
       configuration: S.nat,

@@ -476,7 +476,9 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     this.#scope.touch('timers');
     this.executor.comparison.heartbeat();
     if (!this.members.includeMe) {
-      this.#service.askToJoin();
+      const { highestCheckpoint } = this.acceptor;
+      const mayLag = highestCheckpoint === 0 || highestCheckpoint > this.executor.opsComplete;
+      this.#service.askToJoin(this.transfer.inbound !== undefined || (this.transfer.source !== null && mayLag));
       return true;
     }
     this.#scope.sendToAll(this.#heartbeatMessage());

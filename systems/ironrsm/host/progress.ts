@@ -2,6 +2,7 @@
 
 import type { Executor } from '../../../src/replication/host/executor.js';
 import type { Transfer } from '../../../src/replication/host/transfer.js';
+import { streamingVersion } from '../../../src/replication/shared/streaming.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
 import type { Acceptor } from './acceptor.js';
@@ -19,11 +20,16 @@ export interface Roles {
   readonly transfer: Transfer;
 }
 
+/** The progress checks for which a stalled replica keeps asking the peer that it was catching up from. */
+const sourceTriesMax = 4;
+
 /** Checks the progress of a replica. */
 export class ProgressCheck {
   // The peers asked last. Peers are asked in turn, so that a slow or faulty peer cannot block this replica.
   #fetchedFrom: number;
   #askedFrom: number;
+  /** The checks in a row that found no progress. */
+  #stalls = 0;
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
   readonly #timers: Timers;
@@ -46,6 +52,7 @@ export class ProgressCheck {
     const isStalled = opsComplete === this.#timers.opsAtLastCheck;
     // Do not back off during a state transfer, or a dead supplier would block this replica for a long time.
     const isPatient = this.#roles.transfer.inbound === undefined;
+    this.#stalls = isStalled ? this.#stalls + 1 : 0;
     const fetchFrom = isStalled && isPatient ? this.#fetchFrom() : null;
     const askFrom = isStalled && isPatient ? this.#askFrom() : null;
     this.#scope.record({ action: 'checkProgress', witness: { fetchFrom, askFrom } });
@@ -90,6 +97,11 @@ export class ProgressCheck {
   #askFrom(): number | null {
     const { acceptor, executor } = this.#roles;
     if (acceptor.highestCheckpoint <= executor.opsComplete) return null;
+    // Only the supplier of a state has retained the log after it. Another peer would begin a new transfer.
+    const source = this.#cluster.replicas.indexOf(this.#roles.transfer.source as EndPoint);
+    const staysWithSource = executor.members.version >= streamingVersion && this.#stalls <= sourceTriesMax;
+    const isAhead = source !== this.#cluster.myIndex && (acceptor.checkpoints[source] ?? 0) > executor.opsComplete;
+    if (staysWithSource && isAhead) return source;
     return this.#nextAfter(this.#askedFrom, (index) => (acceptor.checkpoints[index] as number) > executor.opsComplete);
   }
 

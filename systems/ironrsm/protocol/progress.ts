@@ -32,11 +32,20 @@ export const heartbeatOf = (s: Replica): RsmMessage => {
   return { tag: 'heartbeat', view, suspicious, opsComplete: s.executor.opsComplete };
 };
 
+/**
+ * Whether a non-member is far from the end of the log. As a voter, it would enlarge the quorum without helping to
+ * reach it. A new configuration resets the members' positions to 0, which means unknown.
+ */
+const isBehind = ({ transfer, acceptor: { checkpoints }, executor }: Replica): boolean =>
+  transfer.inbound !== null ||
+  (transfer.source !== null &&
+    (checkpoints.every((n) => n === 0) || checkpoints.some((n) => n > executor.opsComplete)));
+
 export const heartbeat = (s: Replica, now: number): Effect => {
   const nextHeartbeatMs = add(now, s.constants.configuration.parameters.heartbeatPeriodMs);
   return {
     state: withRoles(s, { timers: timersWith(s.timers, { nextHeartbeatMs }) }),
-    sends: isMember(s) ? toAll(s, heartbeatOf(s)) : askingToJoin(s),
+    sends: isMember(s) ? toAll(s, heartbeatOf(s)) : askingToJoin(s, isBehind(s)),
   };
 };
 

@@ -42,7 +42,8 @@ export class Consensus {
   receive({ source, message }: Packet<{ readonly tag: string }>, index: number): boolean {
     const s = this.server;
     if (isPeerMessage(message)) {
-      s.record(receiving(index));
+      const witness = message.tag === 'pull' ? this.#snapshots.choosePieces(source, message) : undefined;
+      s.record(witness === undefined ? receiving(index) : { ...receiving(index), witness });
       if (source !== s.me && (s.contacts.includes(source) || s.known().has(source))) this.#process(source, message);
       return true;
     }
@@ -58,6 +59,11 @@ export class Consensus {
     this.#snapshots.install();
     if (s.lead === null) this.#elections.act();
     if (s.lead !== null) this.replication.commit();
+  }
+
+  /** The snapshots that the server is sending, for its health report. */
+  get transfers(): readonly { readonly to: EndPoint; readonly doneBytes: number; readonly isOutrun: boolean }[] {
+    return this.#snapshots.transfers;
   }
 
   /** The next entry for the state machine; `undefined` if all committed entries are applied. */
@@ -104,7 +110,7 @@ export class Consensus {
     const s = this.server;
     if (this.#isStopping) this.#handOver();
     if (s.lead !== null) this.membership.abdicate();
-    if (s.lead !== null && s.now >= this.#quorumCheckMs) this.replication.checkQuorum();
+    if (s.lead !== null && s.now >= this.#quorumCheckMs) this.replication.checkQuorum(this.#snapshots.awaited);
     this.#snapshots.compact();
     if (s.lead === null) return;
     this.#snapshots.take(s.lead.peers);

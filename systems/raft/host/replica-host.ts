@@ -74,7 +74,7 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
       {
         pieces: app,
         life: () => members.life,
-        capture: () => ({ head: executor.sessions.encode(executor.time, members.current), app: executor.app }),
+        capture: () => ({ ...executor.sessions.encodeParts(executor.time, members.current), app: executor.app }),
         install: (index, image) => this.#install(index, image),
       },
     );

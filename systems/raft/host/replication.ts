@@ -133,10 +133,10 @@ export class Replication {
     if (s.now >= lead.handover.untilMs) lead.handover = null;
   }
 
-  /** Action `checkQuorum`. */
-  checkQuorum(): void {
+  /** Action `checkQuorum`. The `awaited` followers keep their snapshot although they are silent. */
+  checkQuorum(awaited: readonly EndPoint[] = []): void {
     const s = this.#server;
-    s.record(actions.checkQuorum);
+    s.record(awaited.length === 0 ? actions.checkQuorum : { ...actions.checkQuorum, witness: awaited });
     if (this.#reachedByQuorum(1, activityOf) === 0) {
       s.stepDown();
       return;
@@ -145,6 +145,7 @@ export class Replication {
     const lead = this.#lead;
     const { voters, learners } = s.log.config.members;
     const members = new Set([...voters, ...learners].map(({ address }) => address));
+    for (const peer of lead.peers) peer.active ||= awaited.includes(peer.address);
     lead.peers = lead.peers.filter((peer) => peer.active || members.has(peer.address));
     for (const peer of lead.peers) {
       if (!peer.active) {

@@ -1,17 +1,13 @@
 /** Log compaction and snapshot transfer (README.md, "Compaction and snapshots"). */
-import { E, type EndPoint, equalBytes } from '../../../src/host/index.js';
-import { catchUpFactor, compactionEntries } from '../shared/core.js';
+
+import { E, type EndPoint } from '../../../src/host/index.js';
+import { sliceOfParts } from '../../../src/replication/shared/index.js';
+import { catchUpFactor, compactionEntries, joinedHead, snapshotIdleTimeouts } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peered } from '../shared/messages.js';
 import { actions } from './actions.js';
 import type { Replication } from './replication.js';
-import type { Follower, ReceivedSnapshot, Server } from './server.js';
-
-const isExpected = (expected: Cursor | null, at: Cursor): boolean => {
-  if (expected?.tag === 'head') return at.tag === 'head' && at.offset === expected.offset;
-  if (expected === null || at.tag === 'head') return false;
-  if (expected.after === null || at.after === null) return expected.after === at.after;
-  return equalBytes(expected.after, at.after);
-};
+import type { Follower, ReceivedSnapshot, SentSnapshot, Server } from './server.js';
+import { isExpected, type Piece, SnapshotStream } from './snapshot-stream.js';
 
 /** Both sides of a snapshot transfer, and the compaction that makes one necessary. */
 export class Snapshots {
@@ -19,6 +15,9 @@ export class Snapshots {
   readonly #replication: Replication;
   /** The applied index at the last look for entries to compact. */
   #lookedAt = 0;
+  readonly #streams = new WeakMap<Follower, SnapshotStream>();
+  /** The result of `choosePieces` for the pull that is being consumed. */
+  #chosen: readonly Piece[] | undefined;
 
   constructor(server: Server, replication: Replication) {
     this.#server = server;
@@ -29,6 +28,7 @@ export class Snapshots {
   compact(): void {
     const s = this.#server;
     const { log, parameters } = s;
+    if (s.lead !== null) for (const peer of s.lead.peers) this.#follow(peer);
     const enough = Math.min(compactionEntries, parameters.retainOpsMax);
     if (s.applied - this.#lookedAt < enough && log.bytes <= parameters.retainBytesMax) return;
     this.#lookedAt = s.applied;
@@ -49,30 +49,114 @@ export class Snapshots {
     if (s.outbound !== null && s.outbound.index >= s.log.base) return;
     if (!peers.some(({ mode }) => mode === 'snapshot')) return;
     s.record(actions.takeSnapshot);
-    const { head, app } = s.front.capture();
+    const { head, tail, app } = s.front.capture();
     const lastTerm = s.log.termAt(s.applied) as number;
-    s.outbound = { index: s.applied, lastTerm, config: s.log.configs[0] as Config, head, app };
+    s.outbound = { index: s.applied, lastTerm, config: s.log.configs[0] as Config, head, ...(tail && { tail }), app };
     for (const { mode, address } of peers) if (mode === 'snapshot') this.#replication.offer(address);
+  }
+
+  /** The transfers that the leader is sending, for monitoring. */
+  get transfers(): readonly { readonly to: EndPoint; readonly doneBytes: number; readonly isOutrun: boolean }[] {
+    return (this.#server.lead?.peers ?? []).flatMap((peer) => {
+      const stream = this.#streams.get(peer);
+      if (stream === undefined || !this.#isLive(stream)) return [];
+      return [{ to: peer.address, doneBytes: stream.receivedBytes, isOutrun: stream.isOutrun }];
+    });
+  }
+
+  /** The silent followers whose transfer survives a quorum check. */
+  get awaited(): readonly EndPoint[] {
+    const waits = (peer: Follower): boolean => {
+      const stream = this.#streams.get(peer);
+      return !peer.active && peer.mode === 'snapshot' && stream !== undefined && this.#isLive(stream);
+    };
+    return (this.#server.lead?.peers ?? []).filter(waits).map(({ address }) => address);
+  }
+
+  /**
+   * The witness of a pull: the pieces that `onPull` then sends. Without a transport that keeps them in order, there is
+   * none, and each pull gets its own piece.
+   */
+  choosePieces(source: EndPoint, { term, index, at }: Peered<'pull'>): readonly Cursor[] | undefined {
+    const s = this.#server;
+    const peer = s.follower(source);
+    this.#chosen = undefined;
+    if (s.links === undefined || peer?.mode !== 'snapshot' || term !== s.term || s.outbound?.index !== index)
+      return undefined;
+    let stream = this.#streams.get(peer);
+    if (stream?.index !== index) {
+      stream = new SnapshotStream(
+        index,
+        s.now,
+        stream !== undefined && this.#isLive(stream) && stream.needed < s.log.base,
+      );
+      this.#streams.set(peer, stream);
+    }
+    this.#chosen = [];
+    const isProgress = stream.acknowledge(at, s.now);
+    if (!isProgress) {
+      // The follower repeats its pull for every heartbeat, although the piece is usually on its way.
+      if (s.links.isSendingTo(source)) stream.sentMs = Math.max(stream.sentMs, s.now - s.parameters.heartbeatPeriodMs);
+      if (s.now < stream.sentMs + s.parameters.electionTimeoutMs) return [];
+      stream.rewind(at);
+    }
+    stream.sentMs = s.now;
+    this.#chosen = stream.take(isProgress ? 2 : 1, s.parameters.pieceBytesMax, (from) => this.#pieceAt(from));
+    return this.#chosen.map((piece) => piece.at);
   }
 
   onPull(peer: Follower, { index, at }: Peered<'pull'>): void {
     const s = this.#server;
     peer.active = true;
     if (s.outbound === null || s.outbound.index !== index) return;
-    const { head, app } = s.outbound;
-    const { pieceBytesMax } = s.parameters;
-    const send = (bytes: Uint8Array, next: Cursor | null): void =>
-      s.send(peer.address, { tag: 'piece', term: s.term, index, at, bytes, next });
+    for (const piece of this.#chosen ?? [this.#pieceAt(at)])
+      if (piece !== undefined) s.send(peer.address, { tag: 'piece', term: s.term, index, ...piece });
+    this.#chosen = undefined;
+  }
+
+  #pieceAt(at: Cursor): Piece | undefined {
+    const { parameters, front } = this.#server;
+    const outbound = this.#server.outbound as SentSnapshot;
     if (at.tag === 'head') {
-      const end = at.offset + pieceBytesMax;
-      send(
-        head.subarray(at.offset, end),
-        end >= head.length ? { tag: 'app', after: null } : { tag: 'head', offset: end },
-      );
-      return;
+      const { bytes, hasMore } = sliceOfParts(outbound, at.offset, parameters.pieceBytesMax);
+      return {
+        at,
+        bytes,
+        next: hasMore ? { tag: 'head', offset: at.offset + bytes.length } : { tag: 'app', after: null },
+      };
     }
-    const piece = s.front.pieces.piece(app, at.after, pieceBytesMax);
-    if (piece !== undefined) send(piece.bytes, piece.next === null ? null : { tag: 'app', after: piece.next });
+    const piece = front.pieces.piece(outbound.app, at.after, parameters.pieceBytesMax);
+    return piece && { at, bytes: piece.bytes, next: piece.next === null ? null : { tag: 'app', after: piece.next } };
+  }
+
+  #isLive({ receivedBytesMax, progressMs }: SnapshotStream): boolean {
+    const { now, parameters } = this.#server;
+    return receivedBytesMax > 0 && now - progressMs < snapshotIdleTimeouts * parameters.electionTimeoutMs;
+  }
+
+  /** Follows a peer through the log after its snapshot, until it has caught up. */
+  #follow(peer: Follower): void {
+    const s = this.#server;
+    const stream = peer.mode === 'stream' ? this.#streams.get(peer) : undefined;
+    if (stream === undefined) return;
+    if (peer.next > s.applied) this.#streams.delete(peer);
+    else if (peer.match > stream.needed) [stream.needed, stream.progressMs] = [peer.match, s.now];
+  }
+
+  /**
+   * Whether the receiver of a snapshot needs the entries after `base`, and they are within its allowance. Host and
+   * judge each hold the log, so half of the received bytes cost at most the memory of one more store.
+   */
+  #isPinned(base: number, bytes: number): boolean {
+    const { lead, applied, parameters } = this.#server;
+    for (const peer of lead?.peers ?? []) {
+      const stream = this.#streams.get(peer);
+      if (stream?.needed !== base || !this.#isLive(stream)) continue;
+      const fits = bytes <= catchUpFactor * parameters.retainBytesMax + stream.receivedBytesMax / 2;
+      if (fits && applied - base <= catchUpFactor * parameters.retainOpsMax + stream.receivedBytesMax / 4096)
+        return true;
+    }
+    return false;
   }
 
   onSnapshot(leader: EndPoint, { index, lastTerm, config }: Peered<'snapshot'>): void {
@@ -109,7 +193,7 @@ export class Snapshots {
     // Not simulated: rare; delayed appends must reach the snapshot's index during its transfer.
     if (s.log.matches(index, lastTerm)) return;
     // Not simulated: only a faulty peer fails this check.
-    if (!s.front.install(index, { head: new Uint8Array(Buffer.concat(head)), app })) return;
+    if (!s.front.install(index, { head: joinedHead(head), app })) return;
     s.log.resetTo(index, lastTerm, config);
     s.commit = index;
     s.applied = index;
@@ -137,6 +221,7 @@ export class Snapshots {
       const factor = base >= needed ? catchUpFactor : 1;
       const isOver = applied - base > factor * parameters.retainOpsMax || bytes > factor * parameters.retainBytesMax;
       if (!isOver && base >= stable) break;
+      if (isOver && this.#isPinned(base, bytes)) break;
       bytes -= (log.at(++base) as Entry).data.length;
     }
     return base;

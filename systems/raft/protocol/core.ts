@@ -12,7 +12,7 @@ import {
   type Packet,
 } from '../../../src/protocol/index.js';
 import type { Image, Pieces } from '../shared/core.js';
-import { type Peered, type PeerMessage, peerTags } from '../shared/messages.js';
+import { type Cursor, type Peered, type PeerMessage, peerTags } from '../shared/messages.js';
 import {
   campaignBegun,
   campaigning,
@@ -70,13 +70,21 @@ export interface Front<S extends WithRaft> {
 type OfTerm = Exclude<PeerMessage, Peered<'seek' | 'introduce' | 'preVote' | 'preVoted'>>;
 
 /** A message of the server's own term. */
-const receivedInTerm = (c: Context, r: Raft, source: EndPoint, m: OfTerm, nowMs: number, pieces: Pieces): Effect => {
+const receivedInTerm = (
+  c: Context,
+  r: Raft,
+  source: EndPoint,
+  m: OfTerm,
+  nowMs: number,
+  pieces: Pieces,
+  cursors?: readonly Cursor[],
+): Effect => {
   if (m.tag === 'requestVote') return onRequestVote(c, r, source, m, nowMs);
   if (m.tag === 'voted') return onVoted(c, r, source, m);
   if (isLeader(r)) {
     if (m.tag === 'appended') return onAppended(r, source, m);
     if (m.tag === 'rejected') return onRejected(c, r, source, m);
-    return m.tag === 'pull' ? onPull(c, r, source, m, pieces) : silent(r);
+    return m.tag === 'pull' ? onPull(c, r, source, m, pieces, cursors) : silent(r);
   }
   if (m.tag === 'append') return onAppend(c, following(c, r, source, nowMs), source, m, nowMs);
   if (m.tag === 'snapshot') return onSnapshot(c, following(c, r, source, nowMs), source, m, pieces);
@@ -84,7 +92,14 @@ const receivedInTerm = (c: Context, r: Raft, source: EndPoint, m: OfTerm, nowMs:
   return silent(m.tag === 'timeoutNow' && isVoter(r, c.me, c.life) ? campaigning(c, r, true, nowMs) : r);
 };
 
-const received = (c: Context, r: Raft, packet: Packet<PeerMessage>, nowMs: number, pieces: Pieces): Effect => {
+const received = (
+  c: Context,
+  r: Raft,
+  packet: Packet<PeerMessage>,
+  nowMs: number,
+  pieces: Pieces,
+  cursors?: readonly Cursor[],
+): Effect => {
   const { source, message: m } = packet;
   if (!isKnown(c, r, source)) return silent(r);
   if (m.tag === 'seek') return greeted(c, r, source, m.configIndex);
@@ -99,7 +114,7 @@ const received = (c: Context, r: Raft, packet: Packet<PeerMessage>, nowMs: numbe
     return isRequest ? replying(c, r, source, { tag: 'outdated', term: r.term }) : silent(r);
   }
   if (m.tag === 'requestVote' && !m.forced && hasLeader(c, r, source, nowMs)) return silent(r);
-  return receivedInTerm(c, m.term > r.term ? inTerm(c, r, m.term, nowMs) : r, source, m, nowMs, pieces);
+  return receivedInTerm(c, m.term > r.term ? inTerm(c, r, m.term, nowMs) : r, source, m, nowMs, pieces, cursors);
 };
 
 type Table<S, M> = Readonly<Record<string, Action<S, M>>>;
@@ -141,8 +156,9 @@ export const coreActions = <S extends WithRaft, M>(front: Front<S>): CoreActions
       state: withRaft(front.reboot?.(s) ?? s, rebooted(contextOf(s), s.raft, booted)),
       sends: [],
     })),
-    receive: onAt(peerTags, (s, packet, nowMs) =>
-      lifted(s, received(contextOf(s), s.raft, packet, nowMs, piecesOf(s))),
+    // The witnesses of `receive` and `checkQuorum` are optional, because earlier WALs have none.
+    receive: onAt(peerTags, (s, packet, nowMs, cursors?: readonly Cursor[]) =>
+      lifted(s, received(contextOf(s), s.raft, packet, nowMs, piecesOf(s), cursors)),
     ),
     campaign: at(anytime, ofServer(campaignBegun)),
     becomeLeader: at(anytime, ofServer(elected)),
@@ -159,7 +175,11 @@ export const coreActions = <S extends WithRaft, M>(front: Front<S>): CoreActions
     ),
     replicate: choosing((s) => followersWithNews(contextOf(s), s.raft)).when(ofLeader(replicated)),
     urge: when(ofLeader(successorUrged)),
-    checkQuorum: at((s) => quorumCheckDueMs(contextOf(s), s.raft), ofLeader(quorumChecked)),
+    checkQuorum: at(
+      (s) => quorumCheckDueMs(contextOf(s), s.raft),
+      (s, nowMs, awaited?: readonly EndPoint[]) =>
+        isLeader(s.raft) ? lifted(s, quorumChecked(contextOf(s), s.raft, nowMs, awaited)) : undefined,
+    ),
     heartbeat: at((s) => (isLeader(s.raft) ? s.raft.beatMs : Infinity), ofLeader(heartbeatSent)),
     compact: choosing((s) => compactionTargets(contextOf(s), s.raft)).when((s, base) =>
       lifted(s, compacted(s.raft, base)),

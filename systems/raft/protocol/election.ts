@@ -176,12 +176,14 @@ export const quorumCheckDueMs = (c: Context, r: Raft): number =>
   isLeader(r) ? r.heardMs + c.parameters.electionTimeoutMs : Infinity;
 
 /** A leader that has not heard from a quorum steps down. Otherwise it stops streaming to its silent followers. */
-export const quorumChecked = (c: Context, r: Leader, nowMs: number): Effect => {
+export const quorumChecked = (c: Context, r: Leader, nowMs: number, awaited: readonly EndPoint[] = []): Effect => {
   if (quorumValue(c, r, 1, ({ active }) => Number(active)) === 0) return silent(steppedDown(c, r, nowMs));
   const { voters, learners } = configOf(r).members;
   const isMember = (peer: Progress): boolean =>
     [...voters, ...learners].some(({ address }) => address === peer.address);
+  // A silent follower that is `awaited` keeps its snapshot, but has not counted toward the quorum.
   const peers = r.lead.peers
+    .map((peer) => (peer.mode === 'snapshot' && awaited.includes(peer.address) ? { ...peer, active: true } : peer))
     .filter((peer) => peer.active || isMember(peer))
     .map(
       (peer): Progress => (peer.active ? { ...peer, active: false } : { ...peer, mode: 'probe', next: r.log.last + 1 }),

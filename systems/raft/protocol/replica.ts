@@ -3,7 +3,7 @@ import { E, type EndPoint, type Packet, PersistentMap, type Successor } from '..
 import {
   decodeSessions,
   dropped,
-  encodeSessions,
+  encodeSessionParts,
   indexIn,
   initService,
   isTableFull,
@@ -87,7 +87,7 @@ export const serviceFront: Front<Replica> = {
   withRaft: (s, raft) => withParts(s, { raft }),
   piecesOf: (s) => s.constants.configuration.app,
   capture: ({ constants, executor: { machine } }) => ({
-    head: encodeSessions(machine, constants.configuration.parameters.sessionWindow),
+    ...encodeSessionParts(machine, constants.configuration.parameters.sessionWindow),
     app: machine.app,
   }),
   install: (s, index, { head, app }) => {

@@ -1,6 +1,8 @@
 /** Log compaction and snapshot transfer (README.md, "Compaction and snapshots"; Ongaro, 2014, chapter 5). */
+
 import { E, type EndPoint, equalBytes } from '../../../src/protocol/index.js';
-import { catchUpFactor, compactionEntries, type Image, type Pieces } from '../shared/core.js';
+import { sliceOfParts } from '../../../src/replication/shared/index.js';
+import { catchUpFactor, compactionEntries, type Image, joinedHead, type Pieces } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peered } from '../shared/messages.js';
 import { hasEntry } from './follower.js';
 import { offersTo, stableIndex, withoutCompacted } from './leader.js';
@@ -13,6 +15,7 @@ import {
   isLeader,
   type Leader,
   type Outbound,
+  packetTo,
   type Raft,
   replying,
   silent,
@@ -53,9 +56,12 @@ export const needsSnapshot = (r: Raft): r is Leader =>
   isLeader(r) && r.lead.peers.some(({ mode }) => mode === 'snapshot') && (r.outbound?.index ?? -1) < r.log.base;
 
 /** The leader captures its applied state, and offers it. */
-export const snapshotTaken = (c: Context, r: Leader, { head, app }: Image): Effect => {
+export const snapshotTaken = (c: Context, r: Leader, { head, tail, app }: Image): Effect => {
   const lastTerm = termAt(r.log, r.applied) as number;
-  const state = { ...r, outbound: { index: r.applied, lastTerm, config: r.configs[0] as Config, head, app } };
+  const state = {
+    ...r,
+    outbound: { index: r.applied, lastTerm, config: r.configs[0] as Config, head, ...(tail && { tail }), app },
+  };
   const waiting = r.lead.peers.filter(({ mode }) => mode === 'snapshot');
   return { state, sends: waiting.flatMap(({ address }) => offersTo(c, state, address)) };
 };
@@ -79,34 +85,37 @@ export const onSnapshot = (c: Context, r: Raft, source: EndPoint, m: Peered<'sna
 };
 
 const pieceAt = (
-  { head, app }: Outbound,
+  outbound: Outbound,
   at: Cursor,
   bytesMax: number,
   pieces: Pieces,
 ): Pick<Peered<'piece'>, 'bytes' | 'next'> | undefined => {
   if (at.tag === 'head') {
-    const offset = at.offset + bytesMax;
-    const next: Cursor = offset < head.length ? { tag: 'head', offset } : { tag: 'app', after: null };
-    return { bytes: head.subarray(at.offset, offset), next };
+    const { bytes, hasMore } = sliceOfParts(outbound, at.offset, bytesMax);
+    return { bytes, next: hasMore ? { tag: 'head', offset: at.offset + bytesMax } : { tag: 'app', after: null } };
   }
-  const piece = pieces.piece(app, at.after, bytesMax);
+  const piece = pieces.piece(outbound.app, at.after, bytesMax);
   return piece && { bytes: piece.bytes, next: piece.next && { tag: 'app', after: piece.next } };
 };
 
+/** A leader may answer with the pieces at any `cursors`, because a follower takes only the one that it expects. */
 export const onPull = (
   c: Context,
   r: Leader,
   source: EndPoint,
   { index, at }: Peered<'pull'>,
   pieces: Pieces,
+  cursors: readonly Cursor[] = [at],
 ): Effect => {
   const peer = progressOf(r, source);
   // Not simulated: rare; a pull must arrive after the leader has dropped its sender.
   if (peer === undefined) return silent(r);
   const state = withProgress(r, { ...peer, active: true });
-  const piece = r.outbound?.index === index ? pieceAt(r.outbound, at, c.parameters.pieceBytesMax, pieces) : undefined;
-  if (piece === undefined) return silent(state);
-  return replying(c, state, source, { tag: 'piece', term: r.term, index, at, bytes: piece.bytes, next: piece.next });
+  const sends = cursors.flatMap((from) => {
+    const piece = r.outbound?.index === index && pieceAt(r.outbound, from, c.parameters.pieceBytesMax, pieces);
+    return piece ? [packetTo(c, source, { tag: 'piece', term: r.term, index, at: from, ...piece })] : [];
+  });
+  return { state, sends };
 };
 
 const isSameCursor = (a: Cursor, b: Cursor): boolean => {
@@ -129,7 +138,7 @@ export const onPiece = (c: Context, r: Raft, source: EndPoint, m: Peered<'piece'
  * would undo applied entries, or drop acknowledged ones.
  */
 export const imageToInstall = (r: Raft, { index, lastTerm, head, app }: Inbound): Image | undefined =>
-  hasEntry(r, index, lastTerm) ? undefined : { head: new Uint8Array(Buffer.concat(head)), app };
+  hasEntry(r, index, lastTerm) ? undefined : { head: joinedHead(head), app };
 
 /** The state machine has taken over the inbound snapshot, which replaces the whole log. */
 export const installed = (c: Context, r: Raft, { index, lastTerm, config }: Inbound): Effect => {

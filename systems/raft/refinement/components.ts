@@ -69,7 +69,7 @@ const outboundComponents = <H extends WithConsensus, S extends WithRaft>(
   app: PersistentComponent<H, S> | undefined,
 ): readonly Component<H, S>[] => {
   const positionOf = (outbound: Raft['outbound']) =>
-    outbound && [outbound.index, outbound.lastTerm, outbound.config, outbound.head];
+    outbound && [outbound.index, outbound.lastTerm, outbound.config, outbound.head, outbound.tail ?? null];
   const positionIn = memoized(positionOf);
   const tableOf = memoized(
     (outbound: Raft['outbound']): Table => (outbound === null ? noEntries : PersistentMap.of([[0, outbound.app]])),

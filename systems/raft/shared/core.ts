@@ -1,6 +1,8 @@
 /** What the Raft core needs from the system around it, in the host and in the protocol alike. */
+
 import type { E, EndPoint, ParametersIn, ParameterTable } from '../../../src/host/index.js';
 import type { Measurement } from '../../../src/replication/shared/index.js';
+import { sliceOfParts } from '../../../src/replication/shared/index.js';
 import type { Peer } from './messages.js';
 
 const messageBytes = 16 * 1024 * 1024;
@@ -37,6 +39,9 @@ export const caughtUpEntries = 16;
 /** While a follower is catching up, the leader keeps this many times `retainOpsMax` and `retainBytesMax` for it. */
 export const catchUpFactor = 4;
 
+/** A leader waits this many election timeouts for a follower that has received a part of a snapshot. */
+export const snapshotIdleTimeouts = 30;
+
 /** Compaction waits until it can drop this many entries, or `retainOpsMax` if that is less. */
 export const compactionEntries = 64;
 
@@ -46,8 +51,14 @@ export const clockLagPeriodMs = 2048;
 /** A state machine's state for a snapshot: bytes, and a persistent value that is sent in pieces. */
 export interface Image {
   readonly head: Uint8Array;
+  /** Only in a captured image: further parts of `head`, which need not be copied. The receiver gets them in `head`. */
+  readonly tail?: readonly Uint8Array[] | undefined;
   readonly app: unknown;
 }
+
+/** The `head` of a received image, from its pieces. It copies them once. */
+export const joinedHead = (pieces: readonly Uint8Array[]): Uint8Array =>
+  sliceOfParts({ head: new Uint8Array(), tail: pieces }, 0, Infinity).bytes;
 
 /** Splits and joins `Image.app`. An `Application` has these members. */
 export interface Pieces {

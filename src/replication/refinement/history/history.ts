@@ -36,6 +36,8 @@ export class ServiceHistory {
   readonly executed = new Map<string, Uint8Array>();
   /** The number of batches that the cluster's last step committed. */
   appended = 0;
+  /** The most bytes of a streamed state that any receiver has acknowledged. It bounds the retained log. */
+  streamedBytesMax = 0;
   #executions = 0;
   readonly #sessionsBytes = new Map<number, Uint8Array>();
 
@@ -79,8 +81,10 @@ export class ServiceHistory {
     if (fold.membership.configuration !== configuration) this.memberships.push(fold.membership);
   }
 
-  /** Updates `reached` from a replica's state. */
-  rememberPosition(host: EndPoint, { executor: { opsComplete } }: ServiceReplica): void {
+  /** Updates `reached` and `streamedBytesMax` from a replica's state. */
+  rememberPosition(host: EndPoint, { executor: { opsComplete }, transfer }: ServiceReplica): void {
+    for (const { stream } of transfer.outbound.size === 0 ? [] : transfer.outbound.values())
+      this.streamedBytesMax = Math.max(this.streamedBytesMax, stream?.receivedBytes ?? 0);
     if (opsComplete > (this.reached.get(host) ?? 0)) this.reached.set(host, opsComplete);
   }
 

@@ -1,7 +1,9 @@
 /** Bounds on the library's tables. A table that only grows is a bug that no other invariant sees. */
+
 import { type ClusterInvariant, type Evidence, everyHost } from '../../../refinement/cluster/cluster.js';
 import type { ServiceReplica } from '../../protocol/state.js';
 import { formerMax, type ServiceMessage, wireMax } from '../../shared/messages.js';
+import { logAllowance } from '../../shared/streaming.js';
 import type { ServiceCluster, ServiceHistory } from '../history/history.js';
 
 type Invariant = ClusterInvariant<ServiceReplica, ServiceMessage, ServiceHistory>;
@@ -18,16 +20,17 @@ const lengthsOf = (parts: Iterable<Uint8Array>): number => {
 /** The bounds of the executor, the sessions and the transfers. */
 export const ofExecution = (
   { constants, executor, transfer }: ServiceReplica,
-  { hosts, history: { memberships } }: Pick<ServiceCluster, 'history' | 'hosts'>,
+  { hosts, history: { memberships, streamedBytesMax } }: Pick<ServiceCluster, 'history' | 'hosts'>,
 ): readonly Bound[] => {
   const { logLengthMax, retainOpsMax, retainBytesMax, sessionWindow } = constants.configuration.parameters;
   // Use the highest limit so far, because lowering it does not end live sessions.
   const sessionsMax = Math.max(...memberships.map(({ limits }) => limits.sessionsMax));
   const { sessions, membership } = executor.machine;
   const live = sessions.live.size;
+  const extra = logAllowance(streamedBytesMax);
   return [
-    ['executor.log', executor.log.size, retainOpsMax],
-    ['executor.logBytes', executor.logBytes, retainBytesMax],
+    ['executor.log', executor.log.size, retainOpsMax + extra.ops],
+    ['executor.logBytes', executor.logBytes, retainBytesMax + extra.bytes],
     ['transfer.supplied', transfer.supplied.size, logLengthMax],
     ['transfer.outbound', transfer.outbound.size, hosts.size],
     ['transfer.outboundApps', transfer.outboundApps.size, transfer.outbound.size],

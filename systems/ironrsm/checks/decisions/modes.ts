@@ -2,7 +2,9 @@
  * The states that a replica must leave or act on within a time limit. The limits hold under every fault, because none
  * depends on an answer from a peer.
  */
+
 import type { TemporaryMode } from '../../../../src/checks/simulator/checkers/decisions.js';
+import { giveUpRound, idleEpochsMax } from '../../../../src/replication/shared/streaming.js';
 import type { Replica } from '../../protocol/state.js';
 import { isSuspected } from './ballots.js';
 import { compare, isMajority, isVoting, membershipIn, type PaxosStep, sentOf } from './journal.js';
@@ -81,14 +83,23 @@ export const paxosModes: readonly TemporaryMode<PaxosStep>[] = [
     isRenewedBy: (step) => advances(step) || step.before.transfer.inbound?.at !== step.after.transfer.inbound?.at,
     periodMs: progressCheckMs,
     // Besides the retries, one check notices the stall, one waits for the next piece, and one gives up.
-    periods: (step) => parametersOf(step).transferTriesMax + 3,
+    periods: (step) =>
+      (step.after.transfer.inbound?.offset === undefined ? 1 : giveUpRound) * parametersOf(step).transferTriesMax + 3,
   },
   {
     name: 'a supplier releases a state that nobody requests within two epochs',
-    isActiveAfter: ({ after }) => after.transfer.outbound.size > 0,
+    isActiveAfter: ({ after }) => [...after.transfer.outbound.values()].some(({ stream }) => stream === undefined),
     isRenewedBy: (step) => changesView(step) || sentOf(step, 'statePiece') !== undefined,
     periodMs: epochMs,
     periods: () => 2,
+  },
+  {
+    name: 'a supplier releases the state and the log of a stream that has stalled',
+    isActiveAfter: ({ after }) => after.transfer.outbound.size > 0,
+    isRenewedBy: (step) =>
+      changesView(step) || (sentOf(step, 'statePiece') ?? sentOf(step, 'catchUpSupply')) !== undefined,
+    periodMs: epochMs,
+    periods: () => idleEpochsMax.begun + 1,
   },
   {
     name: 'a deposed leader releases its waiting reads',

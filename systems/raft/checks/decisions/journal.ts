@@ -50,6 +50,7 @@ export class TermJournal {
 export interface RaftStep {
   readonly me: ServerId;
   readonly action: string;
+  readonly witness?: unknown;
   /** The last clock reading. */
   readonly nowMs: number;
   readonly parameters: CoreParameters;
@@ -132,7 +133,7 @@ const noReads = { first: 0, next: 0 };
 export const raftJournal = <S extends WithRaft>(front: FrontView<S>): ((transition: CoreStep<S>) => RaftStep) => {
   let journal = new TermJournal();
   let nowMs = 0;
-  return ({ host, before, step: { tag: action, packet, timeMs }, after, sends }) => {
+  return ({ host, before, step: { tag: action, packet, timeMs, witness }, after, sends }) => {
     const me = { address: host, life: after.life };
     const previous = journal;
     if (after.raft.term !== before.raft.term) journal = new TermJournal();
@@ -151,6 +152,7 @@ export const raftJournal = <S extends WithRaft>(front: FrontView<S>): ((transiti
     const step: RaftStep = {
       me,
       action,
+      witness,
       nowMs,
       parameters: front.parametersOf(after),
       before: before.raft,

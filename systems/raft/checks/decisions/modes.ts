@@ -1,6 +1,8 @@
 /** The temporary modes of a server. Their bounds hold under every fault, because none needs an answer from a peer. */
+
 import type { TemporaryMode } from '../../../../src/checks/index.js';
 import { votersIn } from '../../refinement/history.js';
+import { snapshotIdleTimeouts } from '../../shared/core.js';
 import { hearsLeader, type RaftStep, sentOf } from './journal.js';
 
 /** A host extends its timeouts by 1 ms per 2 KiB of a large entry (README.md, "What the host adds"). */
@@ -16,6 +18,12 @@ const reachesMembers = ({ me, after, sent }: RaftStep): boolean => {
   const reached = [me.address, ...sent.map(({ target }) => target), ...waiting.map(({ address }) => address)];
   return [...voters, ...learners].every(({ address }) => reached.includes(address));
 };
+
+const sendsSnapshot = ({ after }: RaftStep): boolean =>
+  after.outbound !== null || after.lead?.peers.some(({ mode }) => mode === 'snapshot') === true;
+
+const hearsReceiver = ({ source, after }: RaftStep): boolean =>
+  after.lead?.peers.some(({ address, mode }) => address === source && mode === 'snapshot') === true;
 
 export const raftModes: readonly TemporaryMode<RaftStep>[] = [
   {
@@ -59,12 +67,18 @@ export const raftModes: readonly TemporaryMode<RaftStep>[] = [
   },
   {
     name: 'a leader gives up a snapshot transfer to silent followers within two election timeouts',
-    isActiveAfter: ({ after }) =>
-      after.outbound !== null || after.lead?.peers.some(({ mode }) => mode === 'snapshot') === true,
-    isRenewedBy: ({ source, after }) =>
-      after.lead?.peers.some(({ address, mode }) => address === source && mode === 'snapshot') === true,
+    isActiveAfter: sendsSnapshot,
+    // The next mode bounds the wait that a leader chooses.
+    isRenewedBy: (step) => hearsReceiver(step) || (step.action === 'checkQuorum' && step.witness !== undefined),
     periodMs: timeoutMs,
     periods: () => 2,
+  },
+  {
+    name: 'a leader waits only a bounded time for a follower that has a part of a snapshot',
+    isActiveAfter: sendsSnapshot,
+    isRenewedBy: hearsReceiver,
+    periodMs: timeoutMs,
+    periods: () => snapshotIdleTimeouts + 2,
   },
   {
     name: 'a leader takes a snapshot that its log continues when a follower needs one',

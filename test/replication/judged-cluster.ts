@@ -1,0 +1,83 @@
+/** Three judged replicas of the key-value store in one process. They step together, and a packet takes one round. */
+import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
+import { E, type EndPoint, endPoint, type HostTypes, Inbox, type SystemDefinition } from '../../src/index.js';
+import { HostJudge } from '../../src/refinement/host/host-judge.js';
+import { systemNamed } from '../../src/registry/systems.js';
+import { operationCodec } from '../../src/replication/shared/applications/kv.js';
+import { joined, protocolVersion, type ServiceMessage } from '../../src/replication/shared/messages.js';
+import { bootSource } from '../../src/spec/boot.js';
+import { natMax } from '../../src/spec/nat.js';
+import type { Packet } from '../../src/spec/packet.js';
+import { versionSource } from '../../src/spec/version-source.js';
+
+type Message = HostTypes['message'];
+
+export const roundMs = 50;
+export const replicas = [1, 2, 3].map((n) => endPoint(`10.0.0.${n}:1`));
+const client = endPoint('10.0.0.9:1');
+const links = { isSendingTo: () => false, hasBacklog: () => false, isArrivingFrom: () => false };
+
+const right = <A>(result: E.Either<unknown, A>): A => {
+  if (E.isLeft(result)) throw new Error(JSON.stringify(result.left));
+  return result.right;
+};
+
+/** A cluster of `engine` at the current protocol version, with one open session. */
+export const judgedCluster = async (engine: string, parameters: Readonly<Record<string, number>>) => {
+  const definition = (await (await systemNamed(engine))?.definition()) as unknown as SystemDefinition<HostTypes>;
+  const { codec, protocol } = definition.refinement;
+  const described = { nodes: replicas.map((address, i) => ({ id: `n${i}`, address })), application: 'kv', parameters };
+  const constants = right(definition.constants(described));
+  let [rounds, seqno] = [0, 0];
+  const nodes = replicas.map((me) => {
+    const inbox = new Inbox<Message>(4096);
+    const io = new PhasedStepIo<Message, never>({
+      me,
+      inbox,
+      codec,
+      links,
+      ghost: true,
+      nowMs: () => rounds * roundMs,
+    });
+    const host = definition.createHost(constants, me);
+    const judge = new HostJudge(definition.refinement, constants, me, 'changed', undefined, true);
+    right(judge.compareAll(host));
+    return { me, inbox, io, host, judge, steps: 0 };
+  });
+  /** Nodes that take no steps, and lose their packets. */
+  const stopped = new Set<EndPoint>();
+  const sent: Packet<Message>[] = [];
+  const deliver = (packet: Packet<Message>): void => {
+    const node = nodes.find(({ me }) => me === packet.target && !stopped.has(me));
+    node?.inbox.push({ packet, bytes: codec.encode(packet.message) });
+  };
+  const toAll = (source: EndPoint, message: ServiceMessage): void => {
+    for (const target of replicas) deliver({ source, target, message });
+  };
+  const run = (ms = roundMs): void => {
+    for (const end = rounds + ms / roundMs; rounds < end; rounds++) {
+      const from = sent.length;
+      for (const node of nodes.filter(({ me }) => !stopped.has(me))) {
+        node.host.next(node.io.begin(++node.steps));
+        const record = node.io.finish();
+        right(node.judge.judge(record, node.host));
+        for (const event of record.events)
+          if (event.tag === 'send')
+            sent.push({ source: node.me, target: event.target, message: right(codec.decode(event.bytes)) });
+      }
+      for (const packet of sent.slice(from)) deliver(packet);
+    }
+  };
+  const ask = (operation: Parameters<typeof operationCodec.encode>[0]): void => {
+    const value = joined([operationCodec.encode(operation)]);
+    toAll(client, { tag: 'request', session: 0, token: 1, seqno: ++seqno, floor: 1, until: natMax, value });
+  };
+  for (const [seed, target] of replicas.entries())
+    if (protocol.boot) deliver({ source: bootSource, target, message: protocol.boot(seed) });
+  run(2000);
+  toAll(versionSource, { tag: 'upgrade', version: protocolVersion });
+  toAll(client, { tag: 'open', token: 1, ordered: false, opener: '' });
+  run(1000);
+  const health = (address: EndPoint) => definition.health?.host?.(nodes[replicas.indexOf(address)]?.host as never);
+  return { nodes, stopped, sent, deliver, run, ask, health };
+};
