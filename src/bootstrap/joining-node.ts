@@ -66,6 +66,7 @@ export class JoiningNode {
   #birth: BootstrapRecord | undefined;
   #cancel: () => void = () => undefined;
   #stopped = false;
+  #isRefused = false;
 
   /** Takes over the transport's control channel. */
   constructor(parts: JoiningNodeParts) {
@@ -137,13 +138,15 @@ export class JoiningNode {
   #learn(source: EndPoint, { question, birth: id, terms }: Message<'condition'>): void {
     const { birth: remembered, contacts, wire, onTake, onRefused } = this.#parts;
     const by = contacts.indexOf(source);
-    if (question !== this.#question || by < 0 || id === 0 || this.begun) return;
+    if (question !== this.#question || by < 0 || id === 0 || this.begun || this.#isRefused) return;
     if (remembered !== null) {
       if (id === remembered.id) this.#begin(remembered);
       return;
     }
     if (!equalBytes(terms, this.#digest)) {
-      this.stop();
+      // The node keeps answering. It may be waiting for `member add` to copy what it lacks, which checks that it runs.
+      this.#isRefused = true;
+      this.#cancel();
       onRefused({ reason: 'DIFFERENT_TERMS', by });
       return;
     }

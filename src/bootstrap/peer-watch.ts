@@ -37,12 +37,13 @@ export class PeerWatch {
   readonly #transport: Pick<ControlTransport, 'sendAside'>;
   readonly #heard = new Map<EndPoint, LastContact>();
   #question: number;
+  #outvotedBy = Infinity;
   #birth: number | undefined;
   #onOtherBirth: ((members: readonly EndPoint[]) => void) | undefined;
 
   /**
    * `question` is a random starting point for question numbers, and `birth` is the node's stored cluster ID.
-   * `onOtherBirth` is called once if a majority belongs to another cluster.
+   * `onOtherBirth` is called once if enough peers belong to another cluster.
    */
   constructor(
     transport: Pick<ControlTransport, 'sendAside'>,
@@ -63,8 +64,12 @@ export class PeerWatch {
     for (const heard of this.#heard.values()) if (heard.otherBirth === undefined) heard.missed = 0;
   }
 
-  /** Polls each of `peers`, and drops the status of all other nodes. */
-  ask(peers: readonly EndPoint[]): void {
+  /**
+   * Polls each of `peers`, and drops the status of all other nodes. `outvotedBy` of them must report one other cluster
+   * ID before this node gives way. By default, that is a majority of the peers and this node.
+   */
+  ask(peers: readonly EndPoint[], outvotedBy = Math.floor((peers.length + 1) / 2) + 1): void {
+    this.#outvotedBy = outvotedBy;
     for (const known of this.#heard.keys()) if (!peers.includes(known)) this.#heard.delete(known);
     this.#question++;
     const message = bootstrapCodec.encode({ tag: 'inquire', question: this.#question });
@@ -110,14 +115,14 @@ export class PeerWatch {
   }
 
   /**
-   * Calls `onOtherBirth` if a majority currently reports the foreign cluster ID `birth`. Stale reports do not count, or
+   * Calls `onOtherBirth` if enough peers currently report the foreign cluster ID `birth`. Stale reports do not count, or
    * peers that were each briefly started on a wrong data directory could add up to a majority.
    */
   #countThoseOf(birth: number): void {
     const apart = [...this.#heard].flatMap(([address, { otherBirth, missed }]) =>
       otherBirth === birth && missed <= missedMax ? [address] : [],
     );
-    if (apart.length <= (this.#heard.size + 1) / 2) return;
+    if (apart.length < this.#outvotedBy) return;
     this.#onOtherBirth?.(apart);
     this.#onOtherBirth = undefined;
   }

@@ -40,7 +40,7 @@ import { type NodeService, startService } from './node-service.js';
 import { NodeVersions, type VersionStatus } from './node-versions.js';
 import { participationOf } from './participations.js';
 import { Recovery } from './recovery.js';
-import { isNewAmong } from './rejoin-rules.js';
+import { isNewAmong, outsidersAmong } from './rejoin-rules.js';
 import type { ServiceStatus } from './service-rollout.js';
 import { StateComparison } from './state-comparison.js';
 
@@ -102,6 +102,7 @@ export class Node<T extends HostTypes> {
   #stopComparing: (() => void) | undefined;
   #service: NodeService<T['message']> | undefined;
   #peers: PeerWatch | undefined;
+  #outsiders: PeerWatch | undefined;
   #memberWatch: MemberWatch<T> | undefined;
   #participation: Participation | JoiningNode | undefined;
   #toParticipation: ((source: EndPoint, bytes: Uint8Array) => void) | undefined;
@@ -159,6 +160,7 @@ export class Node<T extends HostTypes> {
       this.#service?.rollout,
       this.#comparison,
       this.#peers,
+      this.#outsiders,
     ])
       if (receiver?.receive(source, bytes)) return;
     this.#writing(() => this.#toParticipation?.(source, bytes));
@@ -260,6 +262,9 @@ export class Node<T extends HostTypes> {
 
   askPeers(): void {
     this.#peers?.ask(this.members.filter((member) => member !== this.#me));
+    // If all initial nodes lost their state, they may have founded a second cluster. Only the nodes that joined the
+    // first can tell. Fewer of those than there are members may just have been started on wrong data directories.
+    this.#outsiders?.ask(outsidersAmong(this.#setup.cluster.nodes, this.#health), this.versionMembers.length);
   }
 
   /** `undefined` during recovery. */
@@ -369,8 +374,8 @@ export class Node<T extends HostTypes> {
     const { store, gate, recoveredClock } = kept;
     const { disk, directory } = storage.parts;
     this.#durable = kept;
-    // A directory with a cluster ID stays unchanged for now, because the peers may turn out to be another cluster.
-    if (store.birth === null && !this.#passed(kept.begin())) return;
+    // A directory with data stays unchanged for now, because the peers may turn out to be another cluster.
+    if (store.birth === null && restoredFrom(store) === undefined && !this.#passed(kept.begin())) return;
     if (shortStart === undefined) {
       const problem = this.#storageProblem(start, storage, store.birth);
       if (problem !== undefined) this.#cannotStart(problem);
@@ -383,8 +388,7 @@ export class Node<T extends HostTypes> {
   }
 
   #storageProblem({ joins }: NodeStart<T>, storage: NodeStorage<T>, birth: BootstrapRecord | null): string | undefined {
-    if (birth !== null) return storage.writeProblem?.();
-    if (joins || !isNewAmong(this.#setup.cluster.nodes, this.#me)) return undefined;
+    if (birth !== null || joins || !isNewAmong(this.#setup.cluster.nodes, this.#me)) return storage.writeProblem?.();
     return 'it is not a founding node, and has no state. Start it with --join, and then run ironkeel member add unless it is already a member';
   }
 
@@ -479,6 +483,9 @@ export class Node<T extends HostTypes> {
     if (definition.versions?.switchover !== undefined) this.openDoor(versionSource, () => undefined);
     this.#memberWatch = new MemberWatch(judge, this.#environment, listener, () => this.#health);
     this.#peers = new PeerWatch(transport, draw(), store?.birth?.id, listener.onOtherBirth);
+    const { nodes } = this.#setup.cluster;
+    if (!isNewAmong(nodes, this.#me) && nodes.some(({ joined }) => joined === true))
+      this.#outsiders = new PeerWatch(transport, draw(), store?.birth?.id, listener.onOtherBirth);
     // Among the members of another cluster, the node would wait forever without learning why.
     if (store?.birth != null) this.#stopAsking = every(timers, 2 * askPeriodMs, () => this.askPeers());
   }
@@ -569,6 +576,7 @@ export class Node<T extends HostTypes> {
       forgotten: hasLostState,
       members: () => this.members,
       onTake: (taken) => {
+        if (this.#durable !== undefined && !this.#passed(this.#durable.begin())) return;
         // The state goes to disk first. After a crash in between, the node would otherwise vote as its old incarnation.
         if (isNewIncarnation(taken)) this.#rejoin(life, origin);
         if (!this.isStopped) store?.take(taken);
@@ -596,6 +604,7 @@ export class Node<T extends HostTypes> {
     if (this.isStopped) return;
     const configuration = this.#versions?.agreed ?? standing.configuration;
     this.#peers?.enter(standing.birth);
+    this.#outsiders?.enter(standing.birth);
     this.#environment.transport.enter({ ...standing, configuration });
     this.#versions?.start(standing.birth);
   }

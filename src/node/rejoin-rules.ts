@@ -1,5 +1,6 @@
 /** Which nodes may enter a running cluster without their state. */
 import { type ClusterDescription, letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
+import type { NodeHealth } from '../refinement/health.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
 
@@ -29,6 +30,15 @@ export const canReturn = <T extends HostTypes>(
 /** Whether the node at `me` was added after the bootstrap. */
 export const isNewAmong = (nodes: ClusterDescription['nodes'], me: EndPoint): boolean =>
   nodes.some(({ address, joined }) => address === me && joined === true);
+
+/** The nodes that are marked as joined, but are neither members nor former members according to `health`. */
+export const outsidersAmong = (
+  nodes: ClusterDescription['nodes'],
+  { members, joining, removed, clusterNodes, removedGroupNodes }: Partial<NodeHealth> = {},
+): readonly EndPoint[] => {
+  const known = [members, joining, removed, clusterNodes, removedGroupNodes].flat();
+  return nodes.flatMap(({ address, joined }) => (joined === true && !known.includes(address) ? [address] : []));
+};
 
 /** The error if `--join` was given but does not apply to this node. */
 export const objectionToJoin = <T extends HostTypes>(

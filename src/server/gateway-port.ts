@@ -80,6 +80,15 @@ export const onCutOffChange = (listener: (isCutOff: boolean) => void): void => {
   });
 };
 
+/** The list stays current: a node that joins a restored cluster gets the names only after its port has opened. */
+const followFormerNames = (dataDir: string): readonly string[] => {
+  const names = [...readFormerNames(dataDir)];
+  nodeEvents.subscribe(({ event }) => {
+    if (event === 'ready' && names.length === 0) names.push(...readFormerNames(dataDir));
+  });
+  return names;
+};
+
 const respAddress = (text: string): GatewayAddress => {
   const address = gatewayAddressOf(text);
   if (address === undefined) throw new UsageError(`--resp takes PORT, HOST:PORT or [IPV6]:PORT, not "${text}".`);
@@ -154,7 +163,7 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   const memory = gatewayMemory(log);
   const limits = limitsWithin(memory);
   const { cluster, users } = config;
-  const formerNames = parts.dataDir === undefined ? [] : readFormerNames(parts.dataDir);
+  const formerNames = parts.dataDir === undefined ? [] : followFormerNames(parts.dataDir);
   const options = {
     version: packageVersion(),
     cluster,

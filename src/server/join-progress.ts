@@ -5,6 +5,7 @@
 import { dirname, join } from 'node:path';
 import { monotonicNowMs } from '../host/real-time.js';
 import { wireVersion } from '../network/frame.js';
+import { isNewAmong } from '../node/rejoin-rules.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { groupsOf } from '../spec/groups.js';
 import { snapshotTerm } from '../storage/identity.js';
@@ -84,12 +85,13 @@ export const exclusionSentence = (
   }
   const names = different[refusal.by] ?? [];
   if (names.includes('system')) return `${cannot}: ${otherSystem(teller, config)}.`;
-  if (names.includes(snapshotTerm)) return `${cannot}: ${otherSnapshots(teller)}.`;
+  if (names.includes(snapshotTerm))
+    return `${cannot}: ${otherSnapshots(teller)}.${mayJoin ? ' If the cluster is already running, start this node with --join on an empty data directory instead.' : ''}`;
   const differs = (what: string): string =>
     `${cannot}: ${file} differs from the configuration of node ${teller} in ${what}. Cluster-wide settings must be identical on every node. Correct the file that is wrong.`;
   if (names.length > 0) return differs(withPlaces(names.join(', '), system));
   // A new node learns only that something differs, and that may be the snapshots that the cluster was restored from.
-  return `${differs('parameters, application or initial nodes')} If the files agree and the cluster was restored from snapshots, remove this node's data directory and run ironkeel snapshot restore for it with the same snapshots.`;
+  return `${differs('parameters, application or initial nodes')} If the files agree and this node or its cluster was restored from snapshots, start the node with --join on an empty data directory, once the members run release 0.5.0 or later.`;
 };
 
 /** Logs a node's progress in joining its cluster, and manages the marker file of an in-memory node. */
@@ -103,6 +105,7 @@ export class JoinProgress {
   /** Whether the marker file shows that the node was a member and has lost its state. */
   #hasForgotten = false;
   #returning = false;
+  #isCopyingOrigin = false;
   /** Whether the node was added after bootstrap. */
   readonly #isNew: boolean;
   /** `reading`: the node has a data directory, and does not know yet whether it had joined a cluster. */
@@ -136,6 +139,13 @@ export class JoinProgress {
   /** The node has read its data directory. `isRestart`: it had joined a cluster before. */
   recovered(isRestart: boolean): void {
     this.#restart = isRestart ? 'yes' : 'no';
+    this.#isCopyingOrigin = false;
+  }
+
+  /** The node has found that its cluster was restored, and fetches the restored state. */
+  copyingOrigin(): void {
+    this.#isCopyingOrigin = true;
+    this.#waitLonger();
   }
 
   /** Called when a node without state asks to join the running cluster. */
@@ -150,6 +160,7 @@ export class JoinProgress {
     this.#entered = true;
     clearTimeout(this.#timer);
     const { config, id, inMemory } = this.#name;
+    if (this.#restart === 'no' && !this.#returning && !this.#isNew) this.#warnOfJoinedNodes();
     if (!inMemory) return;
     const record: IncarnationRecord = {
       cluster: config.cluster,
@@ -209,6 +220,8 @@ export class JoinProgress {
 
   get #waitingFor(): string {
     if (this.#restart === 'reading') return 'this node is reading its data directory';
+    if (this.#isCopyingOrigin)
+      return 'the cluster was restored from snapshots, and this node is copying that state from a member; a node that is not a member may get it only after ironkeel member add or member replace';
     if (this.#restart === 'yes' && !this.#returning)
       return 'this node has restarted from its data directory, and is contacting the other members';
     const group = groupsOf(this.#name.config.nodes).find(({ nodes }) => nodes.some(({ id }) => id === this.#name.id));
@@ -239,7 +252,12 @@ export class JoinProgress {
     const mend = this.#name.inMemory
       ? 'Restart it'
       : "Pass the correct directory with --data-dir, or treat the node's state as lost";
-    return `Node ${id} cannot join cluster "${config.cluster}": ${this.#name.inMemory ? 'its state' : 'its data directory'} has a different cluster ID from that of ${names.join(', ')}, so it comes from another bootstrap. ${mend}.`;
+    const areJoined = members.every((member) => isNewAmong(config.nodes, member));
+    const split =
+      areJoined && !this.#isNew
+        ? ` If this node lost its state and bootstrapped a second cluster, the writes that it accepted since are not in the first; set "bootstrap: false" to prevent that. If the other state is the wrong one, stop ${names.join(', ')} instead.`
+        : '';
+    return `Node ${id} cannot join cluster "${config.cluster}": ${this.#name.inMemory ? 'its state' : 'its data directory'} has a different cluster ID from that of ${names.join(', ')}, so it comes from another bootstrap. ${mend}.${split}`;
   }
 
   /** The error for a node whose build is too old for its cluster. */
@@ -252,6 +270,14 @@ export class JoinProgress {
   outdatedPeer({ peer, version, agreed }: OutdatedPeer): void {
     const message = `node ${this.#idOf(peer)} is ignored: it uses protocol version ${version}, and the cluster has switched to version ${agreed}; upgrade that node`;
     this.#log('warn', 'peerOutdated', { peer: this.#idOf(peer), version, agreed, message });
+  }
+
+  /** They may be spare nodes, or the stalled members of the cluster that this node founded before it lost its disk. */
+  #warnOfJoinedNodes(): void {
+    const joined = this.#name.config.nodes.flatMap(({ id, joined }) => (joined === true ? [id] : []));
+    if (joined.length === 0) return;
+    const message = `this node has bootstrapped a new cluster, although the configuration marks ${joined.join(', ')} as joined. If they are members already, stop this node, because it serves a second cluster. Set "bootstrap: false" to prevent this`;
+    this.#log('warn', 'bootstrapped', { message });
   }
 
   #idOf(peer: EndPoint): string {

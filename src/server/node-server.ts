@@ -211,6 +211,10 @@ export class NodeServer {
         joinProgress.returning();
         updateGateway();
       },
+      onCopyingOrigin: () => {
+        joinProgress.copyingOrigin();
+        updateGateway();
+      },
       onWaiting: (waiting) => {
         joinProgress.waiting(waiting);
         updateGateway();

@@ -7,10 +7,52 @@ import { E } from '../spec/prelude.js';
 import { type Identity, initialVersion, withVersions, writeIdentity } from './identity.js';
 import { type OriginHead, originFile, restoredFrom } from './origin.js';
 import { writeSnapshot } from './state-file.js';
-import { firstPlace, type StateHead, stateFile } from './wal-recovery.js';
+import { firstPlace, placeOfFile, type StateHead, stateFile } from './wal-recovery.js';
 
 const removeFiles = (disk: Disk, directory: string): void => {
   for (const name of withoutLostAndFound(disk.names(directory))) disk.remove(join(directory, name));
+};
+
+/** The contents of a new data directory. `makeDataDirectory` describes them. */
+export interface FirstFiles {
+  readonly identity: Omit<Identity, 'format' | 'version' | 'birth'>;
+  readonly state: unknown;
+  readonly stateVersion: number | undefined;
+  readonly protocolVersion: number;
+  readonly keepsOrigin: boolean;
+  readonly writeOtherFiles: (() => void) | undefined;
+}
+
+const writeFirstFiles = (disk: Disk, directory: string, files: FirstFiles, isNew = true): void => {
+  const { identity, state, stateVersion, protocolVersion, keepsOrigin, writeOtherFiles } = files;
+  const name = stateFile(firstPlace);
+  const head: StateHead = {
+    nowMs: 0,
+    version: stateVersion,
+    life: identity.life,
+    name,
+    ...versionField(protocolVersion),
+  };
+  writeSnapshot(disk, join(directory, name), head, state, isNew);
+  const origin: OriginHead = { snapshots: restoredFrom(identity), ...versionField(protocolVersion) };
+  if (keepsOrigin) writeSnapshot(disk, join(directory, originFile), origin, state, isNew);
+  writeOtherFiles?.();
+  disk.syncFolder(directory);
+  // Write the identity last. A directory without it is refused, so no node can start from a partial state.
+  const first: Identity = { format: 'ironkeel-node', version: initialVersion, ...identity, birth: null };
+  // Pin the snapshot's protocol version. The state may already use that version's features, so later checkpoints must
+  // not be converted to an older form.
+  writeIdentity(disk, directory, withVersions(first, { pinned: protocolVersion, agreed: baseVersion }));
+};
+
+/**
+ * Gives a node that has not joined its cluster yet, and so has taken no step, another first state and identity. After a
+ * crash, the directory has the old identity, with which the cluster refuses the node again. Throws on I/O errors.
+ */
+export const replaceFirstFiles = (disk: Disk, directory: string, files: FirstFiles): void => {
+  for (const name of disk.names(directory)) if (placeOfFile(name) !== undefined) disk.remove(join(directory, name));
+  disk.syncFolder(directory);
+  writeFirstFiles(disk, directory, files, false);
 };
 
 /**
@@ -34,23 +76,7 @@ export const makeDataDirectory = (
     if (withoutLostAndFound(disk.names(directory)).length > 0)
       return E.left(`${directory} is not empty. Choose an empty or new directory`);
     wasEmpty = true;
-    const name = stateFile(firstPlace);
-    const head: StateHead = {
-      nowMs: 0,
-      version: stateVersion,
-      life: identity.life,
-      name,
-      ...versionField(protocolVersion),
-    };
-    writeSnapshot(disk, join(directory, name), head, state, true);
-    const origin: OriginHead = { snapshots: restoredFrom(identity), ...versionField(protocolVersion) };
-    if (keepsOrigin) writeSnapshot(disk, join(directory, originFile), origin, state, true);
-    writeOtherFiles?.();
-    // Write the identity last. A directory without it is refused, so no node can start from a partial state.
-    const first: Identity = { format: 'ironkeel-node', version: initialVersion, ...identity, birth: null };
-    // Pin the snapshot's protocol version. The state may already use that version's features, so later checkpoints must
-    // not be converted to an older form.
-    writeIdentity(disk, directory, withVersions(first, { pinned: protocolVersion, agreed: baseVersion }));
+    writeFirstFiles(disk, directory, { identity, state, stateVersion, protocolVersion, keepsOrigin, writeOtherFiles });
     return E.right(undefined);
   } catch (error) {
     // Partial files would waste disk space, and make the next attempt refuse the directory.

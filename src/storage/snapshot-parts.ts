@@ -74,6 +74,12 @@ export interface SnapshotParts<S> {
    * `undefined` if the state has no revisions. Must be pure.
    */
   readonly bumpRevision?: (state: S, count: number) => S | undefined;
+  /**
+   * For a system that readmits replicas: the restored state of the node whose state would otherwise be `initial`, given
+   * the restored state `ofPeer` of another replica of its group. Without it, a node that joins a restored cluster must
+   * be restored from the original snapshots. Must be pure.
+   */
+  readonly fromPeer?: (initial: S, ofPeer: S) => S;
   /** For systems that implement one service, and restore each other's snapshots. */
   readonly portable?: PortableSnapshots<S>;
 }

@@ -423,8 +423,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   }
 
   async serve(config: ClusterConfig, options: ServeOptions, runner: Runner): Promise<E.Either<string, ServedNode>> {
-    const { gateway } = this.parts;
-    if (runner === 'host') return serveNode(await this.definition(), this, config, options, gateway);
+    const { gateway, snapshots } = this.parts;
+    if (runner === 'host') return serveNode(await this.definition(), this, config, options, gateway, snapshots);
     // As behind an understudy, the gateway gets a host that does not act.
     const withHost = async (parts: RespStoreParts<Alone<T>>): Promise<RespStoreParts<T>> => {
       const host = (await this.definition()).createHost(parts.constants, parts.me);
@@ -435,7 +435,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
       open: async (parts) => gateway.open(await withHost(parts)),
       ...(service && { service: async (parts) => service(await withHost(parts)) }),
     };
-    return serveNode(alone(this.#nodes), this, config, options, hostless);
+    return serveNode(alone(this.#nodes), this, config, options, hostless, snapshots);
   }
 
   gatewayProblem(config: ClusterConfig): string | undefined {

@@ -94,6 +94,16 @@ const withGroups = (loaded: LoadedCluster, status: ClusterStatus, cluster: Clust
   };
 };
 
+/** Nodes with different cluster IDs hold different data under one name. `ids` has 0 for a node without a known ID. */
+const withClusterIds = ({ config }: LoadedCluster, status: ClusterStatus, ids: readonly number[]): ClusterStatus => {
+  const clusters = [...new Set(ids)]
+    .filter((id) => id !== 0)
+    .map((id) => config.nodes.flatMap((node, i) => (ids[i] === id ? [node.id] : [])).join(', '));
+  if (clusters.length < 2) return status;
+  const problem = `${clusters.length} clusters have the name "${config.cluster}": one on ${clusters.join(', and one on ')}. Stop the nodes with the wrong data, and treat their state as lost`;
+  return { ...status, exitCode: exitCodes.violation, problems: [problem, ...(status.problems ?? [])] };
+};
+
 /** The fields that every system's row has in the JSON output. A system's own field of the same name replaces one. */
 const commonFields = (view: NodeView) => {
   const { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes, quota, service } = view;
@@ -107,7 +117,9 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
     askConditions(config, flags.timeout),
     monitor.poll(flags.timeout),
   ]);
-  const { nodes, exitCode = exitCodes.ok, problems = [], fields, text = '' } = withGroups(loaded, status, cluster);
+  const clusterIds = E.isLeft(conditions) ? [] : conditions.right.map((condition) => condition?.birth ?? 0);
+  const checked = withClusterIds(loaded, withGroups(loaded, status, cluster), clusterIds);
+  const { nodes, exitCode = exitCodes.ok, problems = [], fields, text = '' } = checked;
   const placeOf = ({ address }: NodeView): number => config.nodes.findIndex((node) => node.address === address);
   const rows = cluster.nodes.map((seen): Row => {
     const i = placeOf(seen);
@@ -172,7 +184,7 @@ export const registerStatus = (program: Command): void => {
   program
     .command('status')
     .description(
-      "Show each node's status. Exits with 4 if the cluster or one of its groups has no quorum. For IronKV, exits with 4 if a range is unavailable, and with 1 if two hosts claim the same range.",
+      "Show each node's status. Exits with 4 if the cluster or one of its groups has no quorum, and with 1 if nodes have different cluster IDs. For IronKV, exits with 4 if a range is unavailable, and with 1 if two hosts claim the same range.",
     )
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)

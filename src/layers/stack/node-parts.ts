@@ -140,7 +140,12 @@ const portableOf = (
 const snapshotsOf = (stack: Stack, upper: SnapshotParts<unknown>): SnapshotParts<Both> => {
   const lower = stack.systems.lower.parts.snapshots;
   const layers = { upper, lower };
+  const fromPeer = (initial: Both, ofPeer: Both): Both => ({
+    upper: upper.fromPeer?.(initial.upper, ofPeer.upper),
+    lower: lower?.fromPeer?.(initial.lower, ofPeer.lower) ?? initial.lower,
+  });
   return {
+    ...(upper.fromPeer && (lower === undefined || lower.fromPeer) && { fromPeer }),
     holds: (state) => upper.holds(state.upper),
     usedBytes: (state) => upper.usedBytes?.(state.upper) ?? lower?.usedBytes?.(state.lower),
     ...(upper.portable && { portable: portableOf(stack, upper.portable) }),

@@ -124,6 +124,10 @@ export const serviceSnapshots = <S extends ServiceReplica>(engine: EngineSnapsho
         ? carried
         : E.right({ ...carried.right, state: begunFrom(initial, carried.right.state) });
     },
+    fromPeer: (initial, ofPeer) => ({
+      ...engine.withClock(initial, engine.clockOf(ofPeer)),
+      executor: { ...initial.executor, machine: ofPeer.executor.machine },
+    }),
     bumpRevision: (s, count) => {
       const { app, time } = s.executor.machine;
       const bumped = s.constants.configuration.app.bumpRevision?.(app, count, time);

@@ -65,6 +65,11 @@ export class NodeAccess<T extends HostTypes> {
       });
   }
 
+  /** The configuration as of the last reload. */
+  get config(): ClusterConfig {
+    return this.#config;
+  }
+
   /** The current access rules for reading reports and copying the data directory. */
   readonly readers = (): Readers => ({
     ...this.#config,
@@ -114,6 +119,18 @@ export class NodeAccess<T extends HostTypes> {
     }
     const problem = this.#setAdministrators(this.#config);
     return problem === undefined ? E.right(this.#initial) : E.left(problem);
+  }
+
+  /**
+   * Asks again if no peer answered during `settle`. Returns whether the cluster began with other administrators than
+   * this node assumed. The node must then call `store`, and start again.
+   */
+  async findsOtherInitial(): Promise<boolean> {
+    if (this.#shape.changesAdministrators !== true || this.#shape.administrators === 'own') return false;
+    const term = await this.#clusterTerm(undefined, true);
+    if (term === undefined || term === this.#term || !isListed(term)) return false;
+    this.#term = term;
+    return true;
   }
 
   /** Stores what `settle` learned from the peers, once the directory is locked. Throws a `JournalWriteError`. */

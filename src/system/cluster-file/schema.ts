@@ -343,6 +343,7 @@ export const clusterFileOf = (shape: SystemShape, systems: readonly string[], ha
       network: section(network),
       keys,
       users,
+      bootstrap: trueOrFalse,
       ...(hasDeployment && { deployment: t.unknown }),
       ...((shape.administrators ?? false) === false ? {} : { administrators: section(administrators, []) }),
     },

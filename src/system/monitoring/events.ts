@@ -14,6 +14,7 @@ interface Described {
 
 /** The fields of each event. They are the fields of its log line, and so a public interface. */
 export interface EventFields {
+  bootstrapped: Described;
   catchUpBegun: { behind: number };
   catchUpEnded: Record<never, never>;
   clientClosed: Described;

@@ -40,7 +40,7 @@ import { ReportServer } from '../monitoring/report-server.js';
 import { CopyServer } from '../snapshots/copy-server.js';
 import { clusterSettingsOf } from './cluster-settings.js';
 import { memoryBudget, peerQueueBytes, queueDefaults, spareMeter } from './memory-limit.js';
-import { rejoinProblem, type WithMembers } from './rejoin-check.js';
+import { bootstrapProblem, rejoinProblem, type WithMembers } from './rejoin-check.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
 
 /**
@@ -288,19 +288,21 @@ const listenerFor = <T extends HostTypes>(
   };
 };
 
-/** Why the node cannot start as it is: it is known to have lost its state, or `--join` does not apply. */
+/** Why the node cannot start as it is: it has lost its state, `--join` does not apply, or it may not bootstrap. */
 const objectionTo = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   system: WithMembers,
   config: ClusterConfig,
   options: ServeOptions,
+  isRelaunch: boolean,
 ): Promise<string | undefined> => {
   // The question goes through this machine's sockets, which do not reach nodes on another `dgram`.
-  const asksPeers = options.dgram === undefined;
+  const asksPeers = options.dgram === undefined && !isRelaunch;
   return (
     (await options.objection()) ??
     (asksPeers ? await rejoinProblem(config, system, letsForgottenIn(definition), options) : undefined) ??
-    objectionToJoin(definition, config, options)
+    objectionToJoin(definition, config, options) ??
+    bootstrapProblem(config, canReturn(definition, config, { ...options, join: true }), options)
   );
 };
 
@@ -331,13 +333,15 @@ const prepare = async <T extends HostTypes>(
 
 /**
  * Opens the node's socket and recovers its data. `Left`: why it cannot start. Throws an `InitViolation` if the host's
- * first state is not the protocol's, and the protocol may not take over.
+ * first state is not the protocol's, and the protocol may not take over. `isRelaunch`: this process has started the
+ * node before, so the members may have added it although it has no state yet.
  */
 export const startRealNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   shape: SystemShape & WithMembers,
   withKeys: ClusterConfig,
   options: ServeOptions,
+  isRelaunch: boolean,
 ): Promise<E.Either<string, RealNode<T>>> => {
   const { dataDir, times, holdVersion, versionMin, join: joins = false } = options;
   const access = new NodeAccess<T>(withKeys, shape, options.me);
@@ -367,7 +371,7 @@ export const startRealNode = async <T extends HostTypes>(
   };
 
   const recover = async (): Promise<E.Either<string, RealNode<T>>> => {
-    const objection = await objectionTo(definition, shape, withKeys, options);
+    const objection = await objectionTo(definition, shape, withKeys, options, isRelaunch);
     const mayRejoin = canReturn(definition, withKeys, options);
     if (objection !== undefined && !(letsForgottenIn(definition) && mayRejoin)) return E.left(objection);
     const hasLostState = objection !== undefined || joins;

@@ -41,6 +41,8 @@ export interface ServeOptions extends NodeEvents {
    * By default the error goes to `onRefused`, like a later disk failure.
    */
   readonly onFolderFault?: (why: string) => void;
+  /** Called when a node that joins a restored cluster begins to fetch the restored state from a member. */
+  readonly onCopyingOrigin?: () => void;
   /** Called if the data directory cannot be locked. Only the bound address then keeps a second process out. */
   readonly onUnlocked?: (message: string) => void;
   /** Called if a sender runs an incompatible build (`TransportOptions.onOtherBuild`). */

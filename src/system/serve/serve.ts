@@ -18,6 +18,7 @@ import type { HostTypes } from '../../refinement/system-types.js';
 import type { Check } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import { isModulePath } from '../modules.js';
 import type { Watched } from '../watch/watch-server.js';
@@ -161,20 +162,20 @@ const filterInbox = <T extends HostTypes>(
   if (admits !== undefined) inbox.filter((message, source) => doors.has(source) || admits(message, source));
 };
 
-/** Starts a node and erases its type parameters. `Left` is an error message. */
-export const serveNode = async <T extends HostTypes>(
-  definition: SystemDefinition<T>,
-  shape: SystemShape & WithMembers,
-  config: ClusterConfig,
-  options: ServeOptions,
-  gateway: GatewayParts<T> | undefined,
-): Promise<E.Either<string, ServedNode>> => {
-  // Loaded here, because clients and checkers import this module with their system but never run a node.
-  const { startRealNode } = await import('./real-node.js');
-  const serveWatches = await watchesFor(config, gateway);
-  const started = await startRealNode(definition, shape, config, options);
-  if (E.isLeft(started)) return started;
-  const { node, constants, transport, access, close } = started.right;
+interface ServingParts<T extends HostTypes> {
+  readonly definition: SystemDefinition<T>;
+  readonly config: ClusterConfig;
+  readonly options: ServeOptions;
+  readonly gateway: GatewayParts<T> | undefined;
+  readonly serveWatches: Awaited<ReturnType<typeof watchesFor<T>>>;
+  readonly close: () => Promise<void>;
+}
+
+const servedNodeOf = <T extends HostTypes>(
+  real: RealNode<T>,
+  { definition, config, options, gateway, serveWatches, close }: ServingParts<T>,
+): ServedNode => {
+  const { node, constants, transport, access } = real;
   const { judge } = node;
   const guard = hostGuard(options.onHostThrew);
   const counters = guard(() => definition.counters?.(judge.host) ?? {}, {});
@@ -194,12 +195,12 @@ export const serveNode = async <T extends HostTypes>(
     },
     timeoutMs,
   });
-  serveWatches?.(started.right, gatewayParts(0));
+  serveWatches?.(real, gatewayParts(0));
   filterInbox(transport.inbox, gateway, gatewayParts(0), doors);
   if (gateway?.resequencer) transport.inbox.resequence = gateway.resequencer(gatewayParts(0));
   const openService = gateway?.service;
   let gatewayFigures: (() => NodeHealth['figures']) | undefined;
-  return E.right({
+  return {
     ...(gateway && {
       openRespStore: (timeoutMs) => gateway.open(gatewayParts(timeoutMs)),
     }),
@@ -242,5 +243,29 @@ export const serveNode = async <T extends HostTypes>(
     reload: (next) => access.reload(next),
     halt: () => node.halt(),
     close,
-  });
+  };
+};
+
+/** Starts a node and erases its type parameters. `Left` is an error message. */
+export const serveNode = async <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  shape: SystemShape & WithMembers,
+  config: ClusterConfig,
+  options: ServeOptions,
+  gateway: GatewayParts<T> | undefined,
+  snapshots?: SnapshotParts<T['state']>,
+): Promise<E.Either<string, ServedNode>> => {
+  // Loaded here, because clients and checkers import this module with their system but never run a node.
+  const { NodeLauncher } = await import('./node-launcher.js');
+  const serveWatches = await watchesFor(config, gateway);
+  const parts: ServingParts<T> = { definition, config, options, gateway, serveWatches, close: () => launcher.close() };
+  // The caller keeps one object, whichever node is behind it.
+  const onRelaunched = (real: RealNode<T>): void => {
+    Object.defineProperties(served, Object.getOwnPropertyDescriptors(servedNodeOf(real, parts)));
+  };
+  const launcher = new NodeLauncher({ definition, shape, config, options, snapshots, onRelaunched });
+  const started = await launcher.launch();
+  if (E.isLeft(started)) return started;
+  const served = servedNodeOf(started.right, parts);
+  return E.right(served);
 };

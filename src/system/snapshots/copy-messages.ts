@@ -1,8 +1,10 @@
 /**
- * The messages with which a backup copies a node's checkpoint and WAL. They use the bootstrap's channel, and never
- * reach the host, the judge or the WAL. Builds that do not know them drop them.
+ * The messages with which a backup copies a node's checkpoint and WAL, and a joining node copies a restored cluster's
+ * origin. They use the bootstrap's channel, and never reach the host, the judge or the WAL. Builds that do not know them
+ * drop them.
  */
 import * as t from 'io-ts';
+import { settingsDigestBytes } from '../../bootstrap/messages.js';
 import { codecOf } from '../../network/codec/message-codec.js';
 import { schema } from '../../network/codec/schema.js';
 import { E } from '../../spec/prelude.js';
@@ -17,6 +19,24 @@ export const chunkBytes = chunkPages * pageBytes;
 
 /** Makes an `open` longer than any reply to it, so that a forged source address cannot amplify a flood. */
 export const paddingBytes = 300;
+
+/** The same for an `askOrigin`. */
+export const originPaddingBytes = 1000;
+
+/** An answer must fit into one datagram. A cluster with more former names passes on the latest. */
+export const formerNamesMax = 12;
+
+/** The longest name of a cluster. */
+export const nameCharsMax = 64;
+
+/** How a member's cluster began. */
+export interface OriginFacts {
+  /** The digest of the snapshots; null if the cluster was not restored. */
+  readonly snapshots: string | null;
+  /** The digest of all cluster-wide settings. */
+  readonly settings: Uint8Array;
+  readonly formerNames: readonly string[];
+}
 
 /** File 0 of a copy, as JSON: the files from 1 on, and the machine's clocks when they were frozen. */
 export const listingType = t.type({
@@ -39,7 +59,10 @@ export type CopyMessage =
       readonly page: number;
       readonly bytes: Uint8Array;
     }
-  | { readonly tag: 'close'; readonly token: number };
+  | { readonly tag: 'close'; readonly token: number }
+  | { readonly tag: 'askOrigin'; readonly nonce: number; readonly padding: Uint8Array }
+  | ({ readonly tag: 'origin'; readonly nonce: number } & OriginFacts)
+  | { readonly tag: 'openOrigin'; readonly nonce: number; readonly padding: Uint8Array };
 
 /** Keeps the messages apart from the others on their channel. */
 const magic = 'backup';
@@ -55,6 +78,15 @@ const codec = codecOf(
         read: S.struct({ tag: S.literal('read'), token: S.nat, file: S.nat, chunk: S.nat }),
         page: S.struct({ tag: S.literal('page'), nonce: S.nat, file: S.nat, page: S.nat, bytes: S.bytes(pageBytes) }),
         close: S.struct({ tag: S.literal('close'), token: S.nat }),
+        askOrigin: S.struct({ tag: S.literal('askOrigin'), nonce: S.nat, padding: S.bytes(originPaddingBytes) }),
+        origin: S.struct({
+          tag: S.literal('origin'),
+          nonce: S.nat,
+          snapshots: S.nullable(S.text(64)),
+          settings: S.bytes(settingsDigestBytes),
+          formerNames: S.list(S.text(nameCharsMax), formerNamesMax),
+        }),
+        openOrigin: S.struct({ tag: S.literal('openOrigin'), nonce: S.nat, padding: S.bytes(paddingBytes) }),
       }),
     }),
   ),

@@ -1,9 +1,13 @@
 /**
  * A node's side of a backup: it lets an administrator copy its checkpoint and WAL (docs/guides/backup-and-restore.md).
+ * It also gives a joining node the origin of a restored cluster (origin-copy.ts).
  */
 import { randomInt } from 'node:crypto';
+import { digestOfSettings } from '../../bootstrap/constants.js';
 import { isSystemError } from '../../host/disk.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import { restoredFrom } from '../../storage/origin.js';
+import { storedIdentity } from '../access/initial-administrators.js';
 import { isTrustedMachine, type Readers, type ReportTransport } from '../monitoring/report-server.js';
 import {
   type CopyMessage,
@@ -11,12 +15,18 @@ import {
   chunkPages,
   copyMessageIn,
   encodeCopyMessage,
+  formerNamesMax,
+  nameCharsMax,
+  type OriginFacts,
+  originPaddingBytes,
   paddingBytes,
   pageBytes,
 } from './copy-messages.js';
-import { FrozenFiles } from './frozen-files.js';
+import { readFormerNames } from './former-names.js';
+import { type CopyKind, FrozenFiles } from './frozen-files.js';
 
 interface Session {
+  readonly kind: CopyKind;
   readonly source: EndPoint;
   readonly nonce: number;
   readonly token: number;
@@ -28,12 +38,13 @@ interface Session {
 const sessionsMax = 4;
 const idleMsMax = 60_000;
 
-/** Answers `ironkeel snapshot save --config`. */
+/** Answers `ironkeel snapshot save --config`, and joining nodes. */
 export class CopyServer {
   readonly #transport: ReportTransport;
   readonly #readers: () => Readers;
   readonly #directory: string | undefined;
   readonly #sessions = new Map<number, Session>();
+  #origin: OriginFacts | undefined;
 
   /** `directory` is `undefined` for a node in memory. */
   constructor(transport: ReportTransport, readers: () => Readers, directory: string | undefined) {
@@ -46,11 +57,19 @@ export class CopyServer {
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = copyMessageIn(bytes);
     if (message?.tag === 'open' && message.padding.length === paddingBytes && !this.#awaitsLookup(source))
-      this.#reportingErrors(source, message.nonce, () => this.#send(source, this.#open(source, message.nonce)));
+      this.#reportingErrors(source, message.nonce, () => this.#send(source, this.#open(source, message.nonce, 'open')));
+    if (message?.tag === 'askOrigin' && message.padding.length === originPaddingBytes)
+      this.#reportingErrors(source, message.nonce, () => this.#describeOrigin(source, message.nonce));
+    if (message?.tag === 'openOrigin' && message.padding.length === paddingBytes)
+      this.#reportingErrors(source, message.nonce, () => {
+        const answer = this.#open(source, message.nonce, 'openOrigin');
+        // A refusal is final, but the node gets its turn after `member add`, or when a backup ends.
+        if (answer.tag === 'opened') this.#send(source, answer);
+      });
     if (message?.tag !== 'read' && message?.tag !== 'close') return message !== undefined;
     const session = this.#sessions.get(message.token);
     // The right is checked each time, because the address may have passed to another key.
-    if (session?.source !== source || this.#objectionTo(source) !== undefined) return true;
+    if (session?.source !== source || this.#objectionTo(source, session.kind) !== undefined) return true;
     if (message.tag === 'close') this.#end(session);
     else this.#reportingErrors(source, session.nonce, () => this.#read(session, message.file, message.chunk));
     return true;
@@ -66,29 +85,45 @@ export class CopyServer {
     return readers.keys === undefined && isTrustedMachine(readers, source) === undefined;
   }
 
-  #objectionTo(source: EndPoint): string | undefined {
+  /** A node that has not joined yet stays silent, because its settings may not be the cluster's. */
+  #describeOrigin(source: EndPoint, nonce: number): void {
+    if (this.#origin === undefined) {
+      const identity = storedIdentity(this.#directory);
+      if (this.#directory === undefined || identity?.birth == null) return;
+      const names = readFormerNames(this.#directory).filter((name) => Buffer.byteLength(name) <= nameCharsMax);
+      this.#origin = {
+        snapshots: restoredFrom(identity) ?? null,
+        settings: digestOfSettings(identity.terms),
+        formerNames: names.slice(0, formerNamesMax),
+      };
+    }
+    this.#send(source, { tag: 'origin', nonce, ...this.#origin });
+  }
+
+  #objectionTo(source: EndPoint, kind: CopyKind): string | undefined {
     const { keys } = this.#readers();
     if (keys === undefined)
       return isTrustedMachine(this.#readers(), source)
         ? undefined
         : 'this machine is not listed under "administrators"';
     const key = this.#transport.keyHeardFrom(source);
+    if (key !== undefined && kind === 'openOrigin' && keys.members.get(source) === key) return undefined;
     if (key !== undefined && keys.administrators.keys.has(key)) return undefined;
     return 'a backup needs --key with a key that is listed under keys.administrators';
   }
 
-  #open(source: EndPoint, nonce: number): CopyMessage {
+  #open(source: EndPoint, nonce: number, kind: CopyKind): CopyMessage {
     const refusal = (why: string): CopyMessage => ({ tag: 'refused', nonce, why });
-    const objection = this.#objectionTo(source);
+    const objection = this.#objectionTo(source, kind);
     if (objection !== undefined) return refusal(objection);
     if (this.#directory === undefined) return refusal('a node that runs with --in-memory cannot be saved');
     let session = [...this.#sessions.values()].find((one) => one.source === source && one.nonce === nonce);
     if (session === undefined) {
       if (this.#sessions.size >= sessionsMax)
         return refusal(`${sessionsMax} other backups are running, so try again in a minute`);
-      const files = new FrozenFiles(this.#directory);
+      const files = new FrozenFiles(this.#directory, kind);
       const expiry = setTimeout(() => this.#end(session as Session), idleMsMax).unref();
-      session = { source, nonce, token: randomInt(2 ** 47), files, expiry };
+      session = { kind, source, nonce, token: randomInt(2 ** 47), files, expiry };
       this.#sessions.set(session.token, session);
     }
     return { tag: 'opened', nonce, token: session.token, listingBytes: session.files.listing.length };

@@ -32,5 +32,10 @@ export const writeFormerNames = (directory: string, snapshots: readonly Snapshot
     cluster,
     ...terms.flatMap(({ name, value }) => (name === termName ? [value] : [])),
   ]);
+  storeFormerNames(directory, names);
+};
+
+/** Replaces the names in a data directory. Throws the system's error. */
+export const storeFormerNames = (directory: string, names: readonly string[]): void => {
   writeFileSync(join(directory, formerNamesFile), `${[...new Set(names)].join('\n')}\n`, { mode: 0o600, flush: true });
 };

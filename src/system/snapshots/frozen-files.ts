@@ -7,6 +7,7 @@ import { systemDisk as disk } from '../../host/disk.js';
 import { preallocatedBytesDefault } from '../../host/journal/index.js';
 import { machineTime } from '../../host/real-time.js';
 import { identityFiles } from '../../storage/identity.js';
+import { originFile } from '../../storage/origin.js';
 import { clockFileName } from '../../storage/set-aside.js';
 import { placeOfFile } from '../../storage/wal-recovery.js';
 import type { Listing } from './copy-messages.js';
@@ -32,6 +33,11 @@ const readAt = (descriptor: number, position: number, length: number): Buffer =>
   return bytes.subarray(0, filled);
 };
 
+/** The files that each kind of request copies. */
+export const copiedFiles = { open: isSavedFile, openOrigin: (name: string): boolean => name === originFile } as const;
+
+export type CopyKind = keyof typeof copiedFiles;
+
 /** Create it on the node's own thread, between two steps. Its methods throw the system's errors. */
 export class FrozenFiles {
   /** A `Listing`. */
@@ -39,10 +45,10 @@ export class FrozenFiles {
   readonly #descriptors: number[] = [];
   readonly #files: FrozenFile[] = [];
 
-  constructor(directory: string) {
+  constructor(directory: string, kind: CopyKind = 'open') {
     const machine = machineTime();
     try {
-      const names = disk.names(directory).filter(isSavedFile);
+      const names = disk.names(directory).filter(copiedFiles[kind]);
       const files = names.map((name) => ({ name, bytes: this.#freeze(join(directory, name)) }));
       this.listing = Buffer.from(JSON.stringify({ files, machine } satisfies Listing));
     } catch (error) {

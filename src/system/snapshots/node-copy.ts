@@ -1,5 +1,5 @@
 /**
- * A backup's side of the copy of one node's files. It repeats lost requests, and slows down when datagrams are lost.
+ * The receiving side of a copy of one node's files. It repeats lost requests, and slows down when datagrams are lost.
  */
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ import {
   paddingBytes,
   pageBytes,
 } from './copy-messages.js';
-import { isSavedFile } from './frozen-files.js';
+import { type CopyKind, copiedFiles } from './frozen-files.js';
 
 /** Why a node's files were not copied, as part of a sentence. */
 export interface CopyFailure {
@@ -34,13 +34,15 @@ const retryMs = 200;
 export class NodeCopy {
   readonly #send: (message: CopyMessage) => void;
   readonly #timeoutMs: number;
+  readonly #kind: CopyKind;
   readonly #nonce = drawNumber();
   #opened: Extract<CopyMessage, { tag: 'opened' }> | undefined;
   #onMessage: (message: CopyMessage) => void = () => undefined;
   #window = 2;
 
   /** The copy fails if the node is silent for `timeoutMs`. */
-  constructor(send: (bytes: Uint8Array) => void, timeoutMs: number) {
+  constructor(send: (bytes: Uint8Array) => void, timeoutMs: number, kind: CopyKind = 'open') {
+    this.#kind = kind;
     this.#send = (message) => send(encodeCopyMessage(message));
     this.#timeoutMs = timeoutMs;
   }
@@ -54,7 +56,7 @@ export class NodeCopy {
   /** Makes the node freeze its files. This is the moment that the snapshot shows. */
   open(): Promise<CopyFailure | undefined> {
     return this.#exchange(
-      () => this.#send({ tag: 'open', nonce: this.#nonce, padding: new Uint8Array(paddingBytes) }),
+      () => this.#send({ tag: this.#kind, nonce: this.#nonce, padding: new Uint8Array(paddingBytes) }),
       (message) => {
         if (message.tag === 'opened') this.#opened = message;
         return message.tag === 'opened';
@@ -68,7 +70,11 @@ export class NodeCopy {
     const unlisted = await this.#fetch(0, this.#opened?.listingBytes ?? 0, (part) => parts.push(part));
     if (unlisted !== undefined) return E.left(unlisted);
     const json = E.tryCatch((): unknown => JSON.parse(Buffer.concat(parts).toString()), String);
-    if (E.isLeft(json) || !listingType.is(json.right) || !json.right.files.every(({ name }) => isSavedFile(name)))
+    if (
+      E.isLeft(json) ||
+      !listingType.is(json.right) ||
+      !json.right.files.every(({ name }) => copiedFiles[this.#kind](name))
+    )
       return E.left({ why: 'this build cannot read the list of files, so use the build that the node runs' });
     mkdirSync(directory, { mode: 0o700 });
     for (const [i, { name, bytes }] of json.right.files.entries()) {
@@ -81,7 +87,9 @@ export class NodeCopy {
     return E.right(json.right.machine);
   }
 
+  /** A request that is still waiting fails. */
   close(): void {
+    this.#onMessage({ tag: 'refused', nonce: this.#nonce, why: 'the copy was cancelled' });
     if (this.#opened !== undefined) this.#send({ tag: 'close', token: this.#opened.token });
   }
 

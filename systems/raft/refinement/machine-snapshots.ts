@@ -37,6 +37,7 @@ export const machineSnapshots = <A>(
     // A service counts its data when it gets its first quota.
     usedBytes: ({ machine }) => executable.serviceLimits?.configured({}, machine.app, Infinity)?.usedBytes,
     restored: restoredBy(portable),
+    fromPeer: (initial, { machine }) => ({ ...initial, machine }),
     portable: {
       ...portable,
       // An engine's state may hold timers and versions.

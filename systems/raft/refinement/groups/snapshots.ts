@@ -130,6 +130,7 @@ export const groupSnapshots = (
     usedBytes: ({ machine }) => usedBytes?.(machine.inner),
     rebased: rebasedMember,
     restored: restoredBy(ofMembers),
+    fromPeer: (initial, { machine }) => ({ ...initial, machine }),
     portable: ofMembers,
   };
 };
