@@ -113,6 +113,7 @@ export class GatewaySessions<M, A, O> {
       settled: (id, outcome) => waiting.take(id)?.(outcome),
       know: (server, key) => this.#socket.transport.know(server, key),
       defer: seat.defer,
+      transferMs: () => this.#socket.transport.transferMs,
     });
     const lane = { core, waiting, seat };
     this.#lanes.add(lane);

@@ -1,8 +1,10 @@
 /** The base of every client core: request IDs, the send queue, deadlines, timers, and one outcome per request. */
+
 import type { EndPoint } from '../spec/endpoint.js';
 import { successor } from '../spec/nat.js';
 import { type Closed, closedError, overloaded, type Timeout, timedOut } from './failure.js';
 import { RetryClock, type RetryOptions } from './retry-clock.js';
+import { RetryHold } from './retry-hold.js';
 import type { ClientEffects, ClientMachine } from './session-port.js';
 import { WaitingQueue } from './waiting-queue.js';
 
@@ -17,12 +19,16 @@ export interface Request<A> {
 /** A request's ID and outcome. */
 export type Ended<O> = readonly [id: number, outcome: O];
 
+/** How often a client looks at its deadlines and its socket while its retries are held back. */
+const holdPollMs = 10;
+
 /** A client as a deterministic state machine, with messages `M`, requests `A` and outcomes `O`. */
 export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   protected readonly effects: ClientEffects<M, O>;
   protected readonly clock: RetryClock;
   /** Requests waiting to be sent or resubmitted. */
   protected readonly waiting = new WaitingQueue<Request<A>>();
+  readonly #hold = new RetryHold();
   #nextId: number;
   #unsettled = 0;
   #birth: number | undefined;
@@ -85,8 +91,15 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
     const overdue = this.takeOverdue(nowMs);
     const unsent = this.waiting.takeExpired(nowMs, this.#hopelessMs);
     this.#unsettled -= overdue.length + unsent.length;
-    this.askAgain(nowMs);
-    this.clock.sleepUntil(Math.min(this.waiting.lookAtMs(nowMs, this.#hopelessMs), this.nextWakeMs(nowMs)));
+    const isHeld = this.#hold.holds(
+      nowMs,
+      this.effects.transferMs?.(),
+      () => this.busy && this.nextWakeMs(nowMs) <= nowMs,
+    );
+    if (!isHeld) this.askAgain(nowMs);
+    this.clock.sleepUntil(
+      Math.min(this.waiting.lookAtMs(nowMs, this.#hopelessMs), isHeld ? nowMs + holdPollMs : this.nextWakeMs(nowMs)),
+    );
     for (const [id, outcome] of overdue) this.effects.settled(id, outcome);
     for (const { id, timeoutMs } of unsent) this.effects.settled(id, this.unsent(timeoutMs));
     this.advance(nowMs);
@@ -121,6 +134,7 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   /** Reports the outcomes of finished requests. */
   protected end(ended: readonly Ended<O>[]): void {
     this.#unsettled -= ended.length;
+    if (!this.busy) this.#hold.end();
     for (const [id, outcome] of ended) this.effects.settled(id, outcome);
   }
 }

@@ -144,6 +144,8 @@ export interface ClientEffects<M, O> {
   settled(id: number, outcome: O): void;
   /** Schedules a call to `flush`, so that requests made until then are batched. Without it, a core sends at once. */
   defer?(): void;
+  /** As `Transport.transferMs`. Retries wait for such a transfer. */
+  transferMs?(): number | undefined;
 }
 
 /** A client and its socket, which other clients may share. `O` is the outcome of a request. */
@@ -171,6 +173,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
     this.#codec = codec;
     this.core = coreOf({
       send: this.#send,
+      transferMs: () => this.socket.transport.transferMs,
       defer: () => this.#seat.defer(),
       know: (server, key) => this.socket.transport.know(server, key),
       settled: (id, outcome) => this.#onSettled(id, withCause(outcome, this.#causeOfTimeout)),

@@ -108,7 +108,9 @@ export class SharedSocket<M> {
 
   #claim(tenancy: Tenancy<M>, message: M): void {
     const name = this.#naming?.nameOf(message);
-    if (name === undefined || this.#byName.get(name) === tenancy || !this.#all.has(tenancy)) return;
+    if (name === undefined || !this.#all.has(tenancy)) return;
+    // Near the limit, a claim renews the name. Otherwise the tokens of probes would displace a session that is in use.
+    if (this.#byName.get(name) === tenancy && tenancy.names.size < namesMax / 2) return;
     // After a new bootstrap, the cluster may reuse a session ID that another client had.
     this.#byName.get(name)?.names.delete(name);
     this.#byName.set(name, tenancy);

@@ -47,6 +47,7 @@ const liftedClient = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM 
       me: io.me,
       random: io.random,
       productionSettings: io.productionSettings,
+      transferMs: io.transferMs,
       nowMs: () => io.nowMs(),
       after: (delayMs, then) => io.after(delayMs, then),
       suspend: io.suspend,

@@ -4,6 +4,9 @@ import type { EndPoint } from '../spec/endpoint.js';
 /** Hints ignore less data than this, because a copy of it costs less than a wait. */
 export const bulkBytesMin = 16 * 1024;
 
+/** Clients retry requests up to this size as usual. Those that combine several operations stay within it. */
+export const largeRequestBytes = 64 * 1024;
+
 /** A transfer counts as stalled after this long without progress. It exceeds the longest retransmission timeout. */
 export const stalledMs = 500;
 

@@ -121,6 +121,10 @@ export class Receiver<M> {
     return this.#reassembler.heldBytes + this.#order.heldBytes;
   }
 
+  get largeSinceMs(): number {
+    return this.#reassembler.largeSinceMs;
+  }
+
   /** As `Links.isArrivingFrom`. */
   isArrivingFrom(source: EndPoint): boolean {
     return this.#reassembler.isArrivingFrom(source);

@@ -114,6 +114,10 @@ export class Sender {
     return this.#outgoing.heldBytes + this.#order.heldBytes;
   }
 
+  get largeSinceMs(): number {
+    return this.#outgoing.largeSinceMs;
+  }
+
   /** `undefined` without recent large messages to `target`. */
   stateOf(target: EndPoint): QueueState | undefined {
     return this.#outgoing.stateOf(target);

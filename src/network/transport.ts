@@ -370,6 +370,12 @@ export class Transport<M> {
     return this.#sender.heldBytes;
   }
 
+  /** For clients: the age of the oldest message above 64 KiB that is being sent or received; `undefined` without one. */
+  get transferMs(): number | undefined {
+    const sinceMs = Math.min(this.#sender.largeSinceMs, this.#receiver.largeSinceMs);
+    return sinceMs === Infinity ? undefined : this.#options.nowMs() - sinceMs;
+  }
+
   /** The bytes in flight to `target`, and its congestion window; `undefined` without recent large messages. */
   windowTo(target: EndPoint): PeerQueue['window'] | undefined {
     return this.#sender.stateOf(target)?.window;

@@ -189,12 +189,12 @@ test('ordered clients on one socket share a retry limit, and retry another long 
   expect(asked).toEqual([]);
 });
 
-test('gives a group time to replicate a large value before it sends the value again', () => {
-  const retriedAtMs = (length: number): number => {
-    const dialogue = new Dialogue(groupAddress('g1'));
-    dialogue.ask({ tag: 'append', key: bytes('k'), value: new Uint8Array(length) }, 1);
-    dialogue.round();
-    return dialogue.nowMs;
-  };
-  expect([retriedAtMs(1000), retriedAtMs(4 << 20)]).toEqual([100, 2148]);
+test('sends a large value to a group again only after the group has answered a later probe', () => {
+  const d = new Dialogue(groupAddress('g1'));
+  d.ask(set(4 << 20), 1);
+  expect(d.asked()).toEqual([0]);
+  while (d.nowMs < 5000) d.core.onTime(++d.nowMs);
+  expect(d.asked()).toEqual([]);
+  d.core.onPacket(d.host, { tag: 'opened', session, time: d.nowMs }, d.nowMs);
+  expect([d.round(), d.nowMs]).toEqual([[0], 5020]);
 });

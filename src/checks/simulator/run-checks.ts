@@ -119,7 +119,7 @@ export class RunChecks<T extends SystemTypes> {
 
   /** Called after the cluster's judge has accepted a step. Checks the whole cluster periodically. */
   accepted(transition: Transition<T>): Check {
-    const decided = this.decisions?.observe(transition) ?? holds;
+    const decided = this.decisions?.observe(transition, this.#nodes.get(transition.host)?.isInTransit) ?? holds;
     if (E.isLeft(decided)) return decided;
     this.store?.observe(transition);
     this.#transitions++;

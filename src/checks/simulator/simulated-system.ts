@@ -34,6 +34,8 @@ export interface ClientIo<M> {
   readonly random: Random;
   /** Whether to use the settings of real clients, such as congestion control. False in runs saved up to 0.3.0. */
   readonly productionSettings?: boolean | undefined;
+  /** As `ClientEffects.transferMs`. Absent in light runs, and in runs saved up to 0.4.0. */
+  readonly transferMs?: (() => number | undefined) | undefined;
   nowMs(): number;
   /** Returns false if the message was refused. Only the in-process host (`beside`) can refuse. */
   send(target: EndPoint, message: M): boolean;

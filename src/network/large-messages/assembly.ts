@@ -28,6 +28,7 @@ export class Assembly {
   readonly source: EndPoint;
   /** Names this attempt in acks. */
   readonly token: number;
+  readonly startedMs: number;
   /** When it last got a new chunk. */
   progressMs: number;
   readonly #shape: Omit<Chunk, 'tag' | 'bytes' | 'index' | 'ackWanted'>;
@@ -44,6 +45,7 @@ export class Assembly {
   constructor(source: EndPoint, { id, count, length, digest }: Chunk, token: number, nowMs: number) {
     this.source = source;
     this.token = token;
+    this.startedMs = nowMs;
     this.progressMs = nowMs;
     this.#shape = { id, count, length, digest };
     this.#size = chunkSizeOf(length, count);

@@ -23,6 +23,8 @@ export class CubicWindow implements CongestionWindow {
   readonly #sizes: WindowSizes;
   readonly #isVerified: () => boolean;
   #period: { readonly endMs: number; readonly burstsMax: number; shortestMs: number } | undefined;
+  /** When the first round trip was measured. */
+  #measuredMs = Infinity;
   /** The slow-start threshold. */
   #thresholdBytes = Infinity;
   /** The time of the last decrease, and the window before it. */
@@ -49,6 +51,7 @@ export class CubicWindow implements CongestionWindow {
 
   onRoundTrip(tripMs: number, nowMs: number): void {
     if (this.#period === undefined || nowMs >= this.#period.endMs) {
+      this.#measuredMs = Math.min(this.#measuredMs, nowMs);
       this.roundTripMs = this.#period?.shortestMs ?? tripMs;
       const endMs = nowMs + roundTripPeriodMs;
       this.#period = { endMs, burstsMax: this.#isVerified() ? burstsMax : 1, shortestMs: tripMs };
@@ -74,7 +77,8 @@ export class CubicWindow implements CongestionWindow {
     this.#lossBytes = this.bytes;
     this.#usedBytes = 0;
     this.bytes = Math.max(this.bytes * factor, this.#sizes.min);
-    this.#thresholdBytes = this.bytes;
+    // The first window leaves unpaced, and overflows a short queue long before the link is full.
+    if (sentMs >= this.#measuredMs) this.#thresholdBytes = this.bytes;
   }
 
   /** Keeps the threshold, because the peer may only be busy or down. Before the first ack, it may just be far away. */

@@ -51,6 +51,13 @@ export class Outgoing {
     return this.#flights.size;
   }
 
+  /** The earliest `PeerQueue.largeSinceMs`. */
+  get largeSinceMs(): number {
+    let sinceMs = Infinity;
+    if (this.#flights.size > 0) for (const lane of this.#lanes.values()) sinceMs = Math.min(sinceMs, lane.largeSinceMs);
+    return sinceMs;
+  }
+
   /** `undefined` without recent large messages to `target`. */
   stateOf(target: EndPoint): QueueState | undefined {
     return this.#lanes.get(target);

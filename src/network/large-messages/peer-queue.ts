@@ -6,7 +6,7 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { AckDrop, NetworkCounters } from '../counters.js';
 import type { Ack } from '../frame.js';
-import { answerMs, bulkBytesMin, stalledMs } from '../links.js';
+import { answerMs, bulkBytesMin, largeRequestBytes, stalledMs } from '../links.js';
 import { type TransportSizes, transportSizes } from '../sizes.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 import type { ClientShare } from './client-share.js';
@@ -144,6 +144,16 @@ export class PeerQueue {
   get hasBacklog(): boolean {
     if (this.#isBulk) for (const flight of this.#flights) if (!flight.isSentOnce) return this.isSending;
     return false;
+  }
+
+  /**
+   * When the oldest message above `largeRequestBytes` was queued, or `Infinity`. Clients start failovers, so a
+   * destination counts as silent sooner than in `isSending`.
+   */
+  get largeSinceMs(): number {
+    if (this.#parts.time.nowMs() - this.#silentSinceMs < answerMs + 3 * this.roundTripMs)
+      for (const { cut, startedMs } of this.#flights) if (cut.message.length > largeRequestBytes) return startedMs;
+    return Infinity;
   }
 
   /** The link's round trip without queueing; 0 if it is unknown. */

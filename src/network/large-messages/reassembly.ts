@@ -6,7 +6,7 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ChunkDrop, NetworkCounters } from '../counters.js';
 import type { Ack, Chunk } from '../frame.js';
-import { answerMs, bulkBytesMin, stalledMs } from '../links.js';
+import { answerMs, bulkBytesMin, largeRequestBytes, stalledMs } from '../links.js';
 import { type TransportSizes, transportSizes } from '../sizes.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 import { Assembly, assemblyBytesMax } from './assembly.js';
@@ -86,6 +86,15 @@ export class Reassembler {
     for (const { id, length, progressMs } of this.#shares.get(source)?.assemblies.values() ?? [])
       if (id < first && length >= bytesMin && this.#time.nowMs() - progressMs < stalledMs) first = id;
     return first;
+  }
+
+  /** When the oldest message above `largeRequestBytes` that is still arriving began, or `Infinity`. */
+  get largeSinceMs(): number {
+    let sinceMs = Infinity;
+    for (const { length, startedMs, progressMs } of this.#byProgress)
+      if (length > largeRequestBytes && this.#time.nowMs() - progressMs < stalledMs)
+        sinceMs = Math.min(sinceMs, startedMs);
+    return sinceMs;
   }
 
   /** As `Links.isArrivingFrom`. */

@@ -2,12 +2,14 @@
  * A client as a deterministic state machine: times and packets go in, sends and outcomes come out (README.md, "What
  * clients add"). It opens a session when it needs one. The simulator drives it under virtual time, a port on a socket.
  */
+
 import { closedError, sessionExpired, timedOut } from '../../client/failure.js';
 import { type Ended, RequestCore } from '../../client/request-core.js';
 import { SessionOpener } from '../../client/session-opener.js';
 import { SessionWindow } from '../../client/session-window.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Ballot, Message, ServiceMessage } from '../shared/messages.js';
+import { LargeRequests } from './large-requests.js';
 import { Leader } from './leader.js';
 import { LogTime } from './log-time.js';
 import { MembersWatch } from './members.js';
@@ -55,6 +57,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   readonly #leader: Leader;
   readonly #opener: SessionOpener<Message<'open'>, EndPoint | undefined>;
   readonly #reads: Reads;
+  readonly #large: LargeRequests;
   readonly #members: MembersWatch;
   #window: Window | undefined;
   /** The token of the session being opened. It outlives timeouts, so that a session that did open is not orphaned. */
@@ -80,6 +83,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     const { requestBytesMax = Infinity, unchunkedBytesMax = Infinity } = options;
     this.#sharing = { bytesMax: Math.min(requestBytesMax, sharedBytesMax), unchunkedBytesMax };
     this.#opener = new SessionOpener(options, this.clock);
+    this.#large = new LargeRequests(options, this.clock, effects, this.#leader);
     this.#reads = new Reads(options, this.clock, effects, this.#leader);
   }
 
@@ -103,12 +107,14 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
         this.#onReply(source, message, nowMs);
         return;
       case 'opened':
+        this.#large.onAnswer(source, message, this.#window?.all() ?? [], nowMs);
         this.#onOpened(source, message, nowMs);
         return;
       case 'refused':
         this.#onRefused(message, nowMs);
         return;
       case 'noRoom':
+        this.#large.onAnswer(source, message, this.#window?.all() ?? [], nowMs);
         this.#onNoRoom(message, nowMs);
         return;
       case 'ended':
@@ -220,7 +226,6 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
       return;
     }
     if (window.full || !this.clock.allows(window.size, nowMs)) return;
-    const target = this.#leader.believed;
     const waitMs = this.clock.firstWaitMs;
     while (!window.full && this.clock.allows(window.size, nowMs)) {
       const operations = takeTogether(this.waiting, this.#sharing);
@@ -230,12 +235,20 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
       this.#idleSinceMs = Infinity;
       // Use the earliest deadline, so that retries for other operations cannot execute one that has timed out.
       pending.until = this.#log.at(pending.deadlineMs);
-      pending.target = target;
       pending.sentAtMs = nowMs;
       pending.waitMs = waitMs;
       pending.retryAtMs = this.clock.after(nowMs, waitMs);
-      this.effects.send(this.#leader.targets, requestOf(window, pending));
+      this.#sendToLeader(window, pending);
     }
+  }
+
+  #sendToLeader(window: Window, pending: Pending): void {
+    if (this.#large.includes(pending)) {
+      this.#leader.recall();
+      this.#large.sent(pending);
+    }
+    pending.target = this.#leader.believed;
+    this.effects.send(this.#leader.targets, requestOf(window, pending));
   }
 
   #open(nowMs: number): void {
@@ -365,8 +378,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     const window = this.#window;
     for (const pending of window?.all() ?? []) {
       if (pending.target === undefined || pending.target === proposer) continue;
-      pending.target = proposer;
-      this.effects.send(targets, requestOf(window as Window, pending));
+      this.#sendToLeader(window as Window, pending);
     }
   }
 
@@ -399,7 +411,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     const opening = this.#opener.due(nowMs);
     if (due.length === 0 && opening === undefined) return;
     this.clock.spreadAnew();
-    const again = this.#options.ordered ? outstanding : due;
+    const again = this.#large.probe(this.#options.ordered ? outstanding : due, nowMs);
     const silent = this.#leader.believed;
     if (opening?.target === silent || due.some((p) => p.target === silent)) this.#leader.isSilent();
     // Broadcast: the leader may be dead, and an IronRSM replica suspects it only while holding a request.
@@ -414,6 +426,10 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     }
     for (const pending of again) {
       this.clock.backOff(pending, nowMs);
+      if (this.#large.includes(pending)) {
+        this.#sendToLeader(window as Window, pending);
+        continue;
+      }
       pending.target = undefined;
       this.effects.send(replicas, requestOf(window as Window, pending));
     }

@@ -11,6 +11,8 @@ export class Leader {
   readonly #single: Map<EndPoint, readonly EndPoint[]>;
   /** The presumed leader, as a target list. */
   #believed: readonly EndPoint[] | undefined;
+  /** The last presumed leader, even if it has been silent since. */
+  #last: EndPoint | undefined;
   /** The highest view that a redirect named. */
   #view: Ballot | undefined;
 
@@ -61,6 +63,12 @@ export class Leader {
   /** Makes `by` the presumed leader. */
   isLed(by: EndPoint): void {
     this.#believed = this.#single.get(by);
+    this.#last = by;
+  }
+
+  /** Presumes the last leader again, so that a large request is not sent to every replica. */
+  recall(): void {
+    if (this.#last !== undefined && this.#replicas.includes(this.#last)) this.isLed(this.#last);
   }
 
   /** Forgets the presumed leader, because it did not reply. */

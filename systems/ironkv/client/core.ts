@@ -6,13 +6,13 @@
 import { closedError, keyTooLong, overloaded, sessionExpired, valueTooLarge } from '../../../src/client/failure.js';
 import { type Ended, RequestCore } from '../../../src/client/request-core.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
-import { groupNameOf } from '../../../src/spec/groups.js';
 import { type Command, isRead, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
 import type { KvMessage, Message } from '../shared/messages.js';
 import { Backlogs, charge } from './backlogs.js';
 import { HostDirectory } from './directory.js';
 import { HostTimes } from './host-times.js';
 import { HostsWatch } from './hosts-watch.js';
+import { LargeValues } from './large-values.js';
 import type { ClientCoreOptions, ClientEffects } from './options.js';
 import { OrderedSender } from './ordered-sender.js';
 import { type ClientError, failed, orderLost, outOfWindow, type Settlement, sessionGone } from './outcome.js';
@@ -22,10 +22,6 @@ import { Repeats } from './repeats.js';
 import { fits, fitsMessages, problemOf } from './requests.js';
 import { Retries } from './retries.js';
 import { Sessions } from './sessions.js';
-
-const largeValueBytes = 256 * 1024;
-/** A low estimate of how fast a group receives, stores and replicates a value. */
-const replicatedBytesPerMs = 2048;
 
 /** The number of consecutive redirects to follow without backoff. */
 const redirectsAtOnce = 4;
@@ -45,8 +41,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   readonly #retries: Retries;
   /** Present only for an unordered client with congestion control. */
   readonly #backlogs: Backlogs | undefined;
-  /** The time until which a group may still be replicating a large value from this client. */
-  #replicatingUntilMs = 0;
+  readonly #large: LargeValues;
   protected readonly failed = failed;
 
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
@@ -57,6 +52,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#options = options;
     this.#directory = options.directory ?? new HostDirectory(hosts);
     this.#hosts = new HostsWatch(this.#directory, effects);
+    this.#large = new LargeValues(options, this.clock, this.#directory, effects);
     this.#ranges = options.ranges ?? new RangeCache();
     this.#times = options.times ?? new HostTimes();
     this.#repeats = options.repeats ?? new Repeats();
@@ -97,6 +93,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#backlogs?.heard(host, nowMs);
     if (message.tag === 'status') this.#hosts.onStatus(message);
     else if (message.tag === 'opened') {
+      this.#large.onOpened(host, message.session.nonce, this.#sessions.outstanding(), nowMs);
       if (!this.#sessions.onOpened(message.session, nowMs)) return;
       this.#times.heard(host, message.time, nowMs);
       this.advance(nowMs);
@@ -128,6 +125,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   }
 
   protected askAgain(nowMs: number): void {
+    this.#large.probe(this.#sessions.outstanding(), nowMs);
     if (this.busy) this.#retries.askAgain(nowMs);
     else this.#sessions.endQuestion();
   }
@@ -185,7 +183,6 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     window.remove(pending);
     charge(pending, undefined);
     this.#repeats.forget(pending);
-    if (window.size === 0) this.#replicatingUntilMs = 0;
     this.#sessions.settledIn(window);
   }
 
@@ -312,28 +309,14 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       return false;
     }
     this.#backlogs?.asked(host, nowMs);
+    this.#large.sent(pending, host);
     pending.target = host;
     pending.until = until;
     this.#repeats.forget(pending);
     pending.sentAtMs ??= nowMs;
     if (host !== reliableHost) pending.maybeUnheard = true;
-    pending.retryAtMs =
-      host === reliableHost ? Infinity : this.clock.after(this.#waitsFromMs(command, host, nowMs), pending.waitMs);
+    pending.retryAtMs = host === reliableHost ? Infinity : this.clock.after(nowMs, pending.waitMs);
     return true;
-  }
-
-  /**
-   * The time from which the retry timer runs. It is postponed while a group may still be replicating a large value: the
-   * group logs every copy of a request, so an early retry would only delay the first copy.
-   */
-  #waitsFromMs(command: Command, host: number, nowMs: number): number {
-    const { valueBytes } = longestIn(command);
-    if (valueBytes >= largeValueBytes && groupNameOf(this.#directory.at(host)) !== undefined)
-      this.#replicatingUntilMs = Math.max(
-        this.#replicatingUntilMs,
-        nowMs + Math.ceil(valueBytes / replicatedBytesPerMs),
-      );
-    return Math.max(nowMs, this.#replicatingUntilMs);
   }
 
   /** The request's deadline on the host's clock. */

@@ -3,6 +3,7 @@
  * section 5.2.1).
  */
 
+import { Postponement } from '../../../src/host/postponement.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add, successor } from '../../../src/spec/nat.js';
 import { unreachable } from '../../../src/spec/prelude.js';
@@ -70,6 +71,7 @@ const bodyBytes = (body: Body): number => {
 export class Deliveries {
   /** By index. */
   readonly peers = new Map<number, Peer>();
+  readonly #postponements = new WeakMap<Peer, Postponement>();
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
 
@@ -173,7 +175,7 @@ export class Deliveries {
   resend(): void {
     const { resendMs, resendMsMax, resendMax } = this.#cluster.parameters;
     for (const [index, peer] of this.peers) {
-      if (this.#scope.now < this.#resendDueMs(peer)) continue;
+      if (this.#scope.now < this.#resendDueMs(peer) || this.#isPostponed(index, peer)) continue;
       this.#scope.record({ action: 'resend', witness: index });
       if (peer.acked > peer.ackedAtCheck) peer.waitMs = resendMs;
       else {
@@ -188,14 +190,27 @@ export class Deliveries {
     }
   }
 
-  /** When `resend` next has something to do; `Infinity` while nothing is unacked. */
-  wakeAtMs(): number {
+  /** When `resend` next has something to do; `Infinity` while nothing is unacked. `notBeforeMs` may delay a peer. */
+  wakeAtMs(notBeforeMs?: (peer: EndPoint) => number): number {
     let earliest = Number.POSITIVE_INFINITY;
-    for (const peer of this.peers.values()) earliest = Math.min(earliest, this.#resendDueMs(peer));
+    for (const [index, peer] of this.peers) {
+      if (peer.unacked.length === 0) continue;
+      const dueMs = this.#resendDueMs(peer);
+      const atMs = this.#postponements.get(peer)?.wakeAtMs(dueMs) ?? dueMs;
+      earliest = Math.min(earliest, Math.max(atMs, notBeforeMs?.(this.#endPoint(index)) ?? atMs));
+    }
     return earliest;
   }
 
-  /** Waits longer for large bodies. They take longer to arrive, and the transport already retransmits them. */
+  /** The transport drops the copies of messages that it still holds, so the other copies would arrive out of order. */
+  #isPostponed(index: number, peer: Peer): boolean {
+    if (peer.acked > peer.ackedAtCheck || this.#scope.links?.isSendingTo(this.#endPoint(index)) !== true) return false;
+    const postponement = this.#postponements.get(peer) ?? new Postponement();
+    this.#postponements.set(peer, postponement);
+    return postponement.holds(this.#resendDueMs(peer), this.#scope.now, true);
+  }
+
+  /** Waits longer for large bodies, which take the receiver longer to store. */
   #resendDueMs({ unacked, unackedBytes, resendAtMs }: Peer): number {
     if (unacked.length === 0) return Number.POSITIVE_INFINITY;
     return add(resendAtMs, Math.floor(unackedBytes / this.#cluster.parameters.deliveryBytesPerMs));

@@ -26,6 +26,10 @@ const ticking = repeated('tick');
 const expiring = repeated('expire');
 const informingPeers = repeated('introduce', 'announce', 'settle');
 const finishing = repeated('farewell', 'resend');
+const finishingWithoutResend = repeated('farewell');
+
+/** The time that a group gets to replicate and acknowledge the bulk data that it has received. */
+const replicationMs = 500;
 
 /**
  * The actions of a log entry that has only client requests, which is the usual case. None of them iterates over the
@@ -66,6 +70,7 @@ export class KvMachine implements HostMachine<KvMessage> {
   readonly piece = pieceOfImage;
   readonly #configuration: Configuration;
   readonly #io: ScopeIo;
+  readonly #resendsFromMs: (peer: EndPoint) => number;
   #parts: ReturnType<KvHost['parts']>;
   #sweep: ExpirySweep;
   /** The witness of the last action that the host recorded. */
@@ -79,7 +84,8 @@ export class KvMachine implements HostMachine<KvMessage> {
   #mayOwePeers = true;
   #expectsPeerWork = false;
 
-  constructor(configuration: Configuration, me: EndPoint, { send, touch }: MachineIo<KvMessage>) {
+  constructor(configuration: Configuration, me: EndPoint, { send, touch, sendingMs }: MachineIo<KvMessage>) {
+    this.#resendsFromMs = (peer) => (sendingMs?.(peer) ?? -Infinity) + replicationMs;
     this.#configuration = configuration;
     this.#io = {
       send,
@@ -147,16 +153,20 @@ export class KvMachine implements HostMachine<KvMessage> {
   plan(timeMs: number, hasInputs: boolean, isCurrent: boolean): Plan | undefined {
     const choices = isCurrent ? this.#choices(timeMs) : [];
     const isForPeers =
-      this.#expectsPeerWork || (isCurrent && (this.#mayOwePeers || timeMs >= this.#parts.deliveries.wakeAtMs()));
+      this.#expectsPeerWork ||
+      (isCurrent && (this.#mayOwePeers || timeMs >= this.#parts.deliveries.wakeAtMs(this.#resendsFromMs)));
     if (!isForPeers && choices.length === 0) return hasInputs || timeMs >= this.#tickDueMs ? ofRequests : undefined;
     this.#expectsPeerWork = false;
-    return { before: ticking, after: [...expiring, ...informingPeers, ...choices, ...finishing, ...ticking] };
+    return {
+      before: ticking,
+      after: [...expiring, ...informingPeers, ...choices, ...this.#finishing(timeMs), ...ticking],
+    };
   }
 
   dueMs(): number {
     const { mover, deliveries } = this.#parts;
     if (this.#mayOwePeers || this.#excessVersions > 0) return 0;
-    return Math.min(mover.wakeAtMs(), deliveries.wakeAtMs(), this.#sweep.dueMs, this.#tickDueMs);
+    return Math.min(mover.wakeAtMs(), deliveries.wakeAtMs(this.#resendsFromMs), this.#sweep.dueMs, this.#tickDueMs);
   }
 
   capture(): Image {
@@ -173,6 +183,13 @@ export class KvMachine implements HostMachine<KvMessage> {
     this.#mayOwePeers = true;
     for (const component of everything) this.#io.touch(component);
     return true;
+  }
+
+  /** Leaves `resend` out while bulk data is in transit, because the other group would log every copy. */
+  #finishing(timeMs: number): readonly LoggedAction[] {
+    const { deliveries, cluster } = this.#parts;
+    const isInTransit = cluster.hosts.some((peer) => timeMs < this.#resendsFromMs(peer));
+    return isInTransit && timeMs < deliveries.wakeAtMs(this.#resendsFromMs) ? finishingWithoutResend : finishing;
   }
 
   get #hasLeaped(): boolean {

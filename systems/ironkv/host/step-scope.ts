@@ -11,7 +11,7 @@ import type { KvAction } from './action.js';
 export type KvIo = StepIo<KvMessage, KvAction>;
 
 /** The subset of the IO that a host's components use. */
-export type ScopeIo = Pick<KvIo, 'send' | 'record' | 'touch'>;
+export type ScopeIo = Pick<KvIo, 'send' | 'record' | 'touch' | 'links'>;
 
 /** The parts of the state that the judge compares with the protocol's as a whole. */
 export type WholeComponent =
@@ -43,6 +43,11 @@ export class StepScope {
     this.#io = io;
     this.now = now;
     this.#touched.length = 0;
+  }
+
+  /** The transport's hints. A replicated host has none, because every member must take the same actions. */
+  get links(): ScopeIo['links'] {
+    return this.#io?.links;
   }
 
   /** Sends to any address. A packet to this host itself arrives like any other. */

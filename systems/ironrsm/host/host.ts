@@ -2,6 +2,7 @@
  * IronRSM's imperative host, built on native maps and arrays (IronFleet, SOSP 2015, section 5.1.3). It is written from
  * README.md, independently of the protocol. `refinement/host.ts` maps it to the protocol.
  */
+
 import { afterOthers, type Host } from '../../../src/host/host.js';
 import { Scheduler } from '../../../src/host/scheduler.js';
 import { processActions } from '../../../src/replication/host/action.js';
@@ -36,6 +37,7 @@ import { Reads } from './reads.js';
 import type { Cluster, RsmIo, Service, StepScope } from './service.js';
 import { Successor } from './successor.js';
 import { newTimers, type Timers } from './timers.js';
+import { Transit } from './transit.js';
 
 export { ApplicationFailure } from '../../../src/replication/host/application-failure.js';
 export { StateDiffers } from '../../../src/replication/host/comparison.js';
@@ -62,6 +64,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   readonly firstQuorum: FirstQuorum;
   readonly #successor: Successor;
   readonly #progress: ProgressCheck;
+  readonly #transit: Transit;
   readonly #ticker: Ticker;
   readonly #service: Service;
   readonly #cluster: Cluster;
@@ -94,6 +97,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     this.reads = new Reads(service, this);
     this.#successor = new Successor(cluster);
     this.#progress = new ProgressCheck(cluster, scope, this.timers, this);
+    this.#transit = new Transit(cluster, scope, this);
     this.#ticker = new Ticker(app, scope, this.executor, this.proposer);
     this.#scheduler = this.#newScheduler();
   }
@@ -143,7 +147,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       const heartbeatMs = this.timers.nextHeartbeatMs + Math.max(0, quietHeartbeatPeriodMs - heartbeatPeriodMs);
       return Math.min(heartbeatMs, this.#ticker.dueMs);
     }
-    const timerMs = Math.min(this.timers.nextHeartbeatMs, this.timers.nextProgressCheckMs, this.election.epochEndMs);
+    const timerMs = Math.min(this.timers.nextHeartbeatMs, this.#transit.wakeAtMs);
     return Math.min(timerMs, this.#ticker.regularWakeMs);
   }
 
@@ -191,7 +195,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       { name: 'truncate', run: () => this.acceptor.truncate(this.executor.opsComplete) },
       { name: 'decide', run: () => this.#decide() },
       { name: 'execute', run: () => this.#execute() },
-      { name: 'catchUp', run: () => this.transfer.catchUp() },
+      { name: 'catchUp', run: () => !this.#transit.holdsCatchUp() && this.transfer.catchUp() },
       { name: 'tellDigest', run: () => this.#service.tellDigest() },
       { name: 'tick', run: () => this.#tick() },
       { name: 'nominate', run: () => this.proposer.nominate() },
@@ -203,7 +207,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       { name: 'checkSuspicions', run: () => this.election.checkSuspicions() },
       { name: 'handOver', run: () => this.#handOver() },
       { name: 'heartbeat', run: () => this.#heartbeat() },
-      { name: 'checkProgress', run: () => this.#progress.run() },
+      { name: 'checkProgress', run: () => !this.#transit.holdsProgressCheck() && this.#progress.run() },
     ];
     // If actions are still enabled after `roundsMax` rounds, `wakeAtMs` requests another step at once.
     return new Scheduler(inOrder, this.#cluster.sizes.roundsMax, () => this.#drain());
@@ -261,6 +265,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
         if (this.proposer.on1b(sender, message)) this.acceptor.truncateTo(message.truncationPoint);
         break;
       case '2a':
+        this.#transit.onProposal(source, message);
         this.acceptor.on2a(sender, message);
         break;
       case '2b':
@@ -451,7 +456,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   #checkViewTimeout(): boolean {
-    if (this.#scope.now < this.election.epochEndMs) return false;
+    if (this.#scope.now < this.election.epochEndMs || this.#transit.holdsEpoch()) return false;
     this.#scope.record(actions.checkViewTimeout);
     this.transfer.endEpoch();
     this.election.endEpoch();

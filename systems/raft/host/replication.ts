@@ -14,12 +14,13 @@ export class Replication {
   /** When the followers get a commit index or a read round that no append has carried by then. */
   noticeAtMs = Infinity;
   readonly #server: Server;
-  readonly #large = new LargeAppends();
+  readonly #large: LargeAppends;
   /** The last append of this step. Followers at the same index get the same object, which is then encoded once. */
   #lastAppend: Peered<'append'> | undefined;
 
   constructor(server: Server) {
     this.#server = server;
+    this.#large = new LargeAppends(server);
   }
 
   get #lead(): Leadership {
@@ -78,7 +79,6 @@ export class Replication {
   onRejected(peer: Follower, m: Peered<'rejected'>): void {
     const { log } = this.#server;
     this.#answered(peer, m.life);
-    this.#large.rejected(peer, m.prevIndex + 1);
     if (peer.mode === 'snapshot') return;
     if (peer.mode === 'probe' ? m.prevIndex + 1 !== peer.next : m.prevIndex <= peer.match) return;
     let index = Math.min(log.last, m.prevIndex - 1, m.hintIndex);
@@ -187,7 +187,7 @@ export class Replication {
   }
 
   #streamsTo(peer: Follower): boolean {
-    return peer.mode === 'stream' && !this.#large.awaits(peer, this.#server.now);
+    return !this.#large.awaits(peer) && peer.mode === 'stream';
   }
 
   #sendable(peer: Follower): number {
@@ -218,7 +218,7 @@ export class Replication {
     const last = this.#lastAppend;
     const isSame = last !== undefined && last.prevIndex === peer.next - 1 && last.entries.length === count;
     this.#lastAppend = isSame ? last : this.#appendAt(peer.next, count);
-    this.#large.sent(peer, this.#lastAppend.entries, this.#server.now);
+    this.#large.sent(peer, this.#lastAppend.entries);
     this.#sendAppend(peer, this.#lastAppend);
   }
 

@@ -22,6 +22,8 @@ export interface PassedStep<T extends HostTypes> {
   readonly wakeAtMs: number;
   /** Whether the host was asked to prepare for shutdown since its previous step. */
   readonly isToStop: boolean;
+  /** Whether the node's transport had bulk data in transit to or from another node. */
+  readonly isInTransit?: boolean;
 }
 
 /** Creates the obligation check for one host process. The check is called with each step, in order. */
@@ -57,14 +59,19 @@ export class ObligationChecker<T extends HostTypes> {
   }
 
   /** Checks the host after a step that refines `transitions` and led to `state`. */
-  judge({ events }: StepRecord<T['action']>, transitions: readonly Transition<T>[], state: T['state']): Check {
+  judge(
+    { events }: StepRecord<T['action']>,
+    transitions: readonly Transition<T>[],
+    state: T['state'],
+    isInTransit = false,
+  ): Check {
     if ((this.#host as object) instanceof ProtocolRunner) return holds;
     const standing = this.#standing(state);
     if (E.isLeft(standing) || (this.#ofSystem ?? this.#onPassed) === undefined) return standing;
     const { isToStop } = this;
     this.isToStop = false;
     for (const event of events) if (event.tag === 'clock') this.#nowMs = event.timeMs;
-    const step = { transitions, state, nowMs: this.#nowMs, wakeAtMs: this.#host.wakeAtMs(), isToStop };
+    const step = { transitions, state, nowMs: this.#nowMs, wakeAtMs: this.#host.wakeAtMs(), isToStop, isInTransit };
     this.#onPassed?.(step);
     return this.#ofSystem?.(step) ?? holds;
   }

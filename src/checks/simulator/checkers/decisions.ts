@@ -30,6 +30,8 @@ export interface TemporaryMode<D> {
   isRenewedBy?(step: D): boolean;
   periodMs(step: D): number;
   periods?(step: D): number;
+  /** Whether the bound starts again while the node's transport has bulk data in transit. */
+  readonly waitsForTransit?: boolean;
 }
 
 /** A system's decision rules and temporary modes. They must not call the protocol's functions. */
@@ -106,7 +108,7 @@ export class DecisionJudge<T extends HostTypes> {
     this.#nodes.delete(host);
   }
 
-  observe(transition: Transition<T>): Check {
+  observe(transition: Transition<T>, isInTransit = false): Check {
     const { journal, rules, modes, lateStepsMax = 2 } = this.#decisions;
     const node: Incarnation<T> = this.#nodes.get(transition.host) ?? { read: journal(), stays: new Map() };
     this.#nodes.set(transition.host, node);
@@ -121,7 +123,8 @@ export class DecisionJudge<T extends HostTypes> {
     }
     for (const mode of modes) {
       const isActive = mode.isActiveAfter(step);
-      if (!isActive || mode.isRenewedBy?.(step) === true) node.stays.delete(mode);
+      if (!isActive || (isInTransit && mode.waitsForTransit) || mode.isRenewedBy?.(step) === true)
+        node.stays.delete(mode);
       if (!isActive || nowMs === undefined) continue;
       const stay = node.stays.get(mode) ?? new Stay();
       node.stays.set(mode, stay);

@@ -246,6 +246,14 @@ export class SimulatedNode<T extends HostTypes> {
     return this.#parts.comparesAll || this.gate.crashed || !this.#hasLoop ? holds : this.#node.judge.compareAll();
   }
 
+  /** Whether bulk data is in transit between this node and another. */
+  get isInTransit(): boolean {
+    const { links } = this.#transport;
+    return (
+      links !== undefined && this.#parts.hosts.some((peer) => links.isSendingTo(peer) || links.isArrivingFrom(peer))
+    );
+  }
+
   /** Packets that wait in the inbox. */
   get pending(): number {
     return this.#transport.pending;
@@ -498,6 +506,6 @@ export class SimulatedNode<T extends HostTypes> {
         const check = this.#parts.onTransition(transition);
         if (E.isLeft(check)) return check;
       }
-    return this.#conduct?.judge(record, transitions, this.#node.judge.state) ?? holds;
+    return this.#conduct?.judge(record, transitions, this.#node.judge.state, this.isInTransit) ?? holds;
   }
 }

@@ -65,6 +65,7 @@ export class Environment<M> {
       me: transport.me,
       random,
       productionSettings: this.#parts.productionSettings,
+      transferMs: transport.links && (() => transport.transferMs),
       nowMs: () => Math.floor(time.nowMs),
       send: (target, message) => {
         if (door === undefined || target !== beside) return this.#sendAs(transport, target, message);

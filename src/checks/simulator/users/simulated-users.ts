@@ -159,7 +159,7 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
   };
 
   #newClient(before: C | undefined): C {
-    const { send, random, productionSettings = false } = this.#io;
+    const { send, random, transferMs, productionSettings = false } = this.#io;
     const { flush } = this.#parts;
     // A turn of a busy event loop takes a few milliseconds, and collects the requests of several users.
     const defer = (): void =>
@@ -174,6 +174,7 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
         return targets.map((target) => send(target, message)).every(Boolean);
       },
       settled: this.#settled,
+      ...(transferMs && { transferMs }),
       ...(productionSettings && flush && { defer }),
     };
     const client = this.#parts.client(effects, random, before, productionSettings);

@@ -64,7 +64,8 @@ export const usersOf = (
         token: () => 2 * random.int(0, Math.floor(natMax / 2)),
       };
       const replicas = [...parts.replicas, ...(parts.joined?.() ?? [])];
-      return new ClientCore({ ...one, replicas, requestBytesMax, opener, membersMs, paced, ...drawn }, effects);
+      const probes = effects.transferMs !== undefined;
+      return new ClientCore({ ...one, replicas, requestBytesMax, opener, membersMs, paced, probes, ...drawn }, effects);
     },
     flush: (client, nowMs) => client.flush(nowMs),
     next: (random) => {

@@ -38,6 +38,7 @@ export const paxosModes: readonly TemporaryMode<PaxosStep>[] = [
       heldBy(after) > 0 && isVoting(after) && !after.election.suspectors.some((i) => isSelf(after, i)),
     isRenewedBy: (step) => advances(step) || changesView(step) || heldBy(step.after) < heldBy(step.before),
     periodMs: epochMs,
+    waitsForTransit: true,
     periods: () => 2,
   },
   {
@@ -67,6 +68,7 @@ export const paxosModes: readonly TemporaryMode<PaxosStep>[] = [
       membershipIn(after).members.some(({ address }, i) => !isSelf(after, i) && !journal.led.promises.has(address)),
     isRenewedBy: (step) => advances(step) || sentOf(step, '1a') !== undefined,
     periodMs: progressCheckMs,
+    waitsForTransit: true,
     periods: () => 2,
   },
   {
@@ -75,6 +77,7 @@ export const paxosModes: readonly TemporaryMode<PaxosStep>[] = [
       transfer.inbound === null && acceptor.checkpoints.some((opn) => opn > executor.opsComplete),
     isRenewedBy: (step) => advances(step) || sentOf(step, 'catchUpRequest') !== undefined,
     periodMs: progressCheckMs,
+    waitsForTransit: true,
     periods: () => 2,
   },
   {
@@ -82,6 +85,7 @@ export const paxosModes: readonly TemporaryMode<PaxosStep>[] = [
     isActiveAfter: ({ after }) => after.transfer.inbound !== null,
     isRenewedBy: (step) => advances(step) || step.before.transfer.inbound?.at !== step.after.transfer.inbound?.at,
     periodMs: progressCheckMs,
+    waitsForTransit: true,
     // Besides the retries, one check notices the stall, one waits for the next piece, and one gives up.
     periods: (step) =>
       (step.after.transfer.inbound?.offset === undefined ? 1 : giveUpRound) * parametersOf(step).transferTriesMax + 3,
@@ -91,6 +95,7 @@ export const paxosModes: readonly TemporaryMode<PaxosStep>[] = [
     isActiveAfter: ({ after }) => [...after.transfer.outbound.values()].some(({ stream }) => stream === undefined),
     isRenewedBy: (step) => changesView(step) || sentOf(step, 'statePiece') !== undefined,
     periodMs: epochMs,
+    waitsForTransit: true,
     periods: () => 2,
   },
   {

@@ -1,5 +1,7 @@
 /** Checks the host's obligations on wake-ups and leadership transfer (README.md, "What the host adds"). */
+
 import type { Conduct, PassedStep } from '../../../../src/checks/simulator/checkers/conduct.js';
+import { recheckMs } from '../../../../src/host/postponement.js';
 import { type Check, holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { E, O } from '../../../../src/spec/prelude.js';
@@ -31,17 +33,20 @@ const hasOutstanding = (s: Replica): boolean => {
 /** Actions that need neither a packet nor a timer. */
 const urgent = ['enterPhase2', 'decide', 'execute'] as const;
 
-const wakesInTime = ({ state: s, nowMs, wakeAtMs }: PassedStep<RsmTypes>): Check => {
+/** `transitMs` is when bulk data was last in transit. For a view timeout after that, a replica may postpone its checks. */
+const wakesInTime = ({ state: s, nowMs, wakeAtMs }: PassedStep<RsmTypes>, transitMs: number): Check => {
   if (wakeAtMs <= nowMs) return holds;
   const enabled = urgent.find((tag) => O.isSome(ironrsmProtocol.step(s, { tag })));
   if (enabled !== undefined)
     return violated('POLICY_BROKEN', 'a replica does not sleep while it has work to do', { enabled, nowMs, wakeAtMs });
   const { nextHeartbeatMs, nextProgressCheckMs, opsAtLastCheck } = s.timers;
-  const { heartbeatPeriodMs, quietHeartbeatPeriodMs } = s.constants.configuration.parameters;
+  const { heartbeatPeriodMs, quietHeartbeatPeriodMs, viewTimeoutMs } = s.constants.configuration.parameters;
+  const checkMs = Math.min(nextProgressCheckMs, s.election.epochEndMs);
+  const isPostponed = checkMs <= nowMs && nowMs < transitMs + viewTimeoutMs;
   const isQuiet = !hasOutstanding(s) && opsAtLastCheck === s.executor.opsComplete;
   const dueMs = isQuiet
     ? nextHeartbeatMs - heartbeatPeriodMs + Math.max(heartbeatPeriodMs, quietHeartbeatPeriodMs)
-    : Math.min(nextHeartbeatMs, nextProgressCheckMs, s.election.epochEndMs);
+    : Math.min(nextHeartbeatMs, isPostponed ? nowMs + recheckMs : checkMs);
   const tickMs = isQuiet && awaitsTime(s) ? nowMs + (isLeading(s) ? tickPeriodMs : tickSilenceMsMax) : Infinity;
   if (isQuiet && tickMs === Infinity ? wakeAtMs === dueMs : wakeAtMs <= Math.min(dueMs, tickMs)) return holds;
   const rule = 'a replica wakes for its next timer, a quiet one for its next quiet heartbeat or tick';
@@ -73,7 +78,9 @@ const isBestSuccessor = (s: Replica, to: number, heardMs: ReadonlyMap<EndPoint, 
 /** The host's obligations beyond refining the protocol. */
 export const ironrsmObligations: Conduct<RsmTypes> = () => {
   const heardMs = new Map<EndPoint, number>();
+  let transitMs = -Infinity;
   return (passed) => {
+    if (passed.isInTransit === true) transitMs = passed.nowMs;
     for (const { before, step } of passed.transitions) {
       const check = step.tag === 'handOver' ? isBestSuccessor(before, step.witness, heardMs) : holds;
       if (E.isLeft(check)) return check;
@@ -84,6 +91,6 @@ export const ironrsmObligations: Conduct<RsmTypes> = () => {
       if (counts && members.some(({ address }) => address === source)) heardMs.set(source, passed.nowMs);
     }
     const handed = handsOver(passed);
-    return E.isLeft(handed) ? handed : wakesInTime(passed);
+    return E.isLeft(handed) ? handed : wakesInTime(passed, transitMs);
   };
 };

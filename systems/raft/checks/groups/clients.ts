@@ -43,6 +43,7 @@ export class RoutedClient implements ClientProgram<ReplicatedMessage> {
       me: io.me,
       random: io.random,
       productionSettings: io.productionSettings,
+      transferMs: io.transferMs,
       nowMs: () => io.nowMs(),
       after: (delayMs, then) => io.after(delayMs, then),
       send: (target, message) => {

@@ -66,6 +66,15 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
     touch: (component, key) => this.#io?.touch(component, key),
   };
 
+  readonly #lastSendingMs = new Map<EndPoint, number>();
+
+  readonly #sendingMs = (group: EndPoint): number => {
+    const members = this.replica.routes.byAddress.get(group)?.roster.members ?? [];
+    if (members.some(({ address }) => this.#io?.links?.isSendingTo(address)))
+      this.#lastSendingMs.set(group, this.consensus.replication.stamp);
+    return this.#lastSendingMs.get(group) ?? -Infinity;
+  };
+
   constructor(
     constants: GroupConstants,
     me: EndPoint,
@@ -74,11 +83,17 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
   ) {
     const { parameters } = constants;
     const group = groupOf(constants, me);
-    const replica = new Replica(constants, group, inner, (io) => create(io, group.address), {
-      send: (target, message, settled) => this.#io?.send(target, message, settled),
-      touch: this.#peerIo.touch,
-      loopBack: (message) => this.intake.offer({ tag: 'packet', source: group.address, message }),
-    });
+    const replica = new Replica(
+      constants,
+      group,
+      inner,
+      (io) => create({ ...io, sendingMs: this.#sendingMs }, group.address),
+      {
+        send: (target, message, settled) => this.#io?.send(target, message, settled),
+        touch: this.#peerIo.touch,
+        loopBack: (message) => this.intake.offer({ tag: 'packet', source: group.address, message }),
+      },
+    );
     const consensus = new Consensus(
       { me, founders: group.founders, contacts: group.nodes, parameters },
       {

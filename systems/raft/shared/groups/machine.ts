@@ -22,6 +22,11 @@ export interface MachineIo<M> {
   send(target: EndPoint, message: M): void;
   /** Declares a change, as in `StepIo`. */
   touch(component: string, key?: string | number): void;
+  /**
+   * The time of the log at which this member last saw bulk data in transit to the group `target`, or `-Infinity`. It
+   * differs between members, so only `plan` and `dueMs` may use it.
+   */
+  readonly sendingMs?: (target: EndPoint) => number;
 }
 
 /**

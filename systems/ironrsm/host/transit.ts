@@ -1,0 +1,113 @@
+/** Postpones a replica's timers while the data that they wait for is in transit (README.md, "What the host adds"). */
+import { Postponement } from '../../../src/host/postponement.js';
+import { bulkBytesMin } from '../../../src/network/links.js';
+import type { EndPoint } from '../../../src/spec/endpoint.js';
+import type { Message } from '../shared/messages.js';
+import type { Election } from './election.js';
+import type { Roles } from './progress.js';
+import type { Cluster, StepScope } from './service.js';
+import type { Timers } from './timers.js';
+
+type Replica = Roles & { readonly election: Election; readonly timers: Timers };
+
+/** Volatile state, which only delays actions that the protocol allows. */
+export class Transit {
+  readonly #cluster: Cluster;
+  readonly #scope: StepScope;
+  readonly #replica: Replica;
+  readonly #check = new Postponement();
+  readonly #epoch = new Postponement();
+  /** The last large proposal that arrived, and how many did since the last progress check. */
+  #largeOpn = -1;
+  #largeAtMs = -Infinity;
+  #largeCount = 0;
+
+  constructor(cluster: Cluster, scope: StepScope, replica: Replica) {
+    this.#cluster = cluster;
+    this.#scope = scope;
+    this.#replica = replica;
+  }
+
+  /** When the progress check or the end of the epoch needs a step. */
+  get wakeAtMs(): number {
+    const { timers, election } = this.#replica;
+    return Math.min(this.#check.wakeAtMs(timers.nextProgressCheckMs), this.#epoch.wakeAtMs(election.epochEndMs));
+  }
+
+  onProposal(source: EndPoint, { opn, batch }: Message<'2a'>): void {
+    if (batch.length < bulkBytesMin || !this.#isArrivingFrom(source)) return;
+    // A leader that only repeats a proposal makes no progress.
+    if (opn !== this.#largeOpn && !this.#replica.acceptor.votes.has(opn)) this.#largeAtMs = this.#scope.now;
+    this.#largeOpn = opn;
+    this.#largeCount++;
+  }
+
+  /** Whether the progress check would send, or ask for, a second copy of data in transit. */
+  holdsProgressCheck(): boolean {
+    const { timers, executor } = this.#replica;
+    const { now } = this.#scope;
+    if (now < timers.nextProgressCheckMs) return false;
+    const isWaiting = executor.opsComplete === timers.opsAtLastCheck && (this.#isProposing || this.#isReceiving);
+    if (this.#check.holds(timers.nextProgressCheckMs, now, isWaiting)) return true;
+    this.#largeCount = 0;
+    return false;
+  }
+
+  /** Whether catch-up has reached a proposal that is arriving. The leader's vote for it has overtaken it. */
+  holdsCatchUp(): boolean {
+    const { transfer, learner, executor } = this.#replica;
+    return transfer.source !== null && learner.slots.get(executor.opsComplete) !== undefined && this.#isProposalArriving;
+  }
+
+  /**
+   * Whether the epoch, which is over, would end in suspicion of a leader that is busy sending. The requests that waited
+   * behind a large proposal get a view timeout of their own.
+   */
+  holdsEpoch(): boolean {
+    const { election } = this.#replica;
+    const { now } = this.#scope;
+    if (election.waiting.size === 0) return false;
+    const isRecent = now < this.#largeAtMs + this.#cluster.parameters.viewTimeoutMs;
+    const isBusy = isRecent || this.#isProposing || this.#isArrivingFrom(this.#leader) || this.#isSendingTo(this.#leader);
+    return this.#epoch.holds(election.epochEndMs, now, isBusy);
+  }
+
+  get #leader(): EndPoint | undefined {
+    return this.#cluster.replicas[this.#replica.election.view.proposer];
+  }
+
+  /** Whether this replica's ballot waits for large promises to arrive, or for large proposals to leave. */
+  get #isProposing(): boolean {
+    const { proposer, acceptor, transfer } = this.#replica;
+    const { others } = this.#cluster;
+    if (proposer.settled()) return false;
+    if (!proposer.leading()) return others.some((peer) => this.#isArrivingFrom(peer));
+    return acceptor.voteBytes >= bulkBytesMin && others.some((peer) => !transfer.outbound.has(peer) && this.#isSendingTo(peer));
+  }
+
+  /** Large messages arrive in order, so a later proposal shows that the awaited one was lost. */
+  get #isProposalArriving(): boolean {
+    return this.#largeOpn < this.#replica.executor.opsComplete && this.#isArrivingFrom(this.#leader);
+  }
+
+  get #isReceiving(): boolean {
+    const { transfer, executor } = this.#replica;
+    if (transfer.inbound !== undefined) return this.#isSupplying(transfer.inbound.supplier);
+    const hasAsked = transfer.askedOpn === executor.opsComplete;
+    return this.#isProposalArriving || (hasAsked && this.#cluster.others.some((peer) => this.#isSupplying(peer)));
+  }
+
+  /** A supply of the leader waits behind one pipeline of proposals. If more arrive, the request was probably lost. */
+  #isSupplying(peer: EndPoint): boolean {
+    const isOvertaken = peer === this.#leader && this.#largeCount > this.#cluster.parameters.pipelineMax;
+    return !isOvertaken && this.#isArrivingFrom(peer);
+  }
+
+  #isArrivingFrom(peer: EndPoint | undefined): boolean {
+    return peer !== undefined && this.#scope.links?.isArrivingFrom(peer) === true;
+  }
+
+  #isSendingTo(peer: EndPoint | undefined): boolean {
+    return peer !== undefined && this.#scope.links?.isSendingTo(peer) === true;
+  }
+}
