@@ -13,7 +13,9 @@ export interface TlaCheckOptions {
   readonly configText?: string;
   /** Directories in which to look for other modules. */
   readonly libraries?: readonly string[];
-  /** Translates each PlusCal algorithm, even if its file holds a translation. */
+  /** If a file holds a PlusCal algorithm and its translation, both must pass. This checks only the translation. */
+  readonly stored?: boolean;
+  /** Checks only the algorithm. */
   readonly translate?: boolean;
   /** Checks only the invariants and properties whose names contain this text. */
   readonly property?: string;
@@ -81,10 +83,7 @@ const plainViolation = (violation: SpecViolation): TlaViolation => ({
 
 /** Visits every state of the TLA+ or PlusCal spec in the file `path`. Throws a `TlaError` for a mistake in its text. */
 export const checkTla = async (path: string, options: TlaCheckOptions = {}): Promise<TlaCheckResult> => {
-  const warnings: string[] = [];
-  const result = await checkSpec(path, { ...options, warn: (line) => warnings.push(line) });
-  const { distinct, generated, depth, complete, found, fault, diskFailure } = result;
-  warnings.push(...(result.warnings ?? []));
+  const { distinct, generated, depth, complete, found, fault, diskFailure, warnings } = await checkSpec(path, options);
   if (fault !== undefined) throw new TlaError(undefined, `the spec cannot be explored: ${fault}`);
   if (diskFailure !== undefined) throw new TlaError(undefined, diskFailure);
   return {
@@ -93,6 +92,6 @@ export const checkTla = async (path: string, options: TlaCheckOptions = {}): Pro
     depth,
     complete,
     violations: found.map(plainViolation),
-    ...(warnings.length > 0 && { warnings }),
+    ...(warnings && { warnings }),
   };
 };

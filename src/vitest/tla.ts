@@ -1,4 +1,5 @@
 /** Checks a TLA+ or PlusCal spec in a test. */
+import { printableLines } from '../text/printable.js';
 import type { TlaCheckOptions, TlaCheckResult } from '../tla/check-file.js';
 import type { TlaProofOptions, TlaProofResult } from '../tla/prove/api.js';
 
@@ -10,13 +11,18 @@ export interface TlaExpectation extends TlaCheckOptions {
   readonly distinct?: number;
 }
 
-/** Checks the spec in the file `path`. It rejects with the counterexample, or if a limit stopped the search. */
+const printWarnings = (path: string, warnings: readonly string[] = []): void => {
+  for (const warning of warnings) console.warn(printableLines(`${path}: warning: ${warning}`));
+};
+
+/** Checks the spec in the file `path`, and prints its warnings. It rejects with the counterexample, or at a limit. */
 export const expectTla = async (
   path: string,
   { violates, distinct, ...options }: TlaExpectation = {},
 ): Promise<TlaCheckResult> => {
   const { checkTla } = await import('../tla/check-file.js');
   const result = await checkTla(path, options);
+  printWarnings(path, result.warnings);
   const unexpected = result.violations.find(({ code, rule }) => violates !== rule && violates !== code);
   if (unexpected !== undefined) throw new Error(`${path}: ${unexpected.text}`);
   if (result.violations.length === 0 && !result.complete)
@@ -35,5 +41,6 @@ export const expectProved = async (path: string, options: TlaProofOptions): Prom
   const { proveTla } = await import('../tla/prove/prove.js');
   const proof = await proveTla(path, options);
   if (proof.result !== 'proved') throw new Error(`${path} is not proved.\n${proof.text}`);
+  printWarnings(path, proof.warnings);
   return proof;
 };

@@ -9,10 +9,9 @@ type Options = Parameters<typeof checkSpec>[1];
 
 const check = async (body: string, config: string, options: Options = {}, files: Record<string, string> = {}) => {
   const directory = directoryWith({ ...files, 'M.tla': moduleText('M', `EXTENDS Integers, TLC, Json\n${body}`) });
-  const warnings: string[] = [];
-  const settings = { configText: config, deadlock: false, warn: (line: string) => warnings.push(line), ...options };
+  const settings = { configText: config, deadlock: false, ...options };
   const result = await checkSpec(join(directory, 'M.tla'), settings);
-  return { ...result, warnings, verdicts: verdictsOf(result) };
+  return { warnings: [], ...result, verdicts: verdictsOf(result) };
 };
 
 describe('an assertion in a branch that assigns nothing', () => {
@@ -158,3 +157,21 @@ it.each([
   expect(await run(suspect)).toMatchObject({ verdicts: [], warnings: [expect.stringContaining(sentence)] });
   expect(await run(sound)).toMatchObject({ verdicts: [], warnings: [] });
 });
+
+it('reports an invariant whose operator takes an action', async () => {
+  const body = r`VARIABLE x Spec == x = 2 /\ [][x > 0 /\ x' = x - 1]_x
+    Can(action) == ENABLED action  Inv == Can(x' = x - 1 /\ x > 0)`;
+  expect((await check(body, 'SPECIFICATION Spec INVARIANT Inv')).verdicts).toEqual(['INVARIANT Inv']);
+});
+
+it.each(['a <- x + 0, b <- x', 'a <- x, b <- x'])(
+  'ENABLED in a helper instance is not affected by %s',
+  async (mapping) => {
+    const files = {
+      'Helper.tla': moduleText('Helper', 'Can(action) == ENABLED action'),
+      'Pair.tla': moduleText('Pair', r`VARIABLES a, b H == INSTANCE Helper Stuck == ~H!Can(a' = 0 /\ b' = 1)`),
+    };
+    const body = r`VARIABLE x Spec == x = 0 /\ [][x' = x]_x  I == INSTANCE Pair WITH ${mapping}  Inv == I!Stuck`;
+    expect((await check(body, 'SPECIFICATION Spec INVARIANT Inv', {}, files)).verdicts).toEqual(['INVARIANT Inv']);
+  },
+);

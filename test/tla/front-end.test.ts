@@ -119,8 +119,8 @@ describe('a configuration', () => {
     );
   });
 
-  it('warns of a value for a name that the spec does not have', () => {
-    expect(specOf('', 'CONSTANT a = a K = 2').warnings).toEqual([
+  it('warns of a value for a name that the spec does not have', async () => {
+    expect((await checked('', 'CONSTANT a = a K = 2')).warnings).toEqual([
       expect.stringContaining('1:16: the spec has no constant'),
     ]);
   });

@@ -98,7 +98,31 @@ describe('PlusCal', () => {
     expect(modules.variables.map(({ name }) => name)).toEqual(['x']);
   });
 
-  it('uses a stored translation unless translation is requested', async () => {
+  it.each([
+    ['nof', '--algorithm A { fair process (P = 1) { a: skip } }', false],
+    ['nof', '--fair algorithm A { process (P = 1) { a: skip } }', false],
+    ['nof', '--fair algorithm A { { a: skip } }', true],
+    ['wf', '--algorithm A { { a:- skip } }', true],
+  ])('applies the option %s to "%s" as the standard translator does', async (option, algorithm, ends) => {
+    expect(await verdicts(algorithm, 'PROPERTY Termination', `(* PlusCal options (${option}) *)`)).toEqual(
+      ends ? [] : ['TEMPORAL_PROPERTY Termination'],
+    );
+  });
+
+  it('refuses a checked formula that names one of two variables with the same name', async () => {
+    const algorithm = `--algorithm A { process (P = 1) variable n = 0; { a: n := n + 1 }
+      process (Q = 2) variable n = 0; { b: n := 5 } }`;
+    const check = (definitions: string): Promise<string[]> => verdicts(algorithm, 'INVARIANT Inv', definitions);
+    await expect(check('Inv == n <= 1')).rejects.toThrow(/M.tla:5:8: .*several variables named n/);
+    expect(await check('Unused == n <= 1  Inv == [n |-> TRUE].n')).toEqual([]);
+    expect(await check('Inv == n <= 1 /\\ n0 <= 5')).toEqual([]);
+  });
+
+  it('allows a label with the name of a variable', async () => {
+    expect(await run('--algorithm A { variable x = 0; { x: x := x + 1 } }')).toMatchObject({ distinct: 2, found: [] });
+  });
+
+  it('counts the states of a stored translation unless translation is requested', async () => {
     const stored = "\\* BEGIN TRANSLATION\nVARIABLE x\nSpec == x = 0 /\\ [][x' = x]_x\n\\* END TRANSLATION";
     const text = moduleText('M', bodyOf('--algorithm A { variables x = 0; { a: x := 1 } }', stored));
     const path = join(directoryWith({ 'M.tla': text, 'M.cfg': 'SPECIFICATION Spec' }), 'M.tla');

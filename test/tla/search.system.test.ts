@@ -145,7 +145,7 @@ describe('fairness', () => {
         String.raw`A(i) == x = i /\ x' = (i + 1) % 24 /\ y' = y
 Weak(n) == \A i \in 0..n : WF_x(A(i))
 Strong(n) == \A i \in 0..n : SF_x(A(i))
-Spec == Init /\ [][\E i \in 0..23 : A(i)]_x /\ ${fairness}
+Spec == Init /\ [][\E i \in 0..23 : A(i)]_<<x, y>> /\ ${fairness}
 Bound == x < 5
 P == ${property}`,
         `SPECIFICATION Spec PROPERTY P ${config}`,

@@ -150,6 +150,8 @@ class Conclusion<S, A extends ActionValue> {
       const warning = behavior === undefined ? await verdicts.vacuity(name, formula, totals.cut > 0) : undefined;
       if (this.stopped !== undefined) return;
       if (warning !== undefined) this.warnings.push(warning);
+      else if (behavior === undefined && totals.cut > 0)
+        this.warnings.push(`the property ${name} was not checked on the behaviors that leave the bounds`);
     }
   }
 

@@ -201,8 +201,8 @@ const run = async (
 };
 
 const runExplore = async (explorations: Explorations, name: string, flags: ExploreFlags): Promise<void> => {
-  if (flags.config !== undefined || flags.library !== undefined || flags.translate === true)
-    throw new UsageError('--config, --library and --translate apply only to a .tla file. Remove them.');
+  if (flags.config !== undefined || flags.library !== undefined || flags.translate === true || flags.stored === true)
+    throw new UsageError('--config, --library, --translate and --stored apply only to a .tla file. Remove them.');
   if ((flags.env ?? flags.data) !== undefined)
     throw new UsageError('--env and --data apply only to a .tla file. Remove them.');
   if ((flags.weaken ?? flags.assumption ?? flags.inFlight) !== undefined)
@@ -287,6 +287,8 @@ const addTlcOptions = (command: Command): Command =>
 
 const addInputOptions = (command: Command): Command =>
   command
+    .option('--translate', 'for FILE.tla: check only its PlusCal algorithm, and ignore the translation in the file')
+    .option('--stored', 'for FILE.tla: check only the translation in the file, and ignore its PlusCal algorithm')
     .option(
       '--env <name[=value]>',
       'for FILE.tla: a variable of IOEnv; without a value, that of the environment (repeatable)',
@@ -335,7 +337,6 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
     )
     .option('--config <file>', "for FILE.tla: TLC's configuration file (default: FILE.cfg)")
     .option('--library <dir>', 'for FILE.tla: a directory with other modules (repeatable)', appended)
-    .option('--translate', 'for FILE.tla: translate its PlusCal algorithm, and ignore the translation in the file')
     .option('--plant <bug>', 'inject a known protocol bug, and use bounds large enough to find it')
     .option('--workers <n>', 'worker threads, or auto for one per core', workersFlag, 1)
     .option('--symmetry', 'merge states that differ only in the names of interchangeable parts')

@@ -16,6 +16,7 @@ const claimFlags = ['invariant', 'spec', 'safety', 'refines', 'liveness', 'assum
 interface ProveFlags extends Partial<Record<(typeof claimFlags)[number], string>> {
   readonly library?: readonly string[];
   readonly translate?: boolean;
+  readonly stored?: boolean;
   readonly effort: number;
   readonly timeLimit?: number;
   readonly all?: boolean;
@@ -103,8 +104,10 @@ const run = async ({ path, ...options }: Job, traces: string): Promise<Pick<TlaP
     },
   });
   flush();
-  if (proof.result === 'refused') process.stderr.write(`ironkeel: ${printableLines(proof.reason ?? '')}\n`);
-  else say(text);
+  if (proof.result === 'refused') {
+    process.stderr.write(`ironkeel: ${printableLines(proof.reason ?? '')}\n`);
+    for (const warning of proof.warnings) say(`warning: ${warning}`);
+  } else say(text);
   const trace = counterexample && saveTrace(traces, path, counterexample.itf);
   const fields = {
     file: path,
@@ -115,7 +118,7 @@ const run = async ({ path, ...options }: Job, traces: string): Promise<Pick<TlaP
 };
 
 const prove = async (subject: string, flags: ProveFlags): Promise<void> => {
-  const { translate, effort, all, solver, timeLimit = Number.POSITIVE_INFINITY } = flags;
+  const { translate, stored, effort, all, solver, timeLimit = Number.POSITIVE_INFINITY } = flags;
   const endMs = performance.now() + timeLimit * 1000;
   const jobs = await jobsFor(subject, flags);
   const modules: Pick<TlaProofResult, 'result'>[] = [];
@@ -123,7 +126,9 @@ const prove = async (subject: string, flags: ProveFlags): Promise<void> => {
     const libraries = [...(job.libraries ?? []), ...(flags.library ?? [])];
     const dump = flags.dump && jobs.length > 1 ? join(flags.dump, basename(job.path, '.tla')) : flags.dump;
     const timeLimitMs = endMs - performance.now();
-    modules.push(await run({ ...job, libraries, translate, effort, all, solver, dump, timeLimitMs }, flags.traces));
+    modules.push(
+      await run({ ...job, libraries, translate, stored, effort, all, solver, dump, timeLimitMs }, flags.traces),
+    );
   }
   const [result, exitCode] = outcomes.find(([name]) => modules.some((module) => module.result === name)) ?? outcomes[2];
   const fields = isSpecPath(subject) ? { ...modules[0] } : { system: subject, result, modules };
@@ -154,7 +159,8 @@ export const registerProve = (program: Command): void => {
       ...dirs,
       dir,
     ])
-    .option('--translate', 'translate the PlusCal algorithm, and ignore the translation in the file')
+    .option('--translate', 'prove only the PlusCal algorithm, and ignore the translation in the file')
+    .option('--stored', 'prove only the translation in the file, and ignore the PlusCal algorithm')
     .option('--all', 'go on after a failure, and give a result for every action and conjunct')
     .option('--effort <n>', "multiply the solver's resource limit", wholeFlag('--effort', 1, 1000), 1)
     .option('--time-limit <seconds>', 'give up after this long', wholeFlag('--time-limit', 1))

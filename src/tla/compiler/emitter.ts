@@ -13,7 +13,7 @@ export type State = readonly Value[];
 /** A state in the generated code: the identifier of an array, in which an unassigned variable is `undefined`. */
 export interface StateName {
   readonly name: string;
-  /** Under ENABLED, the array holds the variables of the instance in which the ENABLED is written. */
+  /** Under ENABLED, the array holds the variables of the instance in which it is written, and of those around that. */
   readonly instance: InstanceId;
 }
 

@@ -1,16 +1,26 @@
 /** Reads variables, and finds the variables behind definitions, substitutions and tuples. */
 import { levels } from '../modules/facts.js';
 import { substituted } from '../modules/substitute.js';
-import { argOf, type Operator, type Term, type Variable, variableDeclaredBy } from '../modules/terms.js';
+import {
+  argOf,
+  type InstanceId,
+  type Operator,
+  type Term,
+  type Variable,
+  variableDeclaredBy,
+} from '../modules/terms.js';
 import type { Span } from '../syntax/source.js';
 import { isSame } from '../values/compare.js';
 import { type Emitter, type Place, primedPlace, type StateName } from './emitter.js';
 import { fail } from './support.js';
 
+const isWithin = (inner: InstanceId, outer: InstanceId): boolean =>
+  inner === outer || (inner !== undefined && isWithin(inner.outer, outer));
+
 /** The variable that `operator` declares, if `state` has a slot for it. Other variables stand for their substitutes. */
 export const storedVariable = (operator: Operator, state: StateName): Variable | undefined => {
   const variable = variableDeclaredBy(operator);
-  return variable?.instance === undefined || variable.instance === state.instance ? variable : undefined;
+  return isWithin(state.instance, variable?.instance) ? variable : undefined;
 };
 
 export const readVariable = ({ code }: Emitter, { name, slot }: Variable, state: StateName, span: Span): string => {

@@ -1,220 +1,91 @@
-/** Checks a spec: its assumptions, and then all of its states or some random behaviors. */
+/** The verdict on a spec for every front end. It covers a PlusCal algorithm and its translation, and has all warnings. */
+import type { WalkOptions } from '../../checks/explorer/random-walks.js';
+import { aboutAlgorithm, aboutStoredText } from '../modules/stored-translations.js';
+import { TlaError } from '../syntax/source.js';
+import { CompiledSpec, type PrepareOptions, type Sampled, type Searched, type SearchOptions } from './compiled-spec.js';
+import type { Spec } from './spec.js';
 
-import { type Exploration, type ExploreOptions, ExploreRefusal } from '../../checks/explorer/exploration.js';
-import { exploreLoadedInParallel } from '../../checks/explorer/parallel.js';
-import { randomWalks, type Walked, type WalkOptions } from '../../checks/explorer/random-walks.js';
-import { explore } from '../../checks/explorer/search.js';
-import type { Violation } from '../../spec/check.js';
-import { printableLines } from '../../text/printable.js';
-import { EvaluationError } from '../compiler/compiler.js';
-import { excerptOf, placeOf } from '../syntax/source.js';
-import { asBoolean } from '../values/expect.js';
-import { type Behavior, behaviorOf } from './behavior.js';
-import { asEvaluationError, violationFrom } from './failures.js';
-import { type CompiledModel, compileModel } from './model.js';
-import { postconditionsOf, withUnmatched } from './postconditions.js';
-import { loadSpec, type Spec, type SpecOptions, withinStack } from './spec.js';
-import { constantAs } from './temporal.js';
-import { type SpecViolation, violationReader } from './traces.js';
-import { formulaWarnings } from './warnings.js';
-
-export interface PrepareOptions extends SpecOptions {
-  /** Checks only the invariants and properties whose names contain this text. */
-  readonly property?: string | undefined;
+interface Warned {
+  /** Every warning about the spec and its check. Absent if there are none. */
+  readonly warnings?: readonly string[];
 }
 
-export interface SearchOptions extends Omit<ExploreOptions, 'symmetry'> {
-  /** The number of threads; 1 by default. */
-  readonly workers?: number;
-}
+export type SpecResult = Searched & Warned;
 
-/**
- * The model checker's counts, and the violations in the terms of the spec. `fault` is an error that is not the spec's.
- */
-export interface SpecResult
-  extends Omit<Exploration, 'found' | 'open' | 'witnesses' | 'reached' | 'classes' | 'fault'> {
-  readonly found: readonly SpecViolation[];
-  readonly fault: string | undefined;
-  /** Present if the spec ended the search with `TLCSet("exit", TRUE)`. */
-  readonly exited?: true;
-}
-
-export interface SpecWalks extends Pick<Walked, 'walks' | 'steps' | 'stopped' | 'checked'> {
-  readonly found: readonly SpecViolation[];
-}
-
-/** Evaluation always ends, but one step may enumerate a great deal. */
-export const tlaStepMsMaxDefault = 300_000;
-
-const withoutTrace = (violation: Violation): SpecViolation => ({
-  ...violation,
-  trace: [],
-  loopFrom: undefined,
-  failedAction: undefined,
-});
-
-const falseAssumptions = (spec: Spec): Violation[] => {
-  const term = spec.modules.assumptions.find((assumption) => !constantAs(spec, assumption, asBoolean));
-  if (term === undefined) return [];
-  return [
-    {
-      code: 'ASSUMPTION',
-      rule: 'this assumption is false',
-      evidence: { at: placeOf(term.span), excerpt: excerptOf(term.span).join('\n') },
-    },
-  ];
-};
-
-/** The model for a worker thread. `options` is `PrepareOptions` in JSON. */
-export const workerModel = (path: string, options: string): CompiledModel['model'] => {
-  const parsed = JSON.parse(options) as PrepareOptions & { readonly prints: boolean; readonly warns: boolean };
-  const warn = (line: string): void => console.error(`ironkeel: warning: ${printableLines(line)}`);
-  const spec = loadSpec(path, {
-    ...parsed,
-    warn: parsed.warns ? warn : undefined,
-    print: parsed.prints ? console.log : undefined,
-  });
-  return compileModel(spec, behaviorOf(spec) as Behavior, parsed.property).model;
-};
-
-/** A compiled spec whose assumptions have been checked and whose initial states are known. */
+/** A spec that is ready to be checked. The option `warn` receives each of the result's warnings as soon as it is known. */
 export class PreparedSpec {
   readonly spec: Spec;
-  readonly #path: string;
-  readonly #postconditions: () => Violation[];
-  readonly #options: PrepareOptions;
-  readonly #compiled: (CompiledModel & { readonly read: ReturnType<typeof violationReader> }) | undefined;
-  /** What went wrong before the first state. */
-  readonly #early: readonly SpecViolation[];
+  /** The names of the properties that only a complete search can check. */
+  readonly livenessProperties: readonly string[];
+  readonly #written: CompiledSpec;
+  /** The same spec with fresh translations, if it has stored ones. An error counts only after those have passed. */
+  readonly #refreshed: CompiledSpec | TlaError | undefined;
+  readonly #warnings = new Set<string>();
+  readonly #warn: (line: string) => void;
 
   /** Throws a `TlaError` for a mistake in the text of the spec or of its configuration. */
   constructor(path: string, options: PrepareOptions = {}) {
-    const spec = loadSpec(path, options);
-    this.spec = spec;
-    this.#path = path;
-    this.#postconditions = postconditionsOf(spec);
-    this.#options = options;
+    this.#warn = (line) => {
+      if (!this.#warnings.has(line)) options.warn?.(line);
+      this.#warnings.add(line);
+    };
+    this.#written = new CompiledSpec(path, { ...options, warn: this.#warn });
+    this.spec = this.#written.spec;
+    this.livenessProperties = this.#written.livenessProperties;
+    if (options.stored === true || this.spec.storedTranslations.length === 0) return;
     try {
-      const behavior = withinStack(() => behaviorOf(spec));
-      this.#early = withinStack(() => falseAssumptions(spec)).map(withoutTrace);
-      if (behavior === undefined || this.#early.length > 0) return;
-      const compiled = withinStack(() => compileModel(spec, behavior, options.property));
-      this.#compiled = { ...compiled, read: violationReader(spec, compiled.steps) };
-      for (const warning of formulaWarnings(spec, behavior)) options.warn?.(warning);
+      this.#refreshed = new CompiledSpec(path, { ...options, warn: this.#warn, print: undefined, refreshes: true });
     } catch (error) {
-      this.#early = [withoutTrace(violationFrom(asEvaluationError(error)))];
+      if (!(error instanceof TlaError)) throw error;
+      this.#refreshed = new TlaError(undefined, `${error.message}\n${aboutAlgorithm(this.spec.storedTranslations)}`);
     }
   }
 
-  /** The names of the properties that only a complete search can check. */
-  get livenessProperties(): readonly string[] {
-    return this.#compiled?.model.temporal?.properties.map(({ name }) => name) ?? [];
-  }
-
-  /** Visits every state. Throws an `ExploreRefusal` if a checkpoint cannot be used. */
-  async explore({ workers = 1, ...given }: SearchOptions = {}): Promise<SpecResult> {
-    if (this.#compiled === undefined) {
-      const found = this.#concluded(this.#early, true);
-      const counts = { generated: 0, distinct: 0, depth: 0, cut: 0, ends: 0, seconds: 0, collisionProbability: 0 };
-      const stopped = found.length === 0 ? undefined : 'violation';
-      return {
-        model: this.spec.name,
-        ...counts,
-        complete: found.length === 0,
-        stopped,
-        actions: [],
-        found,
-        fault: undefined,
-      };
-    }
-    const { model, read, temporalError } = this.#compiled;
-    const { isSequential, compiler } = this.spec;
-    if (isSequential && (given.checkpoint ?? given.resume) !== undefined)
-      throw new ExploreRefusal(
-        'A checkpoint cannot hold the registers, statistics or files that this spec uses. Run it without one.',
-      );
-    const options = {
-      ...given,
-      stepMsMax: given.stepMsMax ?? tlaStepMsMaxDefault,
-    };
-    const args = [
-      this.#path,
-      JSON.stringify({
-        ...this.#options,
-        prints: this.#options.print !== undefined,
-        warns: this.#options.warn !== undefined,
-      }),
-    ];
-    const source = { module: import.meta.url, name: 'workerModel', args };
-    const result =
-      workers === 1 || isSequential
-        ? await explore(model, options)
-        : await exploreLoadedInParallel(model, source, workers, options);
-    const {
-      found,
-      fault,
-      open: _open,
-      witnesses: _witnesses,
-      reached: _reached,
-      classes: _classes,
-      ...counts
-    } = result;
-    const error = temporalError();
-    const names = [...new Set(this.spec.compiler.shared.actions.map(({ name }) => name))].sort();
-    // An action that was never taken is often a mistake, so it gets a row too.
-    const actions = names.map(
-      (action) => result.actions.find((row) => row.action === action) ?? { action, generated: 0, distinct: 0 },
+  /** Visits every state. Throws a `TlaError`, or an `ExploreRefusal` if a checkpoint cannot be used. */
+  explore(options: SearchOptions = {}): Promise<SpecResult> {
+    // These files describe the states of the stored text.
+    const { checkpoint: _checkpoint, resume: _resume, dot: _dot, ...withoutFiles } = options;
+    return this.#verdict(
+      options,
+      (text, limit) => text.explore({ ...(text === this.#written ? options : withoutFiles), ...limit }),
+      ({ found, complete, exited }) => found.length === 0 && (complete || exited === true),
     );
-    const isSpecError = fault !== undefined && error instanceof EvaluationError;
-    const all = isSpecError ? [...found, { ...violationFrom(error), trace: fault.trace, loopFrom: undefined }] : found;
-    const exited = counts.stopped === 'interrupted' && compiler.shared.runtime.registers.wantsExit;
-    const violations = this.#concluded(all.map(read), counts.complete || exited);
-    // For the model checker, a step that fails leads to a state beyond the bounds.
-    const cut = counts.cut - violations.filter(({ failedAction }) => failedAction !== undefined).length;
-    return {
-      ...counts,
-      cut,
-      ...(exited && { exited }),
-      actions,
-      unreachedActions: actions.flatMap(({ action, generated }) => (generated === 0 ? [action] : [])),
-      found: violations,
-      fault: isSpecError ? undefined : fault?.sentence,
-    };
   }
 
-  /** Checks everything but liveness on random behaviors. Throws a `ModelFault` if a step takes too long. */
-  async walk(options: WalkOptions = {}): Promise<SpecWalks> {
-    if (this.#compiled === undefined) return { walks: 0, steps: 0, found: this.#early };
-    const { model, read } = this.#compiled;
-    const {
-      found,
-      reached: _reached,
-      ...counts
-    } = await randomWalks(model, {
-      ...options,
-      stepMsMax: options.stepMsMax ?? tlaStepMsMaxDefault,
-    });
-    return {
-      ...counts,
-      found: this.#concluded(found.map(read), counts.stopped === undefined && options.signal?.aborted !== true),
-    };
+  /** Checks everything but liveness on random behaviors. Throws a `TlaError`, or a `ModelFault` for a slow step. */
+  walk(options: WalkOptions = {}): Promise<Sampled & Warned> {
+    return this.#verdict(
+      options,
+      (text, limit) => text.walk({ ...options, ...limit }),
+      ({ found, stopped }) => found.length === 0 && stopped === undefined && options.signal?.aborted !== true,
+    );
   }
 
-  /** The postconditions are checked only if nothing else is wrong, and no limit has cut the check short. */
-  #concluded(found: readonly SpecViolation[], isFinished: boolean): SpecViolation[] {
-    const all = found.length === 0 && isFinished ? this.#postconditions().map(withoutTrace) : found;
-    if (all.length === 0) this.spec.compiler.shared.runtime.inputs.warnOfUnreadData();
-    return all.map((violation) => withUnmatched(this.spec, violation, this.#compiled?.monitor?.log.unmatched));
+  async #verdict<R extends object>(
+    { timeLimitMs = Number.POSITIVE_INFINITY, nowMs = () => performance.now() }: SearchOptions | WalkOptions,
+    check: (text: CompiledSpec, limit: { readonly timeLimitMs: number }) => Promise<R>,
+    passes: (result: R) => boolean,
+  ): Promise<R & Warned> {
+    const { storedTranslations } = this.spec;
+    const endMs = nowMs() + timeLimitMs;
+    let result = await check(this.#written, { timeLimitMs });
+    if (this.#refreshed !== undefined && passes(result)) {
+      if (this.#refreshed instanceof TlaError) throw this.#refreshed;
+      const second = await check(this.#refreshed, { timeLimitMs: endMs - nowMs() });
+      if (!passes(second)) {
+        result = second;
+        this.#warn(aboutAlgorithm(storedTranslations));
+      }
+    } else if (storedTranslations.length > 0) this.#warn(aboutStoredText(storedTranslations));
+    return this.#warnings.size === 0 ? result : { ...result, warnings: [...this.#warnings] };
   }
 }
 
 /** Checks every state of the spec in the file `path`. Throws a `TlaError` for a mistake in the text. */
 export const checkSpec = async (path: string, options: PrepareOptions & SearchOptions = {}): Promise<SpecResult> => {
-  const { config, configText, libraries, translate, weakenings, property, deadlock, ...rest } = options;
+  const { config, configText, libraries, translate, stored, weakenings, property, deadlock, ...rest } = options;
   const { print, warn, seed, env, data, ...search } = rest;
-  const files = { config, configText, libraries, translate, weakenings };
+  const files = { config, configText, libraries, translate, stored, weakenings };
   const runtime = { print, warn, seed, env, data, workers: search.workers };
-  const prepared = new PreparedSpec(path, { ...files, ...runtime, property, deadlock });
-  for (const warning of prepared.spec.warnings) warn?.(warning);
-  return prepared.explore(search);
+  return new PreparedSpec(path, { ...files, ...runtime, property, deadlock }).explore(search);
 };

@@ -60,12 +60,14 @@ class Descent {
   }
 
   #bindArgument(name: string, arg: Term): void {
+    this.bindings.delete(name);
+    // An action, such as an argument for ENABLED, has no value in a single state.
+    if (this.#spec.analysis.of(arg).level > (this.#states[1] === undefined ? levels.state : levels.action)) return;
     try {
       this.bindings.set(name, this.valueOf(arg));
     } catch (error) {
       // An argument need not have a value unless it is used.
       asEvaluationError(error);
-      this.bindings.delete(name);
     }
   }
 

@@ -4,11 +4,13 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Compiler } from '../compiler/compiler.js';
 import type { Dependency } from '../library/native.js';
-import { dependenciesOf } from '../modules/dependencies.js';
+import { refuseAmbiguousLocals } from '../modules/algorithm.js';
+import { dependenciesOf, termsUsedBy } from '../modules/dependencies.js';
 import { Analysis, levelNames } from '../modules/facts.js';
 import { ModuleFiles, readSource } from '../modules/files.js';
 import { LinkedModules } from '../modules/link.js';
 import { counted } from '../modules/references.js';
+import { type TranslationOptions, translationUseOf } from '../modules/stored-translations.js';
 import { callOf, type Term } from '../modules/terms.js';
 import type { Weakenings } from '../pluscal/program/weaken.js';
 import { newRuntime, type RuntimeOptions } from '../runtime/runtime.js';
@@ -18,7 +20,7 @@ import { Atoms } from '../values/atoms.js';
 import { type Config, type Override, parseConfig } from './config.js';
 import { applyOverrides, operatorNamed } from './overrides.js';
 
-export interface SpecOptions extends RuntimeOptions {
+export interface SpecOptions extends RuntimeOptions, TranslationOptions {
   /** The path of the configuration file. By default it is the spec's path with the extension `.cfg`. */
   readonly config?: string | undefined;
   /** The text of the configuration, instead of a file. */
@@ -27,8 +29,6 @@ export interface SpecOptions extends RuntimeOptions {
   readonly deadlock?: boolean | undefined;
   /** Directories in which to look for other modules. */
   readonly libraries?: readonly string[] | undefined;
-  /** Translates each PlusCal algorithm, even if its file holds a translation. */
-  readonly translate?: boolean | undefined;
   /** Replaces mapping macros by weaker ones. */
   readonly weakenings?: Weakenings | undefined;
   /** How the spec will be checked, which `TLCGet("config")` reports: by this many threads, or by random walks. */
@@ -45,8 +45,6 @@ export interface Spec {
   readonly compiler: Compiler;
   /** Whether the spec depends on the progress of its check, so that one thread must do all of it. */
   readonly isSequential: boolean;
-  /** Likely mistakes in the configuration that TLC accepts, each with its place. */
-  readonly warnings: readonly string[];
   /** The modules whose stored translation is used instead of their PlusCal algorithm. */
   readonly storedTranslations: readonly string[];
 }
@@ -65,13 +63,12 @@ const configSourceOf = (path: string, { config, configText }: SpecOptions): Sour
 /** Values of constants that come from a program instead of the configuration. */
 type GivenConstants = (atoms: Atoms) => readonly Override[];
 
-const dependenciesIn = (modules: LinkedModules, { sections }: Config): ReadonlyMap<Dependency, Span> =>
-  dependenciesOf([
-    ...modules.assumptions,
-    ...Object.values(sections)
-      .flat()
-      .map((name) => callOf(operatorNamed(modules, name), [], name.span)),
-  ]);
+const checkedTerms = (modules: LinkedModules, { sections }: Config): Term[] => [
+  ...modules.assumptions,
+  ...Object.values(sections)
+    .flat()
+    .map((name) => callOf(operatorNamed(modules, name), [], name.span)),
+];
 
 /** The ways in which a check may cover less than a user of TLC expects. */
 const warningsAbout = (
@@ -95,7 +92,7 @@ const warningsAbout = (
 };
 
 const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec => {
-  const files = new ModuleFiles(source, options.libraries ?? [], options.translate, options.weakenings);
+  const files = new ModuleFiles(source, options.libraries ?? [], translationUseOf(options), options.weakenings);
   const atoms = new Atoms();
   const config = parseConfig(configSourceOf(source.path, options), atoms);
   const modules = new LinkedModules(files, atoms);
@@ -112,8 +109,11 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
       if (meaning.kind === 'operator' && !meaning.operator.span.source.isBuiltIn) analysis.ofBody(meaning.operator);
   const { variables, substitutedVariables } = modules;
   const { walks, workers = 1 } = options;
-  const dependencies = dependenciesIn(modules, config);
+  const roots = checkedTerms(modules, config);
+  refuseAmbiguousLocals(files.inReadingOrder(), termsUsedBy(roots));
+  const dependencies = dependenciesOf(roots);
   warnings.push(...new Set(modules.warnings), ...warningsAbout(dependencies, atoms, options));
+  for (const warning of warnings) options.warn?.(warning);
   const readsFiles = dependencies.has('files');
   // A walk that returns to a state must draw anew, or it would repeat its loop forever.
   const isSequential = readsFiles || dependencies.has('search') || (walks !== undefined && dependencies.has('random'));
@@ -140,7 +140,6 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
     analysis,
     compiler,
     isSequential,
-    warnings,
     storedTranslations: files.storedTranslations,
   };
 };

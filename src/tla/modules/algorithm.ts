@@ -2,6 +2,7 @@
 
 import { type CheckedAlgorithm, checkAlgorithm } from '../pluscal/checks/check.js';
 import { instantiate } from '../pluscal/program/instantiate.js';
+import { standardRenaming } from '../pluscal/program/standard-names.js';
 import type { Weakenings } from '../pluscal/program/weaken.js';
 import { type AlgorithmText, findAlgorithm, optionsOf } from '../pluscal/syntax/find.js';
 import { parseAlgorithm } from '../pluscal/syntax/parse.js';
@@ -11,6 +12,13 @@ import { translate } from '../pluscal/translation/translate.js';
 import { tokenize } from '../syntax/lexer.js';
 import { TlaError } from '../syntax/source.js';
 import type { Definition, Module, Name, Unit } from '../syntax/tree.js';
+import type { Term } from './terms.js';
+
+/**
+ * What becomes of a translation that is stored in the file. `keep` uses it, as TLC does, and `ignore` drops it.
+ * `refresh` translates anew with the standard translator's names, on which the rest of the module may depend.
+ */
+export type TranslationUse = 'keep' | 'ignore' | 'refresh';
 
 const definedBy = (definition: Definition): readonly Name[] =>
   definition.kind === 'recursive' ? [] : [definition.name];
@@ -40,21 +48,55 @@ export const checkedAlgorithmOf = (module: Module, found: AlgorithmText): Checke
   return checkAlgorithm(algorithm, optionsOf(found), new Set(declared.map(({ text }) => text)));
 };
 
-/**
- * The module as name resolution sees it. If the file holds a translation of plain PlusCal, that one is used, as in TLC,
- * unless `retranslates`. Modular PlusCal is always translated. Throws a `TlaError`.
- */
-export const withAlgorithm = (module: Module, retranslates = false, weakenings?: Weakenings): Module => {
+/** The stored units that the `fresh` ones do not replace, such as a definition that was added by hand. */
+const additionsIn = (module: Module, stored: readonly Unit[], fresh: readonly Unit[]): Unit[] => {
+  const replaced = new Set(fresh.flatMap(declaredBy).map(({ text }) => text));
+  const additions: Unit[] = [];
+  // Names are declared before their use, so one backward pass also drops the actions of deleted labels.
+  for (const unit of stored.toReversed()) {
+    if (declaredBy(unit).some(({ text }) => replaced.has(text))) {
+      for (const { text, start } of module.identifiers)
+        if (start >= unit.span.start && start < unit.span.end) replaced.add(text);
+    } else if (unit.kind === 'definition' && unit.definition.kind !== 'recursive') additions.unshift(unit);
+  }
+  return additions;
+};
+
+/** A module that also mentions the numbered name, such as `count0`, was written for this translator. */
+const ambiguousLocalsOf = (module: Module, algorithm: CheckedAlgorithm, variables: readonly Name[]): Name[] =>
+  [...standardRenaming(algorithm).keys()].filter(
+    ({ text, span }) =>
+      variables.some((variable) => variable.span === span && variable.text === text) &&
+      !module.identifiers.some((other) => other.text === `${text}0`),
+  );
+
+/** Throws a `TlaError` if one of the terms names a local variable for which TLC would read another one. */
+export const refuseAmbiguousLocals = (modules: Iterable<Module>, terms: Iterable<Term>): void => {
+  for (const { algorithm, ambiguousLocals = [] } of modules)
+    for (const { text, span } of ambiguousLocals)
+      for (const term of terms) {
+        if (term.kind !== 'call' || term.operator.span !== span) continue;
+        const { source, start } = term.span;
+        if (source === algorithm?.span.source && start >= algorithm.span.start && start < algorithm.span.end) continue;
+        throw new TlaError(term.span, `the algorithm has several variables named ${text}; rename all but one of them`);
+      }
+};
+
+/** The module as name resolution sees it. Modular PlusCal is always translated. Throws a `TlaError`. */
+export const withAlgorithm = (module: Module, use: TranslationUse, weakenings?: Weakenings): Module => {
   const found = findAlgorithm(module);
   if (found === undefined) return module;
   const { start, end } = found.translation;
   const before = module.units.filter(({ span }) => span.start < start);
   const after = module.units.filter(({ span }) => span.start >= end);
-  const isTranslated = before.length + after.length < module.units.length;
-  if (isTranslated && !found.isModular && !retranslates) return module;
+  const stored = found.isModular ? [] : module.units.slice(before.length, module.units.length - after.length);
+  if (stored.length > 0 && use === 'keep') return module;
+  const refreshes = stored.length > 0 && use === 'refresh';
   const algorithm = checkedAlgorithmOf(module, found);
-  const units = translate(instantiate(algorithm, weakenings), algorithm.outerNames);
-  const variables = units.flatMap((unit) => (unit.kind === 'variables' ? unit.names.map(({ text }) => text) : []));
+  const renaming = refreshes ? standardRenaming(algorithm) : new Map<Name, string>();
+  const units = translate(instantiate(algorithm, weakenings, renaming), algorithm.outerNames, renaming);
+  const declared = units.flatMap((unit) => (unit.kind === 'variables' ? unit.names : []));
+  const variables = declared.map(({ text }) => text);
   if (!found.isModular) checkWithNames(algorithm, variables);
   // TLC would read a translation at this place, which declares the variables first.
   const identifiers = [
@@ -65,8 +107,9 @@ export const withAlgorithm = (module: Module, retranslates = false, weakenings?:
   ];
   return {
     ...module,
-    units: [...before, ...units, ...after],
+    units: [...before, ...units, ...(refreshes ? additionsIn(module, stored, units) : []), ...after],
     identifiers,
+    ambiguousLocals: found.isModular ? [] : ambiguousLocalsOf(module, algorithm, declared),
     // The locals of an archetype are not visible in the rest of the algorithm.
     algorithm: {
       span: found.span,

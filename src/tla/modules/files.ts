@@ -10,7 +10,7 @@ import { findAlgorithm } from '../pluscal/syntax/find.js';
 import { parseModule, parseModuleNamed } from '../syntax/module.js';
 import { Source, TlaError } from '../syntax/source.js';
 import type { Module, Name } from '../syntax/tree.js';
-import { withAlgorithm } from './algorithm.js';
+import { type TranslationUse, withAlgorithm } from './algorithm.js';
 
 /** Throws a `TlaError` if the file cannot be read as text. */
 export const readSource = (path: string): Source => {
@@ -34,13 +34,13 @@ export class ModuleFiles {
   readonly #weakenings: Weakenings | undefined;
   readonly #source: Source;
   readonly #libraries: readonly string[];
-  readonly #retranslates: boolean;
+  readonly #use: TranslationUse;
   readonly #supplements = new Map<string, Module | undefined>();
   readonly #found = new Map<string, Module | BuiltInModule>();
 
-  constructor(source: Source, libraries: readonly string[], retranslates = false, weakenings?: Weakenings) {
+  constructor(source: Source, libraries: readonly string[], use: TranslationUse = 'keep', weakenings?: Weakenings) {
     this.#weakenings = weakenings;
-    this.#retranslates = retranslates;
+    this.#use = use;
     this.#source = source;
     this.#libraries = libraries;
     this.root = this.#withAlgorithm(parseModule(source));
@@ -95,7 +95,7 @@ export class ModuleFiles {
 
   #withAlgorithm(module: Module): Module {
     const weakenings = this.#weakenings?.module === module.name.text ? this.#weakenings : undefined;
-    const translated = withAlgorithm(module, this.#retranslates, weakenings);
+    const translated = withAlgorithm(module, this.#use, weakenings);
     this.isWeakened ||= weakenings !== undefined && translated !== module;
     if (translated === module && findAlgorithm(module) !== undefined) this.storedTranslations.push(module.name.text);
     this.isModular ||= findAlgorithm(module)?.isModular === true;

@@ -148,7 +148,14 @@ export class LinkedModules implements Linker {
             own.map((local) => localTerm(local, term.span)),
           );
     };
-    const instance: Instantiation = { module, hidden, constants: [], assumptions: [], hasVariables: false };
+    const instance: Instantiation = {
+      module,
+      outer: scope.instance,
+      hidden,
+      constants: [],
+      assumptions: [],
+      hasVariables: false,
+    };
     this.instantiations.push(instance);
     const names = this.#exportsOf(module, scope, { instance, hidden, nested, substitute, exports: new Map() });
     for (const { name } of unused)

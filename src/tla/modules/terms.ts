@@ -20,11 +20,13 @@ export interface Pattern {
 }
 
 /** Identifies one INSTANCE of a module. `undefined` stands for the module that is checked. */
-export type InstanceId = object | undefined;
+export type InstanceId = Instantiation | undefined;
 
 /** What an INSTANCE statement has made of its module's declarations. */
 export interface Instantiation {
   readonly module: Name;
+  /** The instance in which the statement is written. */
+  readonly outer: InstanceId;
   /** Its parameters, and those of the instances around it. */
   readonly hidden: readonly Local[];
   /** The body of each constant is its substitute. */

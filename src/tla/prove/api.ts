@@ -18,7 +18,9 @@ export interface TlaProofOptions {
   readonly text?: string | undefined;
   /** Directories in which to look for other modules. */
   readonly libraries?: readonly string[] | undefined;
-  /** Translates each PlusCal algorithm, even if its file holds a translation. */
+  /** If a file holds a PlusCal algorithm and its translation, both must pass. This checks only the translation. */
+  readonly stored?: boolean | undefined;
+  /** Checks only the algorithm. */
   readonly translate?: boolean | undefined;
   /** Multiplies the solver's resource limit for each query; 1 by default, and 1,000 at most. */
   readonly effort?: number | undefined;

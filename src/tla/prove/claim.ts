@@ -1,9 +1,11 @@
 /** Loads a module, and splits the formulas of a claim about it into closed conjuncts. */
 import { isAlwaysStep } from '../model/behavior.js';
+import { refuseAmbiguousLocals } from '../modules/algorithm.js';
 import { resolveExpression } from '../modules/expressions.js';
 import { Analysis, levelNames, levels } from '../modules/facts.js';
 import { ModuleFiles } from '../modules/files.js';
 import { LinkedModules } from '../modules/link.js';
+import { type TranslationOptions, translationUseOf } from '../modules/stored-translations.js';
 import { substituted } from '../modules/substitute.js';
 import { argOf, type Operator, type Term, type Variable, variableDeclaredBy } from '../modules/terms.js';
 import { Cursor } from '../syntax/cursor.js';
@@ -66,8 +68,8 @@ export class LoadedClaim {
   readonly #variables = new Map<Term, readonly Variable[]>();
 
   /** Throws a `TlaError`. */
-  constructor(source: Source, options: TlaProofOptions) {
-    this.files = new ModuleFiles(source, options.libraries ?? [], options.translate);
+  constructor(source: Source, options: TlaProofOptions & TranslationOptions) {
+    this.files = new ModuleFiles(source, options.libraries ?? [], translationUseOf(options));
     const modules = new LinkedModules(this.files, new Atoms());
     this.modules = modules;
     this.constants = [...modules.scope.names.values()].flatMap((meaning) =>
@@ -99,6 +101,10 @@ export class LoadedClaim {
           term.span,
           'By names this hypothesis, but it is no conjunct of the invariant; add its name there',
         );
+    refuseAmbiguousLocals(this.files.inReadingOrder(), [
+      ...this.terms,
+      ...termsBehind(this.liveness ? [this.liveness] : []),
+    ]);
     if (this.liveness === undefined) return;
     this.#analysis.of(this.liveness);
     for (const term of termsBehind([this.liveness, ...termsOf([...spec.fairness, ...spec.others])]))

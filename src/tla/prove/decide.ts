@@ -32,6 +32,11 @@ const namedAttempts: readonly Attempt[] = [
   { hypotheses: 'named', budget: 1.2, relaxes: true },
 ];
 
+const quickAttempts: readonly Attempt[] = [
+  { hypotheses: 'all', budget: 0.1, matches: true, hasAllAxioms: true },
+  { hypotheses: 'few', budget: 0.1, relaxes: true },
+];
+
 const shortAttempts: readonly Attempt[] = [
   { hypotheses: 'few', budget: 0.1, matches: true },
   { hypotheses: 'few', budget: 0.3, relaxes: true },
@@ -54,12 +59,16 @@ const remainderOf = (formula: Expr, given: readonly Expr[]): Expr => {
   return simplify(and(...conjuncts(simplify(must(formula))).filter((f) => !known.has(print(f)))), given);
 };
 
-/** `lemmas` are goals that have been proved in the same situation. Rejects with a `SolverFailure` or a `Refusal`. */
+/**
+ * `lemmas` are goals that have been proved in the same situation. `isQuick` is for a goal that is probably false, and
+ * needs no counterexample. Rejects with a `SolverFailure` or a `Refusal`.
+ */
 export const decide = async (
   context: Context,
   obligation: Obligation,
   goal: Goal,
   lemmas: readonly Expr[],
+  isQuick = false,
 ): Promise<Decision> => {
   const { problem, solver } = context;
   const { held, guards } = goal.situation;
@@ -92,6 +101,10 @@ export const decide = async (
     }
     return false;
   };
+  if (isQuick)
+    return (await proves(quickAttempts))
+      ? { result: 'proved' }
+      : { result: 'unknown', doubt: undefined, isSatisfiable };
   if (goal.named !== undefined && (await proves(namedAttempts))) return { result: 'proved' };
   if (await proves(shortAttempts)) return { result: 'proved' };
   const search = new Search(context, obligation, goal);

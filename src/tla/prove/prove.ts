@@ -1,6 +1,8 @@
 /** Proves safety and liveness properties of a TLA+ module for all constants. docs/prove.md describes the method. */
+import { join } from 'node:path';
 import { withinStack } from '../model/spec.js';
 import { readSource } from '../modules/files.js';
+import { aboutAlgorithm, aboutStoredText, type TranslationOptions } from '../modules/stored-translations.js';
 import { isStackOverflow, placeOf, Source, TlaError } from '../syntax/source.js';
 import type { TlaObligation, TlaProofCounterexample, TlaProofOptions, TlaProofResult } from './api.js';
 import { type Claim, LoadedClaim } from './claim.js';
@@ -8,6 +10,7 @@ import type { Context } from './counterexample/search.js';
 import { type Decision, decide } from './decide.js';
 import { generalProblemOf, missingAssumptions } from './kinds/open.js';
 import { checkCitations, citationsOf } from './liveness/assumptions.js';
+import { checkClaims } from './liveness/empty-claims.js';
 import { Plan } from './liveness/plan.js';
 import { decideTask, type TaskDecision } from './liveness/tasks.js';
 import { type Expr, resetExpressions } from './logic/expr.js';
@@ -24,6 +27,7 @@ interface Findings {
   reason?: string;
   assumptions: string[];
   warnings: string[];
+  storedTranslations?: readonly string[];
   obligations: TlaObligation[];
   counterexample?: TlaProofCounterexample;
 }
@@ -118,6 +122,7 @@ const attempt = async (path: string, options: TlaProofOptions, findings: Finding
   const source = text === undefined ? readSource(path) : new Source(path, text.replace(/\r\n?/g, '\n'));
   const reload = (): Claim => withinStack(() => new LoadedClaim(source, options));
   const claim = reload();
+  findings.storedTranslations = claim.files.storedTranslations;
   const plan = claim.liveness && new Plan(claim, claim.liveness);
   const problem = generalProblemOf(claim);
   const [safety, liveness] = [pendingSafety(problem.obligations), plan ? pendingLiveness(plan) : []];
@@ -132,7 +137,8 @@ const attempt = async (path: string, options: TlaProofOptions, findings: Finding
     else if (findings.reason === undefined) findings.warnings.push(...(await checkCoverage(context)));
     // This comes last, because each task's encoding invalidates the expressions of `problem`.
     if (plan) findings.warnings.push(...(await checkCitations(context, plan)));
-    await discharge(context, liveness, options, findings);
+    if (plan && (await discharge(context, liveness, options, findings)))
+      findings.warnings.push(...(await checkClaims(context, plan)));
     if (doubt === undefined && findings.obligations.every(({ result }) => result === 'proved'))
       findings.result = 'proved';
   } finally {
@@ -149,7 +155,7 @@ const verdictFor = (error: unknown): Pick<Findings, 'result' | 'reason'> => {
   throw error;
 };
 
-const prove = async (path: string, options: TlaProofOptions): Promise<TlaProofResult> => {
+const findingsOf = async (path: string, options: TlaProofOptions & TranslationOptions): Promise<Findings> => {
   const findings: Findings = { result: 'unknown', assumptions: [], warnings: [], obligations: [] };
   try {
     await attempt(path, options, findings);
@@ -160,7 +166,29 @@ const prove = async (path: string, options: TlaProofOptions): Promise<TlaProofRe
   } finally {
     resetExpressions();
   }
-  return { ...findings, text: textOf(findings, options) };
+  return findings;
+};
+
+const prove = async (path: string, options: TlaProofOptions): Promise<TlaProofResult> => {
+  const endMs = performance.now() + (options.timeLimitMs ?? Number.POSITIVE_INFINITY);
+  const resultOf = ({ storedTranslations: _, ...findings }: Findings, ...more: string[]): TlaProofResult => {
+    const proof = { ...findings, warnings: [...new Set([...findings.warnings, ...more])] };
+    return { ...proof, text: textOf(proof, options) };
+  };
+  const first = await findingsOf(path, options);
+  const { storedTranslations = [] } = first;
+  if (storedTranslations.length === 0) return resultOf(first);
+  if (first.result !== 'proved' || options.stored === true) return resultOf(first, aboutStoredText(storedTranslations));
+  const second = await findingsOf(path, {
+    ...options,
+    refreshes: true,
+    timeLimitMs: endMs - performance.now(),
+    dump: options.dump && join(options.dump, 'algorithm'),
+    onProgress: undefined,
+  });
+  return second.result === 'proved'
+    ? resultOf(first, ...second.warnings)
+    : resultOf(second, aboutAlgorithm(storedTranslations));
 };
 
 /** Proofs share the table of expressions and the solver's process, so they run one at a time. */

@@ -45,9 +45,6 @@ export const omissionsOf = (claim: Claim): string[] => [
     ({ term }) => `${placeOf(term.span)}: this conjunct of the spec is not used`,
   ),
   ...(uses(claim, 'Assert') ? ['assertions are not proved; state their conditions in the invariant'] : []),
-  ...claim.files.storedTranslations.map(
-    (name) => `the stored translation in ${name} is used; pass --translate to use its PlusCal algorithm`,
-  ),
 ];
 
 /** What a counterexample shows. */

@@ -128,6 +128,8 @@ export interface Module {
   readonly instantiated: readonly string[];
   /** If an algorithm was translated: its text, and the variables that a bound name in it must not hide. */
   readonly algorithm?: { readonly span: Span; readonly variables: readonly string[] };
+  /** The local variables of its algorithm whose names the standard translator gives to other variables. */
+  readonly ambiguousLocals?: readonly Name[];
   readonly name: Name;
   readonly extends: readonly Name[];
   readonly units: readonly Unit[];

@@ -85,6 +85,28 @@ it.each([
   expect(await prove(fairness, claim)).toMatchObject({ result, reason: expect.stringMatching(reason) });
 });
 
+it.each([
+  ['would prove any outcome', '<>(x = 1)'],
+  ['has an outcome that never holds', '<>(x < 0)'],
+  ['has a premise', 'x > 0 ~> x < 0'],
+])('refuses a claim that %s, if an assumption contradicts fairness', async (_, claim) => {
+  const proof = await prove(
+    tla`${fair} /\ <>[](x > 0)`,
+    tla`By(${claim}, Stage(TRUE, <>[](x > 0) /\ Decreases(x) /\ ${fair}))`,
+  );
+  expect(proof).toMatchObject({ result: 'refused', reason: expect.stringMatching(/M.tla:8:.*no behavior.*M.tla:7:/) });
+});
+
+it.each([
+  ['the invariant', fair, 'x < 0'],
+  ['the initial predicate', tla`x < 5 /\ ${fair}`, 'x > 7'],
+])('warns of a premise that %s rules out', async (_, spec, premise) => {
+  expect(await prove(spec, tla`By(${premise} ~> x = 0, Stage(TRUE, Decreases(x) /\ ${fair}))`)).toMatchObject({
+    result: 'proved',
+    warnings: [expect.stringMatching(/M.tla:8:.*no reachable state satisfies its premise/)],
+  });
+});
+
 it("does not take a module's own By for a proof", async () => {
   expect((await prove(fair, ranked(fair), 'By(a, b) == FALSE')).result).toBe('refused');
 });

@@ -33,6 +33,7 @@ export interface ExploreFlags {
   readonly library: readonly string[] | undefined;
   readonly env?: readonly string[] | undefined;
   readonly data?: readonly string[] | undefined;
+  readonly stored?: boolean | undefined;
   readonly translate: boolean | undefined;
   readonly weaken?: string | undefined;
   readonly assumption?: readonly string[] | undefined;

@@ -208,11 +208,15 @@ export const checkAlgorithm = (
   const rules = labelRulesOf(algorithm, options);
   const prepared = <R extends Routine>(routine: R): R =>
     withLabels({ ...routine, body: expander.expand(routine.body) }, rules);
+  // Without processes, every kind of fairness means weak fairness of Next, which labels do not modify.
+  const isSingle = algorithm.processes.some(({ ids }) => ids === undefined);
+  const isFair = algorithm.isFair || options.isNextFair;
+  const fairness = isSingle ? 'unfair' : options.fairness;
   const withFairness = <P extends Algorithm['processes' | 'instances'][number]>(process: P): P =>
-    process.fairness === 'unfair' ? { ...process, fairness: options.fairness } : process;
+    process.fairness === 'unfair' || options.removesFairness ? { ...process, fairness } : process;
   const checked: CheckedAlgorithm = {
     ...algorithm,
-    isFair: algorithm.isFair || options.isNextFair,
+    isFair: isSingle ? isFair || options.fairness !== 'unfair' : isFair && !options.removesFairness,
     macros: [],
     mappingMacros: algorithm.mappingMacros.map((macro) => expandedMapping(macro, expander)),
     procedures: algorithm.procedures.map(prepared),

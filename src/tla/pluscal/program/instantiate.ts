@@ -15,7 +15,7 @@ import {
   type RoutineParameter,
   type StatementOf,
 } from '../syntax/tree.js';
-import { UniqueNames } from './names.js';
+import { type Renaming, UniqueNames } from './names.js';
 import type { Binding, Code, Mapping, Process, Program, Scope, Step, Variable } from './program.js';
 import { StepBuilder } from './steps.js';
 import { Weakener, type Weakenings } from './weaken.js';
@@ -61,10 +61,11 @@ class Instantiator {
   readonly #globals = new Map<string, Binding>();
   readonly #sharedLocals = new Map<string, Binding>();
   readonly #procedures: Draft[] = [];
+  readonly #renaming: Renaming;
   readonly #hasIds: boolean;
   readonly #weakener: Weakener | undefined;
 
-  constructor(algorithm: CheckedAlgorithm, weakenings: Weakenings | undefined) {
+  constructor(algorithm: CheckedAlgorithm, weakenings: Weakenings | undefined, renaming: Renaming) {
     const { variables, procedures, archetypes, processes, outerNames } = algorithm;
     const declared = [...procedures, ...archetypes, ...processes].flatMap((routine) => [
       routine,
@@ -72,7 +73,7 @@ class Instantiator {
       ...routine.variables,
     ]);
     const labelsOf = (routines: readonly Routine[]): string[] =>
-      routines.flatMap(({ body }) => labelsIn(body)).map(({ name }) => name.text);
+      routines.flatMap(({ body }) => labelsIn(body)).map(({ name }) => renaming.get(name) ?? name.text);
     const taken = [
       ...translationNames,
       ...(procedures.length > 0 ? ['stack'] : []),
@@ -80,11 +81,13 @@ class Instantiator {
       ...variables.map(({ name }) => name.text),
     ];
     this.#algorithm = algorithm;
+    this.#renaming = renaming;
     this.#names = new UniqueNames(
       taken,
       declared.map(({ name }) => name.text),
+      renaming,
     );
-    this.#locations = new UniqueNames(labelsOf([...archetypes, ...processes]), labelsOf(procedures));
+    this.#locations = new UniqueNames(labelsOf([...archetypes, ...processes]), labelsOf(procedures), renaming);
     this.#hasIds = processes.every(({ ids }) => ids !== undefined);
     for (const { name, initial } of variables)
       this.#globals.set(name.text, unmapped({ name, initial, scope: this.#globals, isPerProcess: false }));
@@ -226,9 +229,9 @@ class Instantiator {
           span,
           `an initial value cannot read the mapped parameter ${name}; read it in the first step instead`,
         );
-    const renamed = isProcedure
-      ? labelsIn(routine.body).map(({ name }) => [name.text, this.#locations.claim(name).text] as const)
-      : [];
+    const locationOf = (label: Name): string =>
+      isProcedure ? this.#locations.claim(label).text : (this.#renaming.get(label) ?? label.text);
+    const renamed = labelsIn(routine.body).map(({ name }) => [name.text, locationOf(name)] as const);
     steps.push(
       ...this.#builder(scope, new Map(renamed), callees).steps(
         routine.body,
@@ -239,5 +242,8 @@ class Instantiator {
 }
 
 /** Throws a `TlaError` for the mistakes that depend on which parameters an instance maps. */
-export const instantiate = (algorithm: CheckedAlgorithm, weakenings?: Weakenings): Program =>
-  new Instantiator(algorithm, weakenings).program();
+export const instantiate = (
+  algorithm: CheckedAlgorithm,
+  weakenings?: Weakenings,
+  renaming: Renaming = new Map(),
+): Program => new Instantiator(algorithm, weakenings, renaming).program();

@@ -16,6 +16,8 @@ export interface AlgorithmOptions {
   /** The fairness of the processes that are not declared `fair`. */
   readonly fairness: Fairness;
   readonly isNextFair: boolean;
+  /** The option `nof`, which overrides `fair` in an algorithm with processes. */
+  readonly removesFairness: boolean;
   /** Whether missing labels are added instead of reported. */
   readonly addsLabels: boolean;
   /** Whether a state in which all processes are done may stutter, so that it is no deadlock. */
@@ -76,6 +78,7 @@ export const optionsOf = ({ span: { source } }: AlgorithmText): AlgorithmOptions
   return {
     fairness: has('sf') ? 'strong' : isWeak ? 'weak' : 'unfair',
     isNextFair: has('wfNext'),
+    removesFairness: has('nof'),
     addsLabels: has('label'),
     allowsTermination: !has('noDoneDisjunct'),
   };

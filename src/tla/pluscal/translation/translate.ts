@@ -6,7 +6,7 @@
 import type { Definition, Expression, Unit } from '../../syntax/tree.js';
 import { reservedLabels } from '../checks/labels.js';
 import { translationNames } from '../program/instantiate.js';
-import { UniqueNames } from '../program/names.js';
+import { type Renaming, UniqueNames } from '../program/names.js';
 import type { Code, EnvironmentAction, Process, Program, Step } from '../program/program.js';
 import type { Selection } from '../syntax/tree.js';
 import { actionOf, environmentActionOf } from './action.js';
@@ -31,7 +31,7 @@ class Translator {
   /** The application of each step's and each code's action, with `self` as its argument if it takes one. */
   readonly #actions = new Map<Step | Code, Expression>();
 
-  constructor(program: Program, outerNames: ReadonlySet<string>) {
+  constructor(program: Program, outerNames: ReadonlySet<string>, renaming: Renaming) {
     this.#program = program;
     this.#layout = new StateLayout(program);
     this.#nodes = new Nodes(program.name.span);
@@ -39,7 +39,7 @@ class Translator {
     const codes = [...program.procedures, ...program.processes.map(({ code }) => code)];
     const declared = [...this.#layout.variables, ...codes].map(({ name }) => name.text);
     const labels = codes.flatMap(({ steps }) => steps.map(({ label }) => label.name.text));
-    this.#names = new UniqueNames([...translationNames, ...outerNames, ...declared], labels);
+    this.#names = new UniqueNames([...translationNames, ...outerNames, ...declared], labels, renaming);
   }
 
   units(): Unit[] {
@@ -118,11 +118,12 @@ class Translator {
       const body = withSelf(ids, actionOf(this.#layout, code, step));
       // A trace names the innermost definition, so it shows the label even if the action needed another name.
       const call = nodes.apply(label.text, ...parameters.map((parameter) => nodes.apply(parameter)));
+      const isVariable = this.#layout.variables.some(({ name }) => name.text === label.text);
       add(
         step,
         nodes,
         text,
-        text === label.text ? body : nodes.let([nodes.definition(label.text, parameters, body)], call),
+        text === label.text || isVariable ? body : nodes.let([nodes.definition(label.text, parameters, body)], call),
       );
     }
     const nodes = new Nodes(code.name.span);
@@ -198,5 +199,5 @@ class Translator {
 }
 
 /** `outerNames` are the names that the module and the `define` block declare. */
-export const translate = (program: Program, outerNames: ReadonlySet<string>): Unit[] =>
-  new Translator(program, outerNames).units();
+export const translate = (program: Program, outerNames: ReadonlySet<string>, renaming: Renaming): Unit[] =>
+  new Translator(program, outerNames, renaming).units();

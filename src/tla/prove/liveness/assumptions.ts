@@ -17,7 +17,8 @@ import { problemOfTask } from './tasks.js';
 export const citationsOf = ({ cited }: Plan): string[] =>
   Array.from(cited, ({ term, bounds }) => `${written(term, bounds)} (${placeOf(term.span)})`);
 
-const stateFactsOf = (items: readonly Item[]): Term[] =>
+/** The state predicates that these conjuncts make true from some moment on. */
+export const stateFactsOf = (items: readonly Item[]): Term[] =>
   items.flatMap(({ bounds, term }) => {
     const fact = stablePartOf(term);
     return fact === undefined || fact.kind === 'square' || sidesOf(term) || bounds.length > 0 ? [] : [fact];

@@ -47,6 +47,16 @@ export interface Task {
   readonly shortcut?: Term;
 }
 
+/** An outermost claim. The premise of `<>Q` and `[]<>Q` is `TRUE`. */
+export interface PlannedClaim {
+  readonly span: Span;
+  readonly tail: Tail;
+  readonly premise: Term;
+  readonly outcome: Term;
+  /** The same proof with the outcome `FALSE`. If that holds too, no behavior satisfies the premise. */
+  readonly control: readonly Task[];
+}
+
 /** The tail about which only the invariant is known. */
 export const anyTail: Tail = { constants: [], assumptions: [], states: [], steps: [] };
 
@@ -68,11 +78,20 @@ const excludedBy = (step: Term): Term | undefined => {
   return sides && (sides.premise ?? valueTerm(true, step.span));
 };
 
+const claimedBy = (claim: Term): Pick<PlannedClaim, 'premise' | 'outcome'> => {
+  const { premise = valueTerm(true, claim.span), outcome } =
+    claim.kind === 'eventually'
+      ? { outcome: argOf(claim, 0) }
+      : (sidesOf(claim) ?? refuse('the prover does not support this claim; expected P ~> Q, []<>Q or <>Q', claim));
+  return { premise, outcome };
+};
+
 const stepForms = 'Decreases, Shrinks, Stage, By(P ~> Q, steps), or one of WF, SF, ~>, []<>, <>[] and [] from the spec';
 
 /** The tasks that prove a claim's liveness formula, given its invariant. */
 export class Plan {
   readonly tasks: Task[] = [];
+  readonly claims: PlannedClaim[] = [];
   /** The temporal conjuncts of the spec that the proof uses. */
   readonly cited = new Set<Item>();
   readonly #claim: Claim;
@@ -87,9 +106,16 @@ export class Plan {
       const [tail, by] = this.#fix(anyTail, item);
       if (hintOf(by) !== 'By')
         refuse('found no proof; expected By(claim, steps), from the built-in module LivenessProofs', by);
-      for (const part of itemsOf(argOf(by, 0))) this.#prove(...this.#fix(tail, part), argOf(by, 1));
+      for (const part of itemsOf(argOf(by, 0))) this.#add(...this.#fix(tail, part), argOf(by, 1));
     }
     for (const item of this.cited) if (isFair(item.term)) this.#allow(...this.#fix(anyTail, item));
+  }
+
+  #add(tail: Tail, claim: Term, steps: Term): void {
+    this.#prove(tail, claim, steps);
+    const { length } = this.tasks;
+    this.#prove(tail, claim, steps, valueTerm(false, claim.span));
+    this.claims.push({ span: claim.span, tail, ...claimedBy(claim), control: this.tasks.splice(length) });
   }
 
   /** Fairness of an action that `Next` forbids can leave the spec without behaviors, and then every claim holds. */
@@ -145,11 +171,9 @@ export class Plan {
   }
 
   /** `<>Q` is about the first state. It cannot be a lemma, because `excludedBy` does not accept it. */
-  #prove(outer: Tail, claim: Term, steps: Term): void {
+  #prove(outer: Tail, claim: Term, steps: Term, outcome = claimedBy(claim).outcome): void {
     const isOnce = claim.kind === 'eventually';
-    const { premise = valueTerm(true, claim.span), outcome } = isOnce
-      ? { outcome: argOf(claim, 0) }
-      : (sidesOf(claim) ?? refuse('the prover does not support this claim; expected P ~> Q, []<>Q or <>Q', claim));
+    const { premise } = claimedBy(claim);
     const tail = this.#without(outer, { bounds: [], term: outcome });
     if (stepsOf(steps).every(({ term }) => excludedBy(term) !== undefined)) {
       const start = isOnce ? form('and', ...termsOf(this.#claim.spec.init)) : this.#ofState(premise);

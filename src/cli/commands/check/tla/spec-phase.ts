@@ -15,9 +15,8 @@ const prepareSeconds = 30;
 /** Explores the spec at `path`. Throws a `UsageError` for a mistake in it. */
 export const specPhase = (path: string, timeLimitMs: number, isAlone: boolean): Promise<Phase> =>
   withSpecErrors(path, async (): Promise<Phase> => {
-    const warnings: string[] = [];
-    // Nodes run the algorithm, so a stale translation in the file must not be checked in its place.
-    const options = { translate: !isAlone, warn: (line: string) => warnings.push(line) };
+    // Nodes run the algorithm, so a translation in the file does not matter to them.
+    const options = { translate: !isAlone };
     const replay = `ironkeel explore ${path}${isAlone ? '' : ' --translate'}`;
     const prepared = preparedWithin(() => new PreparedSpec(path, options), prepareSeconds + timeLimitMs / 1000);
     if (prepared === 'interrupted') process.emit('SIGINT');
@@ -26,15 +25,11 @@ export const specPhase = (path: string, timeLimitMs: number, isAlone: boolean): 
       return { name: 'model checker', extent: '0 states', doubts, fields: { distinct: 0, complete: false } };
     }
     const result = await prepared.explore({ timeLimitMs, nowMs: workClock() });
-    const stored = prepared.spec.storedTranslations.map(
-      (name) =>
-        `the PlusCal algorithm of ${name}: only the translation in the file was checked (${replay} --translate)`,
-    );
-    warnings.push(...prepared.spec.warnings, ...(result.warnings ?? []), ...stored);
-    const phase = searchPhase({ ...result, warnings }, replay, isAlone);
+    const phase = searchPhase(result, replay, isAlone);
     const [found] = result.found;
     if (found === undefined) return result.fault === undefined ? phase : { ...phase, error: [result.fault] };
-    const [headline = '', ...lines] = [...headlineOf(found), ...traceLines(found)];
+    const warnings = (result.warnings ?? []).map((warning) => `warning: ${warning}`);
+    const [headline = '', ...lines] = [...headlineOf(found), ...traceLines(found), ...warnings];
     if (found.code === 'EVALUATION_ERROR') throw new UsageError([headline, ...lines].join('\n  '));
     return { ...phase, finding: { found: violationJson(found, replay), headline, lines } };
   });

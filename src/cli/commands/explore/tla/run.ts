@@ -22,6 +22,7 @@ interface Request {
   readonly endMs: number;
   /** The command that reproduces this search. */
   readonly replay: string;
+  readonly progress: ProgressLine;
 }
 
 interface Outcome {
@@ -50,6 +51,7 @@ const replayOf = (
     env = [],
     data = [],
     translate,
+    stored,
     weaken,
     assumption = [],
     inFlight,
@@ -68,6 +70,7 @@ const replayOf = (
     data.flatMap((file) => ['--data', file]),
     random === undefined && seed !== 1 ? ['--seed', `${seed}`] : [],
     translate === true ? ['--translate'] : [],
+    stored === true ? ['--stored'] : [],
     weaken === undefined ? [] : ['--weaken', weaken],
     assumption.flatMap((name) => ['--assumption', name]),
     inFlight === undefined ? [] : ['--in-flight', `${inFlight}`],
@@ -79,8 +82,6 @@ const replayOf = (
     .map(quoted)
     .join(' ');
 
-const warn = (line: string): void => complain(`warning: ${line}`);
-
 /** The name and value of one `--env`. */
 const variableOf = (flag: string): [string, string] => {
   const [name = '', ...parts] = flag.split('=');
@@ -90,8 +91,8 @@ const variableOf = (flag: string): [string, string] => {
   return [name, value];
 };
 
-const prepare = ({ path, flags, weakenings }: Request): PreparedSpec | 'time' | 'interrupted' => {
-  const { config, library: libraries, translate, property, deadlock, timeLimit } = flags;
+const prepare = ({ path, flags, weakenings, progress }: Request): PreparedSpec | 'time' | 'interrupted' => {
+  const { config, library: libraries, translate, stored, property, deadlock, timeLimit } = flags;
   const { data, seed, workers, random, steps = 200 } = flags;
   const walks = random === undefined ? undefined : { count: random, steps };
   const runtime = {
@@ -101,10 +102,13 @@ const prepare = ({ path, flags, weakenings }: Request): PreparedSpec | 'time' | 
     workers,
     walks,
     print: say,
-    warn,
+    warn: (warning: string): void => {
+      progress.clear();
+      complain(`warning: ${warning}`);
+    },
   };
   const work = (): PreparedSpec =>
-    new PreparedSpec(path, { config, libraries, translate, weakenings, property, deadlock, ...runtime });
+    new PreparedSpec(path, { config, libraries, translate, stored, weakenings, property, deadlock, ...runtime });
   return preparedWithin(work, timeLimit);
 };
 
@@ -121,18 +125,18 @@ export const preparedWithin = (work: () => PreparedSpec, seconds?: number): Prep
   }
 };
 
-const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay }: Request): Promise<Outcome> => {
+const search = async (
+  prepared: PreparedSpec,
+  { flags, stepMsMax, endMs, replay, progress }: Request,
+): Promise<Outcome> => {
   const { traces } = flags;
   const workers = prepared.spec.isSequential ? 1 : flags.workers;
-  if (workers < flags.workers) warn('this spec uses registers, statistics or files, so one thread checks it');
   const timeLimitMs = endMs - performance.now();
-  const line = new ProgressLine();
-  const options = { ...optionsOf(flags, line), timeLimitMs, stepMsMax, workers };
-  const result = await prepared.explore(options).finally(() => line.clear());
+  const options = { ...optionsOf(flags, progress), timeLimitMs, stepMsMax, workers: flags.workers };
+  const result = await prepared.explore(options).finally(() => progress.clear());
   const { found, fault, actions, ...counts } = result;
   const { complete, stopped, cut, generated, model } = counts;
   printCounts(result);
-  for (const warning of result.warnings ?? []) warn(warning);
   printViolations(found, replay);
   if (traces !== undefined) writeItfFiles(model, found, traces);
   if (fault !== undefined) complain(`the spec cannot be explored: ${fault}`);
@@ -192,9 +196,6 @@ const run = async (request: Request): Promise<Outcome> => {
     const fields = { complete: false, stopped: prepared, generated: 0, distinct: 0, violations: 0, found: [] };
     return { exitCode: prepared === 'time' ? exitCodes.inconclusive : exitCodes.interrupted, fields };
   }
-  for (const warning of prepared.spec.warnings) warn(warning);
-  for (const name of prepared.spec.storedTranslations)
-    say(`${name}: checking the translation in the file. To check the PlusCal algorithm itself, add --translate.`);
   const { random } = request.flags;
   return random === undefined ? search(prepared, request) : walk(prepared, random, request);
 };
@@ -212,6 +213,7 @@ export const runTla = async (path: string, flags: ExploreFlags, hasStepLimit: bo
     stepMsMax,
     endMs,
     replay: replayOf(path, flags),
+    progress: new ProgressLine(),
   }).catch((error: unknown): Outcome => {
     if (error instanceof ExploreRefusal) throw new UsageError(error.message);
     if (!(error instanceof TlaError || error instanceof ModelFault)) throw error;

@@ -1,0 +1,81 @@
+/** A pass holds for a PlusCal algorithm, and not only for the translation that its file stores. */
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { checkTla, proveTla } from '../../src/tla/index.js';
+import { PreparedSpec } from '../../src/tla/model/check.js';
+import { directoryWith, moduleText } from './specs.js';
+
+const tla = String.raw;
+
+const fileOf = (body: string, others: Readonly<Record<string, string>> = {}): string =>
+  join(
+    directoryWith({ ...others, 'M.tla': moduleText('M', body), 'M.cfg': 'SPECIFICATION Spec INVARIANT Inv' }),
+    'M.tla',
+  );
+
+/** The definition Floor was added to the translation by hand. */
+const bank = (statement: string, storedBalance = 1): string => tla`EXTENDS Integers
+(* --algorithm Bank { variable balance = 3; { ${statement} } } *)
+\* BEGIN TRANSLATION
+VARIABLES balance, pc
+vars == <<balance, pc>>
+Floor == 0
+Init == balance = 3 /\ pc = "pay"
+pay == pc = "pay" /\ balance' = ${storedBalance} /\ pc' = "Done"
+Next == pay \/ (pc = "Done" /\ UNCHANGED vars)
+Spec == Init /\ [][Next]_vars
+\* END TRANSLATION
+Inv == balance \in Floor..3 /\ pc \in {"pay", "settle", "Done"}`;
+
+const [current, broken] = [bank('pay: balance := 1'), bank('pay: balance := -2')];
+const aboutAlgorithm = [expect.stringMatching(/about the PlusCal algorithm.*--stored/)];
+const aboutStored = [expect.stringMatching(/about the stored translation.*--translate/)];
+const violations = [{ rule: 'Inv' }];
+
+it.each([
+  ['no edit', current],
+  ['a harmless edit', bank('settle: balance := 2')],
+])('passes without a warning after %s', async (_, body) => {
+  const { complete, violations, warnings } = await checkTla(fileOf(body));
+  expect([complete, violations, warnings]).toEqual([true, [], undefined]);
+});
+
+it('finds a broken algorithm by search, by random walks, and in an extended module', async () => {
+  expect(await checkTla(fileOf(broken))).toMatchObject({ violations, warnings: aboutAlgorithm });
+  expect(await new PreparedSpec(fileOf(broken)).walk({ walks: 1 })).toMatchObject({
+    found: violations,
+    warnings: aboutAlgorithm,
+  });
+  const extending = fileOf('EXTENDS Bank', { 'Bank.tla': moduleText('Bank', broken) });
+  expect(await checkTla(extending, { workers: 2 })).toMatchObject({ violations });
+});
+
+it('does not pass an algorithm that no longer translates', async () => {
+  await expect(checkTla(fileOf(bank('pay: balance := ')))).rejects.toThrow(/M.tla:3:.*--stored/s);
+});
+
+it('says when a result is about the stored text alone', async () => {
+  expect(await checkTla(fileOf(broken), { stored: true })).toMatchObject({ violations: [], warnings: aboutStored });
+  expect(await checkTla(fileOf(bank('pay: balance := 1', -2)))).toMatchObject({ violations, warnings: aboutStored });
+  await expect(checkTla(fileOf(current), { stored: true, translate: true })).rejects.toThrow('exclude each other');
+});
+
+it("gives shared labels and variables the standard translator's names", async () => {
+  const pair = (value: number): string => tla`(* --algorithm Pair {
+  process (A = 1) variable n = 0; { set: n := ${value}; rest: skip }
+  process (B = 2) variable n = 0; { set: n := 2; rest: skip } } *)
+\* BEGIN TRANSLATION
+VARIABLES pc, n_, n
+Spec == pc = <<"set_", "set">> /\ n_ = 0 /\ n = 0 /\ [][UNCHANGED <<pc, n_, n>>]_<<pc, n_, n>>
+\* END TRANSLATION
+Inv == (pc[1] = "rest_" => n_ = 1) /\ (pc[2] = "rest" => n = 2)`;
+  expect(await checkTla(fileOf(pair(1)))).toMatchObject({ violations: [] });
+  expect(await checkTla(fileOf(pair(5)))).toMatchObject({ violations });
+});
+
+it('proves a claim only if it holds for the algorithm too', async () => {
+  const prove = (body: string, stored = false) => proveTla(fileOf(body), { invariant: 'Inv', stored });
+  expect(await prove(current)).toMatchObject({ result: 'proved', warnings: [] });
+  expect(await prove(broken)).toMatchObject({ result: 'counterexample', warnings: aboutAlgorithm });
+  expect(await prove(broken, true)).toMatchObject({ result: 'proved', warnings: aboutStored });
+});
