@@ -1,6 +1,9 @@
 /** What the etcd application stores and sends, as samples for the format guard. */
+
+import { deleteRequest } from '../../src/etcd/api/messages.js';
 import { etcd } from '../../src/etcd/store/application.js';
 import { commandKinds } from '../../src/etcd/store/commands.js';
+import { deletionsVersion } from '../../src/etcd/store/deletions.js';
 import { toPlain } from '../../src/protocol/values/plain.js';
 import { managedVersion } from '../../src/replication/shared/requests.js';
 import { LocalStore, sampleCommands } from './local-store.js';
@@ -37,7 +40,26 @@ export const etcdOutageFormat = () => {
   return {
     name: `${etcd.name}-outages`,
     version: managedVersion,
-    versionIn: 'the protocol version in `upgraded`, src/etcd/store/outages.ts',
+    versionIn: 'the protocol version in `withOutages`, src/etcd/store/outages.ts',
     parts: { state: JSON.stringify(toPlain(store.state)), piece: hex(etcd.piece(store.state, null, 4096)?.bytes) },
+  };
+};
+
+/** What protocol version 5 adds: which deletes are deferred, and how far one tick takes them. */
+export const etcdDeletionFormat = () => {
+  const store = new LocalStore();
+  store.install(etcd.upgraded(store.state, deletionsVersion));
+  for (const [key, count] of Object.entries({ a: 256, b: 257, c: 2000 })) {
+    for (let i = 0; i < count; i++) store.put(key + i);
+    store.run('deleteRange', deleteRequest.encode({ key, rangeEnd: `${key}~` }));
+  }
+  const deferred = JSON.stringify(store.state.deletions);
+  const refusal = hex(store.run('deleteRange', deleteRequest.encode({ key: 'b' })));
+  store.tick(1);
+  return {
+    name: `${etcd.name}-deletions`,
+    version: deletionsVersion,
+    versionIn: 'deletionsVersion, src/etcd/store/deletions.ts',
+    parts: { deferred, refusal, piece: hex(etcd.piece(store.state, null, 1)?.bytes) },
   };
 };

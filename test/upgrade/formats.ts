@@ -27,7 +27,7 @@ import { limitVersions } from '../../src/transformers/service-limits.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
 import { requestsSchema, sessionsSchema } from '../../systems/ironrsm/shared/messages.js';
-import { etcdFormat, etcdOutageFormat } from '../etcd/format.js';
+import { etcdDeletionFormat, etcdFormat, etcdOutageFormat } from '../etcd/format.js';
 import { sampledFormats } from './file-formats.js';
 import { formsOfFields, inBraces } from './form-of-type.js';
 import { serviceFormat } from './service-format.js';
@@ -201,6 +201,7 @@ export const formatsOfThisBuild = async (): Promise<readonly Format[]> => {
     ...sampledFormats(),
     etcdFormat(),
     etcdOutageFormat(),
+    etcdDeletionFormat(),
     serviceFormat(),
     ...unnumberedFormats(),
   ];

@@ -53,6 +53,8 @@ export const errors = {
   noLeader: ofEtcd(codes.unavailable, 'no leader'),
   timeout: ofEtcd(codes.unavailable, 'request timed out'),
   stopped: ofEtcd(codes.unavailable, 'server stopped'),
+  /** Gateways repeat the request instead of passing this on. */
+  deleting: new EtcdError(codes.unavailable, 'ironkeel: a large delete of these keys is in progress'),
   invalidCompare: new EtcdError(codes.invalidArgument, 'ironkeel: a comparison has an unknown target or operator'),
   malformed: new EtcdError(codes.internal, 'grpc: error unmarshalling request: not a valid message of this call'),
 } as const;

@@ -15,7 +15,7 @@ import { chunksOf, type Parts } from '../api/slices.js';
 import { leavesOf, operationIn } from '../api/validate.js';
 import { type CommandKind, clockReading } from '../store/commands.js';
 import { isPurged, isTight } from '../store/compaction.js';
-import { keysOf } from '../store/leases.js';
+import { isDeleting, isDeletingOf, keysOf } from '../store/deletions.js';
 import { execute } from '../store/operations.js';
 import { endWithGrace } from '../store/outages.js';
 import type { EtcdState } from '../store/state.js';
@@ -83,6 +83,7 @@ function* encodeEach(items: Iterable<string>, encode: (some: readonly string[]) 
 function* describeLease(state: EtcdState, id: string, withKeys: boolean, timeMs: number): Work<Parts> {
   const lease = state.leases.get(id);
   if (lease === undefined) return [leaseResponse.encode({ id, ttl: -1 })];
+  if (withKeys && isDeletingOf(state, id)) throw errors.deleting;
   // The state may have a renewal that is later than `timeMs`.
   const ttl = Math.max(0, Math.min(lease.ttl, Math.floor((endWithGrace(state, lease) - timeMs) / 1000)));
   const attached = yield* encodeEach(withKeys ? keysOf(state, id) : [], (keys) => leaseResponse.encode({ keys }));
@@ -206,7 +207,14 @@ export class Gateway {
   }
 
   #reader(call: Call, read: (state: EtcdState) => Work<Parts>): Done<EtcdState> {
-    return onSuccess(call.done, (state) => this.scheduler.add(this.#read(call, state.revision, () => read(state))));
+    return onSuccess(call.done, (state) => {
+      const { revision } = state;
+      const done: Done<Response> = (result) =>
+        result === errors.deleting
+          ? this.replica.afterDeletions(revision, this.#reader(call, read))
+          : call.done(result);
+      this.scheduler.add(this.#read(isDeleting(state) ? { ...call, done } : call, revision, () => read(state)));
+    });
   }
 
   *#read(call: Call, revision: number, start: () => Work<Parts>): Work<void> {

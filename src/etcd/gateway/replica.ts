@@ -3,7 +3,7 @@ import type { CommandFailure, LocalService } from '../../client/local-service.js
 import type { JudgedSteps } from '../../node/judged-steps.js';
 import { EtcdError, errors } from '../api/errors.js';
 import { type CommandKind, type CommandReply, commandOf, commandReply } from '../store/commands.js';
-import { type EtcdState, initialState } from '../store/state.js';
+import { completeRevision, type EtcdState, initialState } from '../store/state.js';
 import type { Turns } from './scheduler.js';
 
 /** Receives a result, once. */
@@ -104,6 +104,11 @@ export class Replica {
       if (typeof outcome === 'string') return done(failures[outcome]);
       const reply = commandReply.decode(outcome);
       this.#acknowledged = Math.max(this.#acknowledged, reply.sequence);
+      if (reply.details === errors.deleting.details)
+        return this.afterDeletions(
+          reply.revision,
+          onSuccess(done, () => this.command(kind, request, done)),
+        );
       done(reply.code === 0 ? reply : new EtcdError(reply.code, reply.details));
     });
   }
@@ -131,6 +136,11 @@ export class Replica {
       this.#waiters.add({ isReady, done, untilMs: this.#turns.nowMs() + timeoutMs });
       this.follow();
     }
+  }
+
+  /** Gets a state from which the keys that were deleted up to `revision` have been removed, or a timeout. */
+  afterDeletions(revision: number, done: Done<EtcdState>): void {
+    this.when((state) => completeRevision(state) >= revision, done);
   }
 
   /** Times out waiters. Call it about once a second. */
@@ -164,7 +174,8 @@ export class Replica {
 
   /** Lets `state` catch up, if anybody needs it. */
   follow(): void {
-    const isWatched = this.onAdvance !== undefined && this.#executed.revision > this.#syncing.revision;
+    const isWatched =
+      this.onAdvance !== undefined && completeRevision(this.#executed) > completeRevision(this.#syncing);
     if (isWatched || this.#waiters.size > 0 || !this.hasLeader) this.#sync();
   }
 

@@ -7,8 +7,9 @@ import type { KeyRange, KeyValue } from '../api/messages.js';
 import type { Gateway } from '../gateway/gateway.js';
 import type { Done } from '../gateway/replica.js';
 import { type Cursor, watchesMax } from '../gateway/watch-hub.js';
+import { isDeletingIn } from '../store/deletions.js';
 import { endOf, liveIn } from '../store/history.js';
-import { type EtcdState, pastPrefix, position } from '../store/state.js';
+import { completeRevision, type EtcdState, pastPrefix, position } from '../store/state.js';
 import { Budget, type Work } from '../store/work.js';
 import type { LongCall } from './long-call.js';
 
@@ -73,7 +74,10 @@ export class Queue {
 
   /** A linearizable read. */
   async view(own?: Entry): Promise<View> {
-    const state = await this.#call.wait<EtcdState>((done) => this.#gateway.replica.linearizable(done));
+    const { replica } = this.#gateway;
+    const isSettled = (state: EtcdState): boolean => !isDeletingIn(state, this.range);
+    await this.#call.wait<EtcdState>((done) => replica.linearizable(done));
+    const state = await this.#call.wait<EtcdState>((done) => replica.when(isSettled, done));
     return this.#call.wait((done) => this.#gateway.scheduler.add(scan(state, this.range, own, done)));
   }
 
@@ -117,7 +121,7 @@ export class Queue {
   async #until(ranges: readonly KeyRange[], holds: (state: EtcdState) => boolean): Promise<void> {
     const { hub, replica } = this.#gateway;
     while (!holds(replica.state)) {
-      const last = replica.state.revision;
+      const last = completeRevision(replica.state);
       let cursors: readonly Cursor[] = [];
       try {
         await this.#call.wait<void>((wake) => {

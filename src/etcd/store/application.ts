@@ -15,9 +15,10 @@ import { chunksOf } from '../api/slices.js';
 import { operationIn } from '../api/validate.js';
 import { announcement, type CommandKind, clockReading, commandKinds, commandReply } from './commands.js';
 import { bumpRevision, compact, isPurgeDue, isPurged, purge } from './compaction.js';
+import { deletionsVersion, isDeleting, removeDeleted } from './deletions.js';
 import { expire, firstExpired, grant, renew, revoke } from './leases.js';
 import { execute } from './operations.js';
-import { nextTickMs, recordTick, upgraded } from './outages.js';
+import { nextTickMs, recordTick, withOutages } from './outages.js';
 import { alarms, type Draft, draftOf, type EtcdState, initialState, storeVersion } from './state.js';
 import { join, piece, sample } from './transfer.js';
 import { Budget, completed } from './work.js';
@@ -84,7 +85,13 @@ const apply = (state: EtcdState, command: Uint8Array, timeMs: number): Applied<E
 };
 
 const hasBacklog = (state: EtcdState, timeMs: number): boolean =>
-  firstExpired(state, timeMs) !== undefined || isPurgeDue(state, timeMs);
+  isDeleting(state) || firstExpired(state, timeMs) !== undefined || isPurgeDue(state, timeMs);
+
+const upgraded = (before: EtcdState, protocolVersion: number): EtcdState => {
+  const state = withOutages(before, protocolVersion);
+  if (protocolVersion < deletionsVersion || state.deletions !== undefined) return state;
+  return { ...state, sequence: before.sequence + 1, deletions: { pending: [] } };
+};
 
 /** The application. Its stored name is not `etcd`, which a user's own module may already have. */
 export const etcd = {
@@ -106,13 +113,15 @@ export const etcd = {
     etcd_leases: [leases.size, 'Leases that have not ended'],
   }),
   expiry: {
-    isPending: (state: EtcdState): boolean => state.leases.size > 0 || !isPurged(state, state.compacted),
+    isPending: (state: EtcdState): boolean =>
+      state.leases.size > 0 || isDeleting(state) || !isPurged(state, state.compacted),
     hasBacklog,
-    nextTickMs,
+    nextTickMs: (state: EtcdState): number => (isDeleting(state) ? 0 : nextTickMs(state)),
     sweep: (state: EtcdState, timeMs: number, pausedMs = 0): EtcdState => {
       if (nextTickMs(state) === Infinity && !hasBacklog(state, timeMs)) return state;
       const draft = draftOf(state);
       recordTick(draft, timeMs, pausedMs);
+      removeDeleted(draft);
       expire(draft, timeMs);
       purge(draft, timeMs);
       return draft;

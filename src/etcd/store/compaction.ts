@@ -3,6 +3,7 @@ import { errors } from '../api/errors.js';
 import {
   alarms,
   changeBytes,
+  completeRevision,
   type Draft,
   draftOf,
   type EtcdState,
@@ -49,9 +50,12 @@ export const bumpRevision = (state: EtcdState, count: number, timeMs: number): E
   return draft;
 };
 
-/** Whether `purge` has work to do. */
+/** Whether `purge` has work to do. It waits for deletions, whose changes would otherwise be recorded behind it. */
 export const isPurgeDue = (state: EtcdState, timeMs: number): boolean =>
-  state.purgeFrom !== '' || (state.purgeNext > state.purged && (timeMs >= state.purgeAtMs || isTight(state)));
+  state.purgeFrom !== '' ||
+  (state.purgeNext > state.purged &&
+    state.purgeNext <= completeRevision(state) &&
+    (timeMs >= state.purgeAtMs || isTight(state)));
 
 /** Frees a bounded part of the compacted history. */
 export const purge = (draft: Draft, timeMs: number): void => {

@@ -1,10 +1,10 @@
 /** Leases on the application's clock, which counts only time that a leader has measured (docs/clocks.md). */
 import { errors } from '../api/errors.js';
-import { type KeyValue, noLease } from '../api/messages.js';
-import { Revision } from './history.js';
+import { noLease } from '../api/messages.js';
+import { deleteAttached, isDeletingOf, mustRevokeLater } from './deletions.js';
 import { checkSpace } from './operations.js';
 import { endWithGrace, expectTicks } from './outages.js';
-import { attachment, type Draft, type EtcdState, type Lease, leaseBytes, sortable } from './state.js';
+import { type Draft, type EtcdState, type Lease, leaseBytes, sortable } from './state.js';
 
 /** etcd's bounds with its default election timeout, in seconds. A shorter TTL is raised. */
 const ttlMin = 2;
@@ -30,6 +30,8 @@ export const grant = (draft: Draft, id: string, ttl: number, timeMs: number): nu
   if (id === noLease) throw errors.leaseNotFound;
   if (ttl > ttlMax) throw errors.ttlTooLarge;
   if (draft.leases.has(id)) throw errors.leaseExists;
+  // The keys of the new lease would be removed with those of the old one.
+  if (isDeletingOf(draft, id)) throw errors.deleting;
   draft.usedBytes += leaseBytes;
   checkSpace(draft);
   expectTicks(draft, timeMs);
@@ -44,21 +46,11 @@ export const renew = (draft: Draft, id: string, timeMs: number): number => {
   return start(draft, id, lease.ttl, timeMs);
 };
 
-/** The keys that are attached to a lease, in ascending order. */
-export function* keysOf({ attached }: EtcdState, id: string): Generator<string, void> {
-  const prefix = attachment(id, '');
-  for (const entry of attached.keysFrom(prefix)) {
-    if (!entry.startsWith(prefix)) return;
-    yield entry.slice(prefix.length);
-  }
-}
-
 /** Ends a lease, and deletes its keys in one revision. */
 export const revoke = (draft: Draft, id: string): void => {
   const lease = draft.leases.get(id);
   if (lease === undefined) throw errors.leaseNotFound;
-  const revision = new Revision(draft);
-  for (const key of keysOf(draft, id)) revision.delete(draft.live.get(key) as KeyValue);
+  deleteAttached(draft, id);
   draft.leases = draft.leases.delete(id);
   draft.deadlines = draft.deadlines.delete(deadlineOf(id, lease));
   draft.usedBytes -= leaseBytes;
@@ -75,7 +67,7 @@ export const expire = (draft: Draft, timeMs: number): void => {
   let sizeMin = draft.leases.size + draft.live.size - expiredPerTick;
   while (draft.leases.size + draft.live.size > sizeMin) {
     const id = firstExpired(draft, timeMs);
-    if (id === undefined) return;
+    if (id === undefined || mustRevokeLater(draft, id)) return;
     const lease = draft.leases.get(id) as Lease;
     const endsAtMs = endWithGrace(draft, lease);
     if (endsAtMs < timeMs) revoke(draft, id);

@@ -20,6 +20,7 @@ import {
 } from '../api/messages.js';
 import { type Chunks, nested } from '../api/protobuf.js';
 import type { Part, Parts } from '../api/slices.js';
+import { deleteKeys, isDeletingIn, settleRange } from './deletions.js';
 import { liveIn, Revision, stored } from './history.js';
 import { checkRevision, readRange } from './range.js';
 import { alarms, type Draft, type EtcdState } from './state.js';
@@ -39,6 +40,7 @@ const checkPrevious = ({ ignoreValue, ignoreLease }: PutRequest, previous: KeyVa
 };
 
 const writePut = (revision: Revision, request: PutRequest, budget: Budget): Chunks => {
+  settleRange(revision, { key: request.key, rangeEnd: '' });
   const previous = revision.draft.live.get(request.key);
   checkLease(revision.draft, request);
   checkPrevious(request, previous);
@@ -52,11 +54,13 @@ const writePut = (revision: Revision, request: PutRequest, budget: Budget): Chun
 };
 
 const writeDelete = (revision: Revision, request: DeleteRequest, budget: Budget): Chunks => {
-  const found = [...liveIn(revision.draft, request)];
-  const prevKvs = request.prevKv ? found : [];
-  for (const kv of prevKvs) budget.reply(kv);
-  for (const kv of found) revision.delete(kv);
-  return [deleteResponse.encode({ deleted: found.length, prevKvs })];
+  settleRange(revision, request);
+  const prevKvs: KeyValue[] = [];
+  for (const kv of request.prevKv ? liveIn(revision.draft, request) : []) {
+    budget.reply(kv);
+    prevKvs.push(kv);
+  }
+  return [deleteResponse.encode({ deleted: deleteKeys(revision, request), prevKvs })];
 };
 
 const absentKey = keyValue.decode(new Uint8Array());
@@ -71,6 +75,7 @@ const satisfies = (kv: KeyValue, compare: Compare): boolean => {
 
 function* allHold(state: EtcdState, compares: readonly Compare[], budget: Budget): Work<boolean> {
   for (const compare of compares) {
+    if (isDeletingIn(state, compare)) throw errors.deleting;
     let isEmpty = true;
     for (const kv of liveIn(state, compare)) {
       if (!satisfies(kv, compare)) return false;
@@ -106,6 +111,7 @@ function* runTxn(revision: Revision, txn: TxnRequest, plan: Plan, budget: Budget
     for (const chunk of nested(txnResponsesField, nested(operationFields[kind], [header, ...body]))) chunks.push(chunk);
   };
   for (const { range, put, deleteRange, txn: inner } of succeeded ? txn.success : txn.failure) {
+    if (range) settleRange(revision, range);
     if (range) respond('range', yield* readRange(draft, range, budget));
     if (put) respond('put', writePut(revision, put, budget));
     if (deleteRange) respond('deleteRange', writeDelete(revision, deleteRange, budget));
@@ -121,6 +127,7 @@ export function* execute(draft: Draft, operation: Operation, budget: Budget): Wo
   if (operation.deleteRange) return writeDelete(revision, operation.deleteRange, budget);
   if (operation.range) {
     checkRevision(draft, operation.range.revision);
+    settleRange(revision, operation.range);
     return yield* readRange(draft, operation.range, budget);
   }
   if (operation.txn === undefined) throw errors.malformed;
@@ -129,6 +136,7 @@ export function* execute(draft: Draft, operation: Operation, budget: Budget): Wo
   // This order decides which error a transaction with several mistakes gets.
   for (const { put } of plan.operations) {
     if (put === undefined) continue;
+    settleRange(revision, { key: put.key, rangeEnd: '' });
     checkPrevious(put, draft.live.get(put.key));
     checkLease(draft, put);
   }

@@ -18,7 +18,7 @@ const reconnectMs = 2000;
 const extensionsMax = 3;
 
 /** See `AnyApplication.upgraded`. Under earlier versions, outages extend no lease. */
-export const upgraded = (state: EtcdState, protocolVersion: number): EtcdState =>
+export const withOutages = (state: EtcdState, protocolVersion: number): EtcdState =>
   protocolVersion < managedVersion || state.outages !== undefined
     ? state
     : { ...draftOf(state), outages: { tickMs: 0, pausedMs: -1, resumedMs: 0, graceEndsMs: 0 } };

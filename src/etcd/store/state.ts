@@ -1,7 +1,7 @@
 /** The replicated state of the etcd application. Checkpoints and snapshots hold it as it is defined here. */
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { SharedOrderedMap } from '../../protocol/maps/shared-ordered-map.js';
-import type { KeyValue } from '../api/messages.js';
+import type { KeyRange, KeyValue } from '../api/messages.js';
 
 /** A node refuses data and peers of another version, so gate changes on the protocol version, as `outages` is. */
 export const storeVersion = 1;
@@ -29,6 +29,15 @@ export interface Change {
   readonly revision: number;
   readonly key: string;
   readonly isDelete: boolean;
+}
+
+/** The keys that a large delete or revocation has yet to remove (deletions.ts). */
+export interface Deletion extends KeyRange {
+  /** Unless it is `noLease`, the keys are those of this lease, and the range is unused. */
+  readonly lease: string;
+  /** The position of its next change in the history. */
+  readonly revision: number;
+  readonly index: number;
 }
 
 /** The NOSPACE alarm. A refused write raises it until memory is freed. An operator's alarm also blocks writes. */
@@ -68,6 +77,8 @@ export interface Draft {
   gateways: OrderedMap<string>;
   /** Absent before protocol version 4. */
   outages?: Outages;
+  /** Oldest first. Absent before protocol version 5. */
+  deletions?: { readonly pending: readonly Deletion[] };
 }
 
 /** The state. Each value is in exactly one map, because a checkpoint does not preserve sharing. */
@@ -96,6 +107,10 @@ export const initialState: EtcdState = {
 
 /** The draft of the state that follows `state`. */
 export const draftOf = (state: EtcdState): Draft => ({ ...state, sequence: state.sequence + 1 });
+
+/** The last revision up to which all changes are in the history. */
+export const completeRevision = ({ deletions, revision }: EtcdState): number =>
+  (deletions?.pending[0]?.revision ?? revision + 1) - 1;
 
 /** A natural number as text that sorts numerically: its length, then its digits. */
 export const sortable = (n: number): string => {

@@ -8,6 +8,8 @@ import { bool, bytes, int, type Kind, key, list, message, text } from '../api/pr
 import { stored } from './history.js';
 import { type EtcdState, type Lease, storeVersion } from './state.js';
 
+const deletion = message({ key: [1, key], rangeEnd: [2, key], lease: [3, text], revision: [4, int], index: [5, int] });
+
 const scalars = message({
   sequence: [1, int],
   revision: [2, int],
@@ -20,6 +22,7 @@ const scalars = message({
   limitBytes: [9, int],
   alarm: [10, int],
   outages: [11, message({ tickMs: [1, int], pausedMs: [2, int], resumedMs: [3, int], graceEndsMs: [4, int] })],
+  deletions: [12, message({ pending: [1, list(deletion)] })],
 });
 
 const leaseFields = message({ ttl: [1, int], endsAtMs: [2, int], extensions: [3, int] });
@@ -100,8 +103,8 @@ const joined = (before: EtcdState, encoded: Uint8Array): E.Either<string, EtcdSt
   const { version, scalars: numbers, parts } = pieceMessage.decode(encoded);
   if (version !== storeVersion)
     return E.left(`the piece has format version ${version}, but this release reads ${storeVersion}`);
-  const { outages, ...others } = { ...before, ...numbers };
-  let state: EtcdState = outages === undefined ? others : { ...others, outages };
+  const { outages, deletions, ...others } = { ...before, ...numbers };
+  let state: EtcdState = { ...others, ...(outages && { outages }), ...(deletions && { deletions }) };
   for (const part of parts) {
     const table = tables[part.table];
     if (table === undefined) throw errors.malformed;

@@ -117,11 +117,11 @@ export const reportedPlants: readonly RsmPlant[] = [
         replace: 'if (previous.lease !== noLease && !isDelete)',
       },
       {
-        file: 'src/etcd/store/leases.js',
-        find: 'revision.delete(draft.live.get(key));',
+        file: 'src/etcd/store/deletions.js',
+        find: 'yield state.live.get(key);',
         replace: `{
-          if (draft.live.has(key)) revision.delete(draft.live.get(key));
-          draft.attached = draft.attached.delete(attachment(id, key));
+          if (state.live.has(key)) yield state.live.get(key);
+          state.attached = state.attached.delete(attachment(selection.lease, key));
         }`,
       },
     ],

@@ -1,0 +1,125 @@
+/**
+ * Deleting many keys in one step would outlast the election timeout. A large delete or revocation therefore takes its
+ * revision at once, and the log's ticks remove its keys in bounded steps. No request sees a part of it: one that touches
+ * those keys gets `errors.deleting` and has no effect, and its gateway repeats it when they are gone.
+ */
+import { errors } from '../api/errors.js';
+import { type KeyRange, type KeyValue, noLease } from '../api/messages.js';
+import { endOf, liveIn, Revision } from './history.js';
+import { attachment, type Deletion, type Draft, type EtcdState } from './state.js';
+
+/** The first protocol version that defers deletions. The log's meaning depends on the numbers below. */
+export const deletionsVersion = 5;
+
+/** A revision with more changes defers its deletions. It is low because one batch can hold many revisions. */
+const immediateChangesMax = 256;
+
+const removedPerTick = 1024;
+
+/** Every piece of a state transfer repeats the pending deletions. */
+const [pendingMax, rangeBytesMax] = [64, 2048];
+
+/** The keys of a range or of a lease. */
+type Selection = Omit<Deletion, 'revision' | 'index'>;
+
+const ofRange = ({ key, rangeEnd }: KeyRange): Selection => ({ key, rangeEnd, lease: noLease });
+
+const ofLease = (lease: string): Selection => ({ key: '', rangeEnd: '\0', lease });
+
+/** The keys that are attached to a lease, in ascending order. */
+export function* keysOf({ attached }: EtcdState, id: string): Generator<string, void> {
+  const prefix = attachment(id, '');
+  for (const entry of attached.keysFrom(prefix)) {
+    if (!entry.startsWith(prefix)) return;
+    yield entry.slice(prefix.length);
+  }
+}
+
+function* versionsOf(state: EtcdState, selection: Selection): Generator<KeyValue, void> {
+  if (selection.lease === noLease) yield* liveIn(state, selection);
+  else for (const key of keysOf(state, selection.lease)) yield state.live.get(key) as KeyValue;
+}
+
+const countOf = ({ live, attached }: EtcdState, selection: Selection): number => {
+  const [{ key, rangeEnd, lease }, end] = [selection, endOf(selection)];
+  if (end <= key) return 0;
+  if (lease !== noLease) return attached.rank(attachment(lease, end)) - attached.rank(attachment(lease, key));
+  return rangeEnd === '' ? Number(live.has(key)) : live.rank(end) - live.rank(key);
+};
+
+const overlap = (state: EtcdState, a: Selection, b: Selection): boolean => {
+  if (a.lease === noLease && b.lease === noLease) return a.key < endOf(b) && b.key < endOf(a);
+  if (a.lease !== noLease && b.lease !== noLease) return a.lease === b.lease;
+  const [range, { lease }] = a.lease === noLease ? [a, b] : [b, a];
+  return countOf(state, { ...range, lease }) > 0;
+};
+
+const pendingIn = ({ deletions }: EtcdState): readonly Deletion[] => deletions?.pending ?? [];
+
+/** Whether any keys have yet to be removed. */
+export const isDeleting = ({ deletions }: EtcdState): boolean => deletions?.pending[0] !== undefined;
+
+/** Whether a range may have keys that are deleted, but not removed yet. */
+export const isDeletingIn = (state: EtcdState, range: KeyRange): boolean =>
+  isDeleting(state) && pendingIn(state).some((deletion) => overlap(state, deletion, ofRange(range)));
+
+/** The same for the keys of a lease. */
+export const isDeletingOf = (state: EtcdState, lease: string): boolean =>
+  lease !== noLease && pendingIn(state).some((deletion) => overlap(state, deletion, ofLease(lease)));
+
+/** Whether a revocation of this lease has to wait for pending deletions. */
+export const mustRevokeLater = (state: EtcdState, lease: string): boolean =>
+  isDeletingOf(state, lease) || pendingIn(state).length >= pendingMax;
+
+/** Removes at most `countMax` keys of a pending deletion, and returns their number. */
+const advance = (draft: Draft, deletion: Deletion, countMax: number): number => {
+  const revision = new Revision(draft, deletion.revision, deletion.index);
+  const rest: Deletion[] = [];
+  for (const kv of versionsOf(draft, deletion)) {
+    if (revision.changes - deletion.index === countMax) {
+      rest.push({ ...deletion, index: revision.changes });
+      break;
+    }
+    revision.delete(kv);
+  }
+  draft.deletions = { pending: pendingIn(draft).flatMap((other) => (other === deletion ? rest : [other])) };
+  return revision.changes - deletion.index;
+};
+
+/** Removes a bounded number of deleted keys. */
+export const removeDeleted = (draft: Draft): void => {
+  let left = removedPerTick;
+  for (const deletion of pendingIn(draft)) if (left > 0) left -= advance(draft, deletion, left);
+};
+
+/** Call it before an operation touches a range. A transaction cannot wait for its own delete, so it finishes that. */
+export const settleRange = ({ draft, number }: Revision, range: KeyRange): void => {
+  if (!isDeleting(draft)) return;
+  for (const deletion of pendingIn(draft)) {
+    if (!overlap(draft, deletion, ofRange(range))) continue;
+    if (deletion.revision !== number) throw errors.deleting;
+    advance(draft, deletion, Infinity);
+  }
+};
+
+const deleteAll = (revision: Revision, selection: Selection): number => {
+  const { draft, number, changes } = revision;
+  const count = countOf(draft, selection);
+  const mayDefer = draft.deletions !== undefined && selection.key.length + selection.rangeEnd.length <= rangeBytesMax;
+  if (mayDefer && count > 1 && changes + count > immediateChangesMax) {
+    const pending = pendingIn(draft);
+    if (pending.length >= pendingMax && pending[0]?.revision !== number) throw errors.deleting;
+    draft.deletions = { pending: [...pending, { ...selection, revision: number, index: changes }] };
+    revision.reserve(count);
+  } else for (const kv of [...versionsOf(draft, selection)]) revision.delete(kv);
+  return count;
+};
+
+/** Deletes the keys of a settled range, and returns their number. */
+export const deleteKeys = (revision: Revision, range: KeyRange): number => deleteAll(revision, ofRange(range));
+
+/** Deletes the keys of a lease in one revision. */
+export const deleteAttached = (draft: Draft, lease: string): void => {
+  if (mustRevokeLater(draft, lease)) throw errors.deleting;
+  deleteAll(new Revision(draft), ofLease(lease));
+};
