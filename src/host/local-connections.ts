@@ -62,7 +62,7 @@ export class LocalConnectionTransport<M> implements LoopTransport {
     const { inbox, me } = this.#transport;
     return {
       put: (message, bytes) => {
-        if (!inbox.push({ packet: { source: client, target: me, message }, bytes })) return false;
+        if (!inbox.append({ packet: { source: client, target: me, message }, bytes })) return false;
         wake();
         return true;
       },

@@ -76,10 +76,11 @@ export class Inbox<M> {
 
   /** Appends a packet. If the inbox is full, counts a drop and returns `false`. */
   push(arrived: Datum<M>): boolean {
-    return this.resequence?.(arrived, (datum) => this.#append(datum)) ?? this.#append(arrived);
+    return this.resequence?.(arrived, (datum) => this.append(datum)) ?? this.append(arrived);
   }
 
-  #append(arrived: Datum<M>): boolean {
+  /** Like `push`, for a path that keeps the order. Its senders may never retry, so their packets must not be held. */
+  append(arrived: Datum<M>): boolean {
     const datum = this.screen?.(arrived) ?? arrived;
     const bytes = this.#bytes + countedBytes(datum);
     const mustWait = this.#bytes > (this.crowdedBytes ?? Infinity) && datum.bytes.length > shortBytesMax;

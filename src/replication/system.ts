@@ -3,10 +3,10 @@
 import { handOversOption } from '../checks/simulator/system-options.js';
 import type { SystemParts } from '../system/define-system.js';
 import { applications, etcdApplication, isBuiltIn } from './applications.js';
-import { EarlyRequests } from './early-requests.js';
 import type { ServiceRoles } from './host/service-host.js';
 import type { EngineTypes, ServiceTypes } from './refinement/types.js';
 import { replyAdmission } from './reply-admission.js';
+import { requestResequencer } from './request-order.js';
 import { kv } from './shared/applications/kv.js';
 import { ballotSpan, configurationOf, serviceWireName } from './shared/messages.js';
 import { said } from './shared/scenario-requests.js';
@@ -81,7 +81,7 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
         }, queueBytes);
       },
       resequencer: ({ host, state }) =>
-        new EarlyRequests((id) => (state?.()?.executor.machine ?? host.executor).sessions.live.get(id)).resequence,
+        requestResequencer((id) => (state?.()?.executor.machine ?? host.executor).sessions.live.get(id)),
       problem: ({ application }) =>
         application === kv.name
           ? undefined

@@ -6,6 +6,7 @@ import { plainIronkv } from './checks/plain-constants.js';
 import { ironkvCluster } from './refinement/cluster.js';
 import { ironkvNodes } from './refinement/nodes.js';
 import { ironkvSnapshots } from './refinement/snapshots.js';
+import { kvResequencer } from './request-order.js';
 import { parameterTable } from './shared/configuration.js';
 import { kvSchema } from './shared/messages.js';
 import { said } from './shared/scenario-requests.js';
@@ -24,7 +25,10 @@ export const ironkv = defineSystem({
   tools: () => import('./tools/tools.js'),
   cluster: ironkvCluster,
   proofs: async () => (await import('./proof/link.js')).proofs,
-  gateway: { open: async (parts) => (await import('./client/resp-store.js')).kvRespStore(parts) },
+  gateway: {
+    open: async (parts) => (await import('./client/resp-store.js')).kvRespStore(parts),
+    resequencer: kvResequencer,
+  },
   snapshots: ironkvSnapshots,
   members: async () => (await import('./client/admin-client.js')).ironkvMembershipAdmin,
   simulation: async () => (await import('./checks/simulation/simulation.js')).ironkvSimulation,

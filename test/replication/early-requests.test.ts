@@ -1,9 +1,11 @@
 /** The order in which a replica's inbox takes the requests of a session. */
 import { expect, test } from 'vitest';
+import { earlyLimits } from '../../src/network/early-requests.js';
 import { Inbox } from '../../src/network/inbox.js';
-import { EarlyRequests, earlyLimits } from '../../src/replication/early-requests.js';
+import { requestResequencer } from '../../src/replication/request-order.js';
 import type { Message, ServiceMessage } from '../../src/replication/shared/messages.js';
 import { endPoint } from '../../src/spec/endpoint.js';
+import { kvResequencer } from '../../systems/ironkv/request-order.js';
 
 const address = endPoint('127.0.0.1:1');
 
@@ -11,7 +13,7 @@ const address = endPoint('127.0.0.1:1');
 const replica = () => {
   const executed = { token: 7, high: 0 };
   const inbox = new Inbox<ServiceMessage>(4096);
-  inbox.resequence = new EarlyRequests((id) => ({ ...executed, ordered: id > 0 })).resequence;
+  inbox.resequence = requestResequencer((id) => ({ ...executed, ordered: id > 0 }));
   const arrive = (seqnos: readonly number[], fields: Partial<Message<'request'>> = {}): readonly unknown[] => {
     for (const seqno of seqnos) {
       const usual = { session: 1, token: 7, floor: 1, until: 0, value: new Uint8Array(1) };
@@ -61,4 +63,17 @@ test.each([
     { value: new Uint8Array(bytes) },
   );
   expect([arrive([1]).length, arrive([2]).length]).toEqual([1, count + 1]);
+});
+
+test.each([
+  [true, [0, 1, 2]],
+  [false, [2, 1, 0]],
+])('if ordered is %s, IronKV takes reversed requests as %j', (ordered, seqnos) => {
+  const inbox = new Inbox<{ readonly tag: string; readonly seqno: number }>(8);
+  inbox.resequence = kvResequencer();
+  for (const seqno of [2, 1, 0]) {
+    const message = { tag: 'request', session: { number: 1, nonce: 2 }, seqno, floor: 0, ordered };
+    inbox.push({ packet: { source: address, target: address, message }, bytes: new Uint8Array() });
+  }
+  expect(seqnos.map(() => inbox.shift()?.packet.message.seqno)).toEqual(seqnos);
 });

@@ -4,6 +4,7 @@ import { entry } from '../../../src/system/checks/exploration-entry.js';
 import { type SystemParts, systemOf } from '../../../src/system/define-system.js';
 import { replicated } from '../../raft/public/transformer.js';
 import { hostImage } from '../protocol/image.js';
+import { kvResequencer } from '../request-order.js';
 import { isRead } from '../shared/commands.js';
 import { kvSchemaOf } from '../shared/messages.js';
 import { ironkv } from '../system.js';
@@ -63,7 +64,10 @@ export const ironkvReplicated = systemOf<ReplicatedKvTypes>({
   ...(replicatedKv.parts as unknown as SystemParts<ReplicatedKvTypes>),
   capabilities: { deadlines: true, ttls: true, quota: true },
   tools: () => import('../tools/group-tools.js'),
-  gateway: { open: async (parts) => (await import('../client/group-resp-store.js')).groupRespStore(parts) },
+  gateway: {
+    open: async (parts) => (await import('../client/group-resp-store.js')).groupRespStore(parts),
+    resequencer: kvResequencer,
+  },
   ...(ironkv.parts.members && { members: ironkv.parts.members }),
   explorations: () => ({
     'ironkv-replicated': entry({
