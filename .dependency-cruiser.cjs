@@ -95,10 +95,12 @@ module.exports = {
       'src/storage',
       ...judged,
     ]),
-    ...['audit', 'counterexamples', 'suite'].map((room) =>
+    ...['audit', 'counterexamples', 'episodes', 'suite'].map((room) =>
       layer(`${room}-stands-on-the-simulator`, `src/checks/${room}`, [
         `src/checks/${room}`,
         ...(room === 'counterexamples' ? ['src/web'] : []),
+        ...(room === 'episodes' ? ['src/checks/counterexamples', 'src/client'] : []),
+        ...(room === 'suite' ? ['src/checks/episodes'] : []),
         'src/checks/simulator',
         'src/bootstrap',
         'src/checks/linearizability',

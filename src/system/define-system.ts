@@ -564,6 +564,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const { exceptionsMistake } = await import('../checks/simulator/exceptions.js');
     const { shortGoals, shortSimulation } = await import('./checks/short-simulation.js');
     const { protocol, schema, simulation, asks = [], clients, roles, libraries } = this.parts;
+    const { checkedClients } = await import('./checks/clients.js');
+    const requests = { asks, askArguments: this.askArguments, encode: this.#nodes.codec.encode };
     const model = clusterModelOf(this.parts);
     const actions = protocol.names.filter((name) => name !== ignoring);
     const simulated: SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'> = {
@@ -576,18 +578,21 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
         : {
             ...shortSimulation<T>(
               this.parts.constants,
-              {
-                asks,
-                askArguments: this.askArguments,
-                encode: this.#nodes.codec.encode,
-                exceptions: simulation.exceptions,
-              },
+              { ...requests, exceptions: simulation.exceptions },
               clients,
               simulation,
               roles,
             ),
             exceptions: simulation.exceptions,
           }),
+      askedService:
+        clients && asks.length > 0
+          ? (constants) => ({
+              ...requests,
+              clients: checkedClients(clients(constants), asks),
+              exceptions: simulated.exceptions,
+            })
+          : undefined,
       declaredParameters: {
         table: this.parts.parameters,
         mistakesIn: (constants): readonly string[] => {

@@ -7,18 +7,20 @@ import { readCounterexample } from '../checks/counterexamples/counterexample.js'
 import type { Counterexamples } from '../checks/counterexamples/counterexamples.js';
 import { normalScenario } from '../checks/scenarios/script.js';
 import type { SimulatedSystem } from '../checks/simulator/simulated-system.js';
-import { type SuiteOptions, suiteOf } from '../checks/suite/suite.js';
+import { type SuiteOptions, searchStepsOf, suiteOf } from '../checks/suite/suite.js';
 import { checkedAlone } from '../layers/checked-alone.js';
 import type { HostRefinement } from '../refinement/host/host-refinement.js';
 import type { Packet } from '../spec/packet.js';
 import { E } from '../spec/prelude.js';
 import type { Service } from '../spec/service.js';
 import { placeFrom } from '../system/modules.js';
+import { type AnyService, isService } from '../system/service/api.js';
 import { readTextFile } from '../text/file.js';
 import { readJsonFile } from '../text/json.js';
 import { fileKinds } from '../text/limits.js';
 import type { ContractOptions } from './contract/options.js';
 import { toBeJustifiedBy, toHold, toRefine } from './matchers.js';
+import { serviceCase } from './service-case.js';
 
 export { arbitraryOf } from '../checks/simulator/arbitrary.js';
 export {
@@ -73,6 +75,14 @@ const simulatedAt = async <T extends SystemTypes>(path: string): Promise<Simulat
   return typed.simulated(application && placeFrom(process.cwd(), application));
 };
 
+/** The service that a system implements or replicates, if any. */
+const serviceOf = async (subject: object | string): Promise<AnyService | undefined> => {
+  if (typeof subject !== 'string') return 'api' in subject && isService(subject.api) ? subject.api : undefined;
+  const { serviceNamed, subjectNamed } = await import('../registry/subject.js');
+  const { system, application } = await subjectNamed(subject);
+  return (await serviceNamed(application)) ?? (await (await import('../registry/systems.js')).systemNamed(system)).api;
+};
+
 /**
  * Declares the generic tests of `system` in the calling test file. Call it with `await`. Environment variables override
  * the options: IRONKEEL_SEED sets the first seed, and IRONKEEL_SAVE_REGRESSIONS=1 adds each failing run to the
@@ -84,13 +94,16 @@ export const refinementSuite = async <T extends SystemTypes>(
 ): Promise<void> => {
   const given = typeof system === 'string' ? await simulatedAt<T>(system) : system;
   const simulated = 'simulated' in given ? await (await checkedAlone(given)).simulated() : given;
+  const seed = seedFromEnvironment() ?? options.seed ?? 1;
+  const [api, requests] = [await serviceOf(system), searchStepsOf(options) / 2];
+  const ofService = api !== undefined && requests > 0 ? [serviceCase(api, seed, requests)] : [];
   const suite = suiteOf(simulated, {
     ...options,
-    seed: seedFromEnvironment() ?? options.seed,
+    seed,
     saveRegressions: process.env.IRONKEEL_SAVE_REGRESSIONS === '1',
   });
   describe(suite.title, () => {
-    for (const { name, run } of suite.cases) it(name, run, timeoutMs);
+    for (const { name, run } of [...ofService, ...suite.cases]) it(name, run, timeoutMs);
   });
 };
 

@@ -52,6 +52,24 @@ describe('check', () => {
     expect(readFileSync(report, 'utf8')).toMatch(/<failure type="HOST_THREW".*throws\.ts:6/);
   });
 
+  it('saves a finding of the episode search, which replays and can be viewed', async () => {
+    const system = counter('repeats.ts', 'reply(request, Math.min(s.n + 1, 2))');
+    const file = join(bench.folder, 'repeats.json');
+    const { stdout } = await run('check', system, '--out', file);
+    expect(stdout).toMatch(/^FAILED .*linearizable.*found by the episode search.*--seed \d+\ninspect it/s);
+    const replayed = await run('replay', file, '--system', system, '--json');
+    expect([replayed.code, lastJson(replayed.stdout)]).toMatchObject([1, { same: true }]);
+    const page = await run('trace', 'export', file, '--system', system, '--format', 'html');
+    expect([page.code, page.stderr, page.stdout.includes('NOT_LINEARIZABLE')]).toEqual([0, '', true]);
+  });
+
+  it('does not pass a service whose state explodes', async () => {
+    const requests = "{ double: { apply: (text) => [text + text, 'ok'] } }";
+    const text = `import { service } from 'ironkeel'; export default service({ name: 'big', init: 'x', requests: ${requests} });`;
+    const { code, stdout } = await run('check', write('big.ts', text));
+    expect([code, stdout]).toEqual([4, expect.stringMatching(/^INCONCLUSIVE .*bound what "double" adds/)]);
+  });
+
   it('does not pass a spec without a property, or one whose search did not finish', async () => {
     const empty = await bench.run('check', spec('Empty', '1 - x', ''));
     expect(empty).toMatchObject({ code: 4, stdout: expect.stringMatching(/^INCONCLUSIVE .*no safety property/) });

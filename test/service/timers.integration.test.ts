@@ -2,11 +2,12 @@
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { simulate } from '../../src/checks/simulator/simulator.js';
 import { firstTimer } from '../../src/replication/service/timers.js';
 import { ironrsm } from '../../systems/ironrsm/index.js';
 import { wormpaxos } from '../../systems/wormpaxos/index.js';
 import { sized } from '../campaign-size.js';
-import { firstFound, goodRuns } from '../transformers/runs.js';
+import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
 
 const short = { steps: 200, nodes: 3 };
 const jobs = fileURLToPath(new URL('../../examples/jobs/jobs-v2.ts', import.meta.url));
@@ -65,4 +66,31 @@ it('a log whose time outruns real time is reported', async () => {
     return { ...cluster, clients: cluster.clients.map((client) => (client.bind ? client : atHalfSpeed(client))) };
   };
   expect((await firstFound({ ...system, draw }, [], short))?.rule).toBe('no timer fires early');
+});
+
+it('a replica that overlooks the timers of a recovered state is reported', async () => {
+  const faulty = withApplication(({ apply, expiry }) => {
+    const noticed = new WeakSet<object>();
+    const noticing = (before, after) => {
+      if (after.timers && after.timers !== before.timers) noticed.add(after.timers);
+      return after;
+    };
+    return {
+      apply: (app, line, nowMs) => {
+        const applied = apply(app, line, nowMs);
+        return { ...applied, state: noticing(app, applied.state) };
+      },
+      expiry: {
+        ...expiry,
+        sweep: (app, nowMs) => noticing(app, expiry.sweep(app, nowMs)),
+        isPending: (app) => expiry.isPending(app) && noticed.has(app.timers),
+      },
+    };
+  });
+  // The runs of these seeds have lone timers. Other clients would soon schedule a timer that hides the fault.
+  const run = runOf(4, ['restart'], { ...short, tier: 'light', strengths: { restart: 1 } });
+  expect((await simulate(system, run)).found).toBeUndefined();
+  const waits = async (seed: number): Promise<boolean> =>
+    JSON.stringify((await simulate(faulty, { ...run, seed })).found ?? null).includes('to fire');
+  expect((await waits(4)) || (await waits(10)) || (await waits(16)) || (await waits(22))).toBe(true);
 });

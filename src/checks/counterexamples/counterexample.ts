@@ -20,6 +20,8 @@ export const counterexampleVersion = 2;
 export const counterexampleVersionWithOptions = 3;
 /** Adds `run.tier`. Only light runs use it, because an older reader would replay the full run of the same seed. */
 export const counterexampleVersionWithTier = 4;
+/** Adds `run.episodes`. Only the episode search uses it, because an older reader would replay with the host code. */
+export const counterexampleVersionWithEpisodes = 5;
 
 const nullable = <A>(type: t.Type<A, unknown>) => t.union([type, t.null]);
 
@@ -59,6 +61,10 @@ const body = t.type({
     }),
     t.partial({
       tier: t.literal('light'),
+      /** For a finding of the episode search: the nodes run the protocol, and the clients may send these requests. */
+      episodes: t.type({
+        requests: t.array(t.type({ client: t.string, seqno: t.number, asked: t.string, transmission: t.number })),
+      }),
       changes: t.boolean,
       handOvers: t.boolean,
       /** For a whole run: whether sends marked as settled could leave before their step was durable. */
@@ -105,8 +111,10 @@ const digestOf = (counterexample: Counterexample): string =>
   createHash('sha256').update(JSON.stringify(counterexample)).digest('hex');
 
 /** The version of the file. The public type keeps its two versions, so a light run has version 3 in memory. */
-export const fileVersionOf = ({ version, run }: Counterexample): number =>
-  run.tier === undefined ? version : counterexampleVersionWithTier;
+export const fileVersionOf = ({ version, run }: Counterexample): number => {
+  if (run.episodes !== undefined) return counterexampleVersionWithEpisodes;
+  return run.tier === undefined ? version : counterexampleVersionWithTier;
+};
 
 /** The file's text, one step a line, so that people can read it. */
 export const writeCounterexample = (counterexample: Counterexample): string => {
@@ -141,10 +149,11 @@ export const readCounterexample = (parsed: unknown): E.Either<string, Counterexa
   if (typeof parsed !== 'object' || parsed === null || !isCounterexample(parsed))
     return E.left(`is not in the ${counterexampleFormat} format`);
   const { digest, ...rest } = parsed as Readonly<Record<string, unknown>>;
-  const version = rest.version === counterexampleVersionWithTier ? counterexampleVersionWithOptions : rest.version;
+  const isLater = rest.version === counterexampleVersionWithTier || rest.version === counterexampleVersionWithEpisodes;
+  const version = isLater ? counterexampleVersionWithOptions : rest.version;
   if (!body.props.version.is(version))
     return E.left(
-      `is a version ${JSON.stringify(rest.version)} counterexample, but this release reads versions ${counterexampleVersion} to ${counterexampleVersionWithTier}`,
+      `is a version ${JSON.stringify(rest.version)} counterexample, but this release reads versions ${counterexampleVersion} to ${counterexampleVersionWithEpisodes}`,
     );
   const decoded = body.decode({ ...rest, version });
   if (E.isLeft(decoded)) return E.left(`is a damaged counterexample: ${fieldError(decoded.left)}`);

@@ -19,6 +19,7 @@ import {
 } from './counterexample-results.js';
 import type { PlainConstants } from './plain-constants.js';
 import { clusterOf, headOf, plainSchedule, readSchedule, runOptionsOf, violationOf } from './plain-form.js';
+import { protocolOnly } from './protocol-only.js';
 import { type DrawnCluster, Recorder } from './recorder.js';
 import { receivesIn, type Schedule } from './schedule.js';
 import {
@@ -144,7 +145,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     if (E.isLeft(read)) return read;
     if (read.right === undefined) return this.#wholeRuns.replay(file);
     const { cluster, schedule, clients } = read.right;
-    const system = await this.#systemFor(file.violation.code);
+    const system = await this.#systemOf(file);
     const [one, two] = [0, 1].map(() => execute(system, cluster, schedule, { clients })) as [Execution, Execution];
     return E.right({
       found: one.found,
@@ -160,7 +161,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     if (E.isLeft(read)) return read;
     if (read.right === undefined) return this.#wholeRuns.show(file);
     const { cluster, schedule, clients } = read.right;
-    const system = await this.#systemFor(file.violation.code);
+    const system = await this.#systemOf(file);
     const steps: ExecutedStep<T>[] = [];
     const { found } = execute(system, cluster, schedule, {
       clients,
@@ -168,6 +169,10 @@ class Maker<T extends SystemTypes> implements Counterexamples {
       onStep: (step) => steps.push(step),
     });
     return E.right({ ...shownIn(this.#system, cluster, steps), window: undefined, found });
+  }
+
+  async #systemOf({ run, violation }: Counterexample): Promise<ScheduledSystem<T>> {
+    return run.episodes ? protocolOnly(this.#system, run.episodes.requests) : this.#systemFor(violation.code);
   }
 
   /** Returns the system, with the check of its proved modules or decision rules enabled if `code` needs that check. */
@@ -180,13 +185,17 @@ class Maker<T extends SystemTypes> implements Counterexamples {
   /** Decodes a file's schedule and cluster. The result is `undefined` for a whole-run counterexample. */
   async #read(file: Counterexample): Promise<E.Either<string, ReadSchedule<T['constants']> | undefined>> {
     if (file.schedule === null) return E.right(undefined);
-    const clients = file.violation.check === 'LIN';
-    if (clients && this.#system.scheduledClients === undefined)
+    const isOfHistory = file.violation.check === 'LIN';
+    const clients = isOfHistory || file.run.episodes !== undefined;
+    const { scheduledClients } = await this.#systemOf(file);
+    if (isOfHistory && scheduledClients === undefined)
       return E.left("the violation in the file concerns the client history, but this system's clients record none");
     const cluster = await this.#clusterOf(file);
     if (E.isLeft(cluster)) return cluster;
     const schedule = readSchedule(file.schedule, this.#system.definition.refinement.codec);
     if (E.isLeft(schedule)) return schedule;
+    const made = E.tryCatch(() => file.run.episodes && scheduledClients?.(cluster.right.constants), String);
+    if (E.isLeft(made)) return E.left(`a request in the file is not valid: ${made.left}`);
     return E.right({ cluster: cluster.right, schedule: schedule.right, clients });
   }
 

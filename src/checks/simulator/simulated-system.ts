@@ -27,6 +27,7 @@ import type { Trigger } from './faults/triggers.js';
 import type { Random } from './random.js';
 import type { ParameterChoices, Steering } from './steering.js';
 import type { WithSystemOptions } from './system-options.js';
+import type { SimulatedService } from './users/service.js';
 
 /** A simulated client's access to the network, time and randomness. */
 export interface ClientIo<M> {
@@ -225,6 +226,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly withoutRight?: (packet: Packet<T['message']>, constants: T['constants']) => boolean;
   /** Models the clients of a schedule. Without it, a linearizability violation is saved as a whole run. */
   readonly scheduledClients?: (constants: T['constants']) => ScheduledClients<T['message']>;
+  /** The requests of clients without sessions, which the episode search sends. `defineSystem` sets it. */
+  readonly askedService?: ((constants: T['constants']) => SimulatedService<T['message']>) | undefined;
   readonly model: (constants: T['constants']) => ModelOf<T>;
   /** Loads the proved modules against which runs are checked. */
   readonly proofs?: (() => Promise<readonly SystemProof<T>[]>) | undefined;

@@ -12,6 +12,7 @@ import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
 import { stepMsMaxDefault } from '../simulator/watchdog.js';
 import { codecCase } from './codec-case.js';
+import { episodeCase } from './episode-case.js';
 import { IdleActions, idleCase } from './idle-case.js';
 import { initCase } from './init-case.js';
 import { type Regressions, readRegressions } from './regressions.js';
@@ -29,6 +30,11 @@ export interface SuiteOptions extends Partial<Omit<SuiteBudget, 'seed'>> {
   readonly seed?: number | undefined;
   /** Light runs, in addition to the full `runs`. Default 210, or two for each full run if `runs` is set. */
   readonly lightRuns?: number | undefined;
+  /**
+   * The steps of the episode search. `refinementSuite` also searches a service's own logic, with half as many requests.
+   * The default is three times `runs` times `steps`, and 0 turns both searches off.
+   */
+  readonly searchSteps?: number | undefined;
   /** Path of the file of runs that once failed; they run first. Without it none are kept. */
   readonly regressions?: string | undefined;
   /** Whether a run that fails is added to that file. */
@@ -60,6 +66,13 @@ const defaults: SuiteBudget = {
 
 const withoutUndefined = (options: SuiteOptions): Partial<SuiteBudget> =>
   Object.fromEntries(Object.entries(options).filter(([key, value]) => key in defaults && value !== undefined));
+
+/** The size of the searches. Throws a `RangeError` if it is invalid. */
+export const searchStepsOf = (options: SuiteOptions): number => {
+  const { runs = defaults.runs, steps = defaults.steps, searchSteps = Math.ceil(3 * runs * steps) } = options;
+  if (Number.isInteger(searchSteps) && searchSteps >= 0) return searchSteps;
+  throw new RangeError(`searchSteps must be a whole number of at least 0, not ${searchSteps}`);
+};
 
 /**
  * The refinement suite of `system`. Its cases share the light and full runs from `seed` on, which are made on
@@ -115,6 +128,7 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
       ...runs.cases(),
       partsCase(parts, runs),
       idleCase(idle, runs),
+      ...episodeCase(system, budget, searchStepsOf(options)),
       ...(budget.scheduleRuns > 0 ? [scheduleCase(runs, budget)] : []),
     ],
   };

@@ -6,32 +6,50 @@ import { isModulePath, placeFrom } from '../../system/modules.js';
 import { conclude, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { printableLines } from '../../text/printable.js';
 import { withJunit } from '../output/junit.js';
+import type { Finding } from './check/phase.js';
 import type { CheckOptions } from './check/phases.js';
 
 interface CheckFlags extends CheckOptions {
   readonly watch?: boolean;
   readonly json?: boolean;
   readonly junit?: string;
+  readonly out?: string;
 }
 
 const secondsDefault = 10;
 
-const watchSystem = async (system: string, { seconds, seed, application, junit, json }: CheckFlags): Promise<void> => {
+const watchSystem = async (
+  system: string,
+  { seconds, seed, application, junit, out, json }: CheckFlags,
+): Promise<void> => {
   const ofApplication = isModulePath(application ?? '') ? placeFrom(process.cwd(), application ?? '') : undefined;
   const modules = [moduleOf(system), ofApplication].flatMap((module) => module?.split('#')[0] ?? []);
   if (modules.length === 0)
     throw new UsageError(`--watch needs a file to watch, such as ./system.ts, but "${system}" is not one.`);
   for (const module of modules) if (!existsSync(module)) throw new UsageError(`${module} does not exist.`);
-  const flags = Object.entries({ seconds, seed, application, junit }).flatMap(([flag, value]) =>
+  const flags = Object.entries({ seconds, seed, application, junit, out }).flatMap(([flag, value]) =>
     value === undefined ? [] : [`--${flag}=${value}`],
   );
   await (await import('./check/watch.js')).watch(modules, ['check', system, ...flags, ...(json ? ['--json'] : [])]);
 };
 
+/** Saves the counterexample of a finding, and returns the lines that say so. */
+const save = async (system: string, { counterexample }: Finding, path: string): Promise<readonly string[]> => {
+  if (counterexample === undefined)
+    return [`${path} was not written: --out saves the traces of the episode search and the simulator`];
+  const { writeCounterexample } = await import('../../checks/counterexamples/counterexample.js');
+  (await import('./counterexamples/counterexample-file.js')).writeText(path, writeCounterexample(counterexample));
+  const isOwn = moduleOf(system) !== undefined && !isModulePath(counterexample.cluster?.application ?? '');
+  const file = isOwn ? `${path} --system ${system}` : path;
+  return [`inspect it: ironkeel replay ${file}`, `            ironkeel view ${file}`];
+};
+
 const check = async (system: string, flags: CheckFlags): Promise<void> => {
   if (flags.watch === true) return watchSystem(system, flags);
-  const { exitCode, lines, fields } = await (await import('./check/phases.js')).checkSystem(system, flags);
+  const { exitCode, lines, fields, finding } = await (await import('./check/phases.js')).checkSystem(system, flags);
   process.stdout.write(`${printableLines(lines.join('\n'))}\n`);
+  if (finding !== undefined && flags.out !== undefined)
+    process.stdout.write(`${(await save(system, finding, flags.out)).join('\n')}\n`);
   conclude({ command: 'check', exitCode, json: flags.json === true, fields: { ...fields, seed: flags.seed } });
 };
 
@@ -48,6 +66,7 @@ export const registerCheck = (program: Command): void => {
       .option('--seconds <n>', 'CPU seconds to search for', wholeFlag('--seconds', 1, 86_400), secondsDefault)
       .option('--seed <n>', 'seed of the random choices', wholeFlag('--seed', 0), 1)
       .option('--application <module>', 'the application that the system replicates, as for simulate')
+      .option('--out <file>', 'save the counterexample of a violation, for replay and view')
       .option('--json', 'print one JSON object as the last line')
       .action(check),
   );

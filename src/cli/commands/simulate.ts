@@ -42,6 +42,7 @@ import {
   withCampaignFlags,
 } from './simulate/flags.js';
 import { runCampaign } from './simulate/run-campaign.js';
+import { withServiceSearch } from './simulate/service-search.js';
 import { parseSystemOptions } from './simulate/system-options.js';
 import { tiersFor } from './simulate/tier-flag.js';
 import {
@@ -257,13 +258,15 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   const scope = flags.coverage ? coverageScope(system, flags.application, flags.coverageInclude ?? []) : undefined;
   const executed: ExecutedScript[] = [];
   const running = runCampaign(named, simulation, options, flags.jobs, scope && executed);
-  const result = await orFailure(command, flags, running);
-  if (result === undefined) return;
+  const simulated = await orFailure(command, flags, running);
+  if (simulated === undefined) return;
+  const { result, replay: ofService } = await withServiceSearch(simulated, system, flags.application, seed);
   const { found: violations, foundIn, selfTestsCached, ...sums } = result;
   // Not part of the report, which is the same whenever the command is repeated.
   if (selfTestsCached === true && process.stderr.isTTY)
     process.stderr.write('self-tests skipped: this build has passed them before\n');
-  const replay = foundIn && replayCommand(system, flags, foundIn, simulation);
+  const ofRun = foundIn && replayCommand(system, flags, foundIn, simulation);
+  const replay = ofService ?? ofRun;
   const { report, save } = await counterexampleOf(system, flags, result);
   const lineCoverage = scope && violations.length === 0 ? await reportCoverage(scope, executed) : undefined;
   tell(system, result, seed, replay, report);

@@ -48,7 +48,18 @@ export const runInMemory = async <A>(run: () => Promise<A>): Promise<A> => {
   }
 };
 
-/** `checked`, or `plain` during `runInMemory`. */
+/** Like `runInMemory`, for the synchronous work of a search whose findings are replayed with the checks. */
+export const withoutPurityChecks = <A>(work: () => A): A => {
+  const outer = isInMemory;
+  isInMemory = true;
+  try {
+    return work();
+  } finally {
+    isInMemory = outer;
+  }
+};
+
+/** `checked`, or `plain` during `runInMemory` and `withoutPurityChecks`. */
 export const unlessInMemory =
   <A extends readonly unknown[], R>(checked: (...args: A) => R, plain: (...args: A) => R) =>
   (...args: A): R =>

@@ -21,7 +21,7 @@ interface Habit {
 }
 
 /** The strings and numbers in a value. `withFields` includes the names of fields, which may be keys. */
-const scalarsIn = (value: unknown, withFields: boolean): readonly unknown[] => {
+export const scalarsIn = (value: unknown, withFields: boolean): readonly unknown[] => {
   const kinded = kindIfAny(value);
   if (kinded === undefined || kinded.kind === 'bytes') return [];
   if (kinded.kind === 'primitive') return typeof value === 'string' || Number.isSafeInteger(value) ? [value] : [];
@@ -29,7 +29,7 @@ const scalarsIn = (value: unknown, withFields: boolean): readonly unknown[] => {
   return scalarsIn(withFields ? Object.entries(kinded.value) : Object.values(kinded.value), withFields);
 };
 
-const fitting = (shape: Shape, values: readonly unknown[]): readonly unknown[] =>
+export const fitting = (shape: Shape, values: readonly unknown[]): readonly unknown[] =>
   values.filter((value) =>
     shape.kind === 'int'
       ? typeof value === 'number' && value >= shape.min && value <= shape.max

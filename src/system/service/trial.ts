@@ -1,26 +1,26 @@
 /**
- * Tests a service by itself, on generated sequences of requests. A bug in its own logic needs no cluster, and is
- * reported with the few requests that cause it.
+ * Tests a service by itself, on fixed sequences of requests. Simulated clients and models take their requests from
+ * these sequences, so saved runs depend on them. search.ts goes further.
  */
 
 import { Random } from '../../checks/simulator/random.js';
-import { ImpureStep } from '../../protocol/purity/pure.js';
+import { growthOf } from '../../protocol/values/footprint.js';
 import { equalValues, showValue } from '../../refinement/values/index.js';
-import { type Check, holds, type Violation } from '../../spec/check.js';
+import { type Check, holds } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
-import { thrownAt } from '../../text/thrown-at.js';
 import { ModuleFault } from '../modules.js';
-import { evidenceOf } from '../predicates.js';
 import { isRefusal, type Request } from './api.js';
-import { type Definition, type Executed, execute } from './definition.js';
-import { isFailure } from './language.js';
-import { ReferenceService } from './reference.js';
+import { type Definition, execute } from './definition.js';
+import { failureOf, type OnStep, type Script, type Step, shrunk } from './script.js';
 import { RequestSource } from './workload.js';
+
+export { noFailureRule, violationUnder } from './script.js';
 
 const sequenceCount = 100;
 const sequenceLength = 30;
 
-export const noFailureRule = 'no request fails with an internal error';
+/** A state explodes if it has grown by `bytes`, and `leaps` requests each added far more than any before. */
+const exploding = { bytes: 4 * 1024 * 1024, leaps: 7 };
 
 export interface Trial {
   readonly verdict: Check;
@@ -29,104 +29,9 @@ export interface Trial {
   readonly accepted: ReadonlySet<string>;
   /** The names of the requests that changed the state at least once. */
   readonly writers: ReadonlySet<string>;
+  /** Set if the trial stopped because the state multiplies. A simulation would then fill the heap. */
+  readonly explosion?: string;
 }
-
-/** The rule that the outcome of a request breaks, if any. */
-export const violationIn = ({ invariants }: Definition, { state, reply, thrown }: Executed): Violation | undefined => {
-  if (isFailure(reply)) {
-    const at = thrownAt((thrown as Error | undefined)?.stack);
-    return { code: 'INVARIANT', rule: noFailureRule, evidence: { ...reply, ...(at && { at }) } };
-  }
-  for (const [rule, predicate] of Object.entries(invariants)) {
-    const evidence = evidenceOf(predicate(state), () => ({ state: showValue(state) }));
-    if (evidence !== undefined) return { code: 'INVARIANT', rule, evidence };
-  }
-  return undefined;
-};
-
-/**
- * `violationIn`, except for the bugs of earlier versions: those cannot be edited, and `latest` may exist to fix them.
- */
-export const violationUnder = (
-  latest: Definition,
-  active: Definition,
-  executed: Executed,
-  isMigration = false,
-): Violation | undefined =>
-  active === latest || (isMigration && isFailure(executed.reply)) ? violationIn(active, executed) : undefined;
-
-type OnStep = (request: Request, before: unknown, after: Executed) => void;
-
-/** A request, a wait for the next timer, or the switch to a version. */
-type Step = { readonly request: Request } | 'timer' | { readonly version: Definition };
-
-/** Steps from the initial state of `start`. */
-interface Script {
-  readonly start: Definition;
-  readonly latest: Definition;
-  readonly steps: readonly Step[];
-}
-
-/** The time between two requests, in turn. */
-const gapsMs = [1, 0, 7, 1, 100, 0, 2, 1500];
-
-const impure = (name: string, { message }: ImpureStep): Violation => ({
-  code: 'INVARIANT',
-  rule: `${name} depends only on the state and its arguments, and its state can be stored`,
-  evidence: { message },
-});
-
-/** The evidence of a violation lists the steps that led to it. */
-const run = ({ start, latest, steps }: Script, onStep?: OnStep): Violation | undefined => {
-  const reference = new ReferenceService(start);
-  const lines: (() => string)[] = [];
-  let [nowMs, name] = [0, ''];
-  const take = (step: Step): Executed | undefined => {
-    const { service, state, timers } = reference;
-    if (step !== 'timer' && 'version' in step) {
-      name = 'migrate';
-      lines.push(() => `(switch to version ${step.version.version})`);
-      return reference.switchTo(step.version, nowMs);
-    }
-    const timer = step === 'timer' ? timers[0] : undefined;
-    const request = step === 'timer' ? timer?.request : step.request;
-    if (request === undefined) return undefined;
-    name = request.tag;
-    nowMs = Math.max(nowMs + (gapsMs[lines.length % gapsMs.length] as number), (timer?.dueMs ?? 0) + 1);
-    const note = timer || service.requests.get(name)?.isTimed ? ` (${timer ? 'timer ' : ''}at ${nowMs} ms)` : '';
-    lines.push(() => service.language.lineOf(request) + note);
-    const executed = timer ? reference.fire(timer, nowMs) : reference.execute(request, nowMs);
-    onStep?.(request, state, executed);
-    return executed;
-  };
-  let violation = violationUnder(latest, start, { state: start.init, reply: null });
-  try {
-    for (const step of steps) {
-      const executed = violation === undefined ? take(step) : undefined;
-      if (executed !== undefined) violation = violationUnder(latest, reference.service, executed, name === 'migrate');
-    }
-  } catch (error) {
-    if (!(error instanceof ImpureStep)) throw error;
-    violation = impure(name, error);
-  }
-  if (violation === undefined) return undefined;
-  return {
-    ...violation,
-    evidence: { requests: lines.map((line) => line()).join('; ') || 'none', ...violation.evidence },
-  };
-};
-
-const shrunk = (script: Script, found: Violation): Violation => {
-  const { steps } = script;
-  for (const [i, step] of [...steps.entries()].reverse()) {
-    // The requests after a switch belong to the new version.
-    if (step !== 'timer' && 'version' in step) continue;
-    const fewer = { ...script, steps: steps.toSpliced(i, 1) };
-    const violation = run(fewer);
-    if (violation?.rule === found.rule) return shrunk(fewer, violation);
-  }
-  return found;
-};
 
 const stepsOf = (requests: readonly Request[], random: Random): readonly Step[] =>
   requests.flatMap((request): Step[] => (random.chance(0.2) ? [{ request }, 'timer'] : [{ request }]));
@@ -141,6 +46,21 @@ const afterSwitches = (script: Script, random: Random): Script => {
   return afterSwitches({ ...script, start: previous, steps }, random);
 };
 
+/** The sequence is shorter than usual if the state explodes. */
+const drawSequence = (service: Definition, random: Random): Request[] => {
+  const source = new RequestSource(service, random);
+  const requests: Request[] = [];
+  let [bytes, leaps, largest] = [0, 0, 0];
+  while (requests.length < sequenceLength && (bytes < exploding.bytes || leaps < exploding.leaps)) {
+    const before = source.state;
+    requests.push(source.next(random));
+    const grown = growthOf(before, source.state).bytes;
+    if (grown > 1.5 * largest) [leaps, largest] = [leaps + 1, grown];
+    bytes += grown;
+  }
+  return requests;
+};
+
 const newTrial = (service: Definition): Trial => {
   // Saved runs depend on the generated requests, so timers and switches have a random source of their own.
   const [random, schedule] = [new Random(1), new Random(2)];
@@ -150,13 +70,16 @@ const newTrial = (service: Definition): Trial => {
     if (timerChanges !== undefined || !equalValues(before, state)) trial.writers.add(tag);
   };
   while (trial.sequences.length < sequenceCount) {
-    const source = new RequestSource(service, random);
-    const requests = Array.from({ length: sequenceLength }, () => source.next(random));
+    const requests = drawSequence(service, random);
     trial.sequences.push(requests);
     const own: Script = { start: service, latest: service, steps: stepsOf(requests, schedule) };
     const script = trial.sequences.length % 2 === 0 ? afterSwitches(own, schedule) : own;
-    const violation = run(script, note);
-    if (violation !== undefined) return { ...trial, verdict: E.left(shrunk(script, violation)) };
+    const failure = failureOf(script, note);
+    if (failure !== undefined) return { ...trial, verdict: E.left(shrunk(failure).violation) };
+    if (requests.length < sequenceLength) {
+      const explosion = `the state of ${service.name} multiplied to several megabytes in ${requests.length} requests, so the checks stopped: bound what "${requests.at(-1)?.tag}" adds to it`;
+      return { ...trial, verdict: holds, explosion };
+    }
   }
   return { ...trial, verdict: holds };
 };
@@ -172,8 +95,9 @@ export const trialOf = (service: Definition): Trial => {
 
 /** A check with requests that do nothing would pass any system. Throws a `ModuleFault` that asks for examples then. */
 export const assertExercised = (service: Definition): void => {
-  const { verdict, accepted, writers } = trialOf(service);
+  const { verdict, accepted, writers, explosion } = trialOf(service);
   if (E.isLeft(verdict)) return;
+  if (explosion !== undefined) throw new ModuleFault(explosion);
   for (const [tag, { args, examples, isRead }] of service.requests) {
     if (args.size === 0 || examples.length > 0 || (accepted.has(tag) && (isRead || writers.has(tag)))) continue;
     const fix = `add examples: [{ ${[...args.keys()].map((name) => `${name}: ...`).join(', ')} }] to it`;

@@ -39,6 +39,11 @@ export class RequestSource {
     this.#state = service.init;
   }
 
+  /** The state after the requests so far. */
+  get state(): unknown {
+    return this.#state;
+  }
+
   /** The next request, among those that `isAllowed` accepts. */
   next(random: Random, isAllowed: (tag: string) => boolean = () => true): Request {
     const tags = this.#tags.filter(isAllowed);

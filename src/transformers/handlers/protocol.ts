@@ -111,7 +111,6 @@ const handle = <S, M, In, Out, P extends ParameterTable>(
     sends.push({ source: place.me, target, message });
   };
   const state = handler({
-    ...place,
     nowMs,
     send,
     broadcast: (message) => {
@@ -139,6 +138,8 @@ const handle = <S, M, In, Out, P extends ParameterTable>(
       seed = drawn.seed;
       return drawn.value;
     },
+    // V8 adds fields after a spread several times as slowly.
+    ...place,
   });
   if (state === undefined) return undefined;
   const usage = before.usage && usageAfter(before.usage, before.state, state);

@@ -1,4 +1,5 @@
 /** The result of one phase of `ironkeel check`, and the clock of its budget. */
+import type { Counterexample } from '../../../checks/counterexamples/counterexample.js';
 import type { Violation } from '../../../spec/check.js';
 
 /** A violation, ready to print. */
@@ -8,11 +9,13 @@ export interface Finding {
   readonly headline: string;
   /** The evidence and the trace. */
   readonly lines: readonly string[];
+  /** What `--out` saves. */
+  readonly counterexample?: Counterexample | undefined;
 }
 
 /** What model checking or simulation showed. */
 export interface Phase {
-  readonly name: 'service test' | 'model checker' | 'random search' | 'simulator';
+  readonly name: 'service test' | 'model checker' | 'episode search' | 'random search' | 'simulator';
   /** How much it did, such as `40 runs`. */
   readonly extent: string;
   /** Details for the report. */

@@ -1,14 +1,19 @@
 /** Decides which phases of `ironkeel check` apply to its argument, and shares the time between them. */
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
+import { tuneEngineForSimulation } from '../../../checks/simulator/v8-flags.js';
 import { configBeside, readDeployment } from '../../../registry/deployed.js';
 import { serviceNamed, subjectNamed } from '../../../registry/subject.js';
 import { simulationNamed, systemNamed } from '../../../registry/systems.js';
+import type { ExplorationEntry } from '../../../system/checks/exploration-entry.js';
 import { isSpecPath } from '../../../system/cluster-file/cluster-file.js';
 import { isDeployed } from '../../../system/modules.js';
+import { definitionOf } from '../../../system/service/definition.js';
+import { trialOf } from '../../../system/service/trial.js';
+import { episodePhase } from './episode-phase.js';
 import { modelPhase, randomPhase } from './model-phase.js';
 import { type Phase, workClock } from './phase.js';
-import { servicePhase } from './service-phase.js';
+import { noInvariants, servicePhase } from './service-phase.js';
 import { simulationPhase } from './simulation-phase.js';
 import { type Verdict, verdictOf } from './verdict.js';
 
@@ -19,36 +24,60 @@ export interface CheckOptions {
   readonly application?: string | undefined;
 }
 
-/** The model checker goes first, because its traces are the shortest. The simulator gets further in the same time. */
-const shares = { breadthFirst: 0.1, random: 0.35 };
-const modelShare = shares.breadthFirst + shares.random;
+/**
+ * The model checker goes before the other searches of a protocol, because its traces are the shortest. The simulator
+ * gets the time that is left. `api` is for the service of a system that has its own protocol.
+ */
+const shares = { application: 0.45, api: 0.05, spec: 0.35, breadthFirst: 0.1, episodes: 0.3, random: 0.2 };
+const simulationShareMin = 0.35;
 
 const specPhase = async (path: string, ms: number, isAlone: boolean): Promise<Phase> =>
   (await import('./tla/spec-phase.js')).specPhase(path, ms, isAlone);
 
-/** A string says why there is nothing to explore. */
-const exploreSystem = async (name: string, ms: number, seed: number): Promise<readonly Phase[] | string> => {
+/** Yields each search before the simulation. A string says which one does not apply, and why. */
+async function* searchesOf(name: string, ms: number, seed: number): AsyncGenerator<Phase | string> {
+  const { api, explorations, name: own } = await systemNamed(name);
+  if (api !== undefined) {
+    const alone = servicePhase(api, `ironkeel check ${name}`, seed, ms * shares.api);
+    // The service is only the spec here, so its own rules say nothing about the protocol.
+    yield { ...alone, checked: [], notCovered: alone.notCovered?.filter((gap) => gap !== noInvariants) ?? [] };
+  }
+  let sampled: ExplorationEntry | undefined;
+  const entry = explorations[own];
   if (isDeployed(name)) {
     const spec = isSpecPath(name) ? name : relative('.', readDeployment(name).spec ?? name);
     const config = spec.replace(/tla$/, 'cfg');
-    return existsSync(config) ? [await specPhase(spec, ms * modelShare, false)] : `${config} does not exist`;
+    yield existsSync(config)
+      ? await specPhase(spec, ms * shares.spec, false)
+      : `model checking: ${config} does not exist`;
+  } else if (entry === undefined) yield 'model checking: the system has no default model';
+  else {
+    const search = await modelPhase(name, entry, ms * shares.breadthFirst);
+    yield search;
+    if (!search.error && (search.fields.complete !== true || entry.sampled !== undefined)) sampled = entry;
   }
-  const { explorations, name: own } = await systemNamed(name);
-  const entry = explorations[own];
-  if (entry === undefined) return 'the system has no default model';
-  const search = await modelPhase(name, entry, ms * shares.breadthFirst);
-  const isExhausted = search.fields.complete === true && entry.sampled === undefined;
-  if (isExhausted || search.finding || search.error) return [search];
-  return [search, await randomPhase(name, entry, ms * shares.random, seed)];
-};
+  const episodes = await episodePhase(name, seed, ms * shares.episodes);
+  const isSkipped = typeof episodes === 'string';
+  yield isSkipped ? `episode search: ${episodes}` : episodes;
+  if (sampled)
+    yield await randomPhase(name, sampled, ms * (shares.random + (isSkipped ? shares.episodes / 2 : 0)), seed);
+}
+
+/** A service that explodes or hangs by itself would do so in the later phases too. */
+const endsCheck = ({ name, finding, doubts = [] }: Phase): boolean =>
+  finding !== undefined || (name === 'service test' && doubts.length > 0);
 
 /** Checks an application on the engine `system`. The report calls it `name`. */
 const checkApplication = async (name: string, system: string, options: CheckOptions): Promise<Verdict> => {
-  const { application, seconds } = options;
+  const { application, seconds, seed } = options;
   const api = await serviceNamed(application);
-  const alone = api === undefined ? [] : [servicePhase(api, `ironkeel check ${system} --application ${application}`)];
-  if (alone.some(({ finding }) => finding)) return verdictOf(name, alone, []);
-  const simulated = await simulationPhase(system, options, seconds * 1000);
+  // The simulator refuses a service whose state explodes, which the service phase reports as inconclusive.
+  if (api === undefined || !trialOf(definitionOf(api)).explosion) await simulationNamed(system, 'host', application);
+  const aloneMs = api === undefined ? 0 : seconds * 1000 * shares.application;
+  const command = `ironkeel check ${system} --application ${application}`;
+  const alone = api === undefined ? [] : [servicePhase(api, command, seed, aloneMs)];
+  if (alone.some(endsCheck)) return verdictOf(name, alone, []);
+  const simulated = await simulationPhase(system, options, seconds * 1000 - aloneMs);
   return verdictOf(name, [...alone, simulated], ['model checking: the model does not run the application']);
 };
 
@@ -59,14 +88,17 @@ export const checkSystem = async (name: string, options: CheckOptions): Promise<
   const ms = seconds * 1000;
   if (isSpecPath(name) && application === undefined && configBeside(name) === undefined)
     return verdictOf(name, [await specPhase(name, ms, true)], ['simulation: no cluster.yaml beside the spec names it']);
-  // Loading is not part of the budget, and a mistake in a module or a flag should show at once.
-  await simulationNamed(system, 'host', application);
+  tuneEngineForSimulation();
   if (application !== undefined) return checkApplication(name, system, { ...options, application });
+  // Loading is not part of the budget, and a mistake in a module or a flag should show at once.
+  await simulationNamed(system, 'host');
   const clock = workClock();
-  const explored = await exploreSystem(name, ms, seed);
-  if (typeof explored === 'string')
-    return verdictOf(name, [await simulationPhase(name, options, ms)], [`model checking: ${explored}`]);
-  if (explored.some(({ finding }) => finding)) return verdictOf(name, explored, []);
-  const leftMs = ms - Math.min(clock(), ms * modelShare);
-  return verdictOf(name, [...explored, await simulationPhase(name, options, leftMs)], []);
+  const [phases, skipped]: [Phase[], string[]] = [[], []];
+  for await (const search of searchesOf(name, ms, seed)) {
+    if (typeof search === 'string') skipped.push(search);
+    else phases.push(search);
+    if (phases.some(endsCheck)) return verdictOf(name, phases, skipped);
+  }
+  const leftMs = Math.max(ms - clock(), ms * simulationShareMin);
+  return verdictOf(name, [...phases, await simulationPhase(name, options, leftMs)], skipped);
 };

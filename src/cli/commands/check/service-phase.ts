@@ -1,16 +1,25 @@
-/** The first phase of `ironkeel check` for an application: its service runs by itself, on generated requests. */
+/** The first phase of `ironkeel check` for a service: it runs by itself, on generated requests. */
 import { E } from '../../../spec/prelude.js';
 import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import type { AnyService } from '../../../system/service/api.js';
 import { definitionOf } from '../../../system/service/definition.js';
+import { searchService } from '../../../system/service/search.js';
 import { noFailureRule, trialOf } from '../../../system/service/trial.js';
-import { counted, listed, type Phase } from './phase.js';
+import { counted, listed, type Phase, workClock } from './phase.js';
 
-/** Reports a bug in the service's own logic with the few requests that cause it. `replay` repeats the check. */
-export const servicePhase = (api: AnyService, replay: string): Phase => {
+export const noInvariants = "the service's logic: it declares no invariants";
+
+/** Reports a bug in the service's own logic with the few requests that cause it. `command` repeats the check. */
+export const servicePhase = (api: AnyService, command: string, seed: number, timeLimitMs: number): Phase => {
   const service = definitionOf(api);
-  const { verdict, sequences, accepted } = trialOf(service);
-  const requests = sequences.flat().length;
+  const trial = trialOf(service);
+  const { verdict, explosion } = trial;
+  const clock = workClock();
+  const search = searchService(service, seed, () => E.isRight(verdict) && !explosion && clock() < timeLimitMs);
+  const { cutShort } = search.counts;
+  const requests = trial.sequences.flat().length + search.counts.requests;
+  const sequences = trial.sequences.length + search.counts.sequences;
+  const accepted = new Set([...trial.accepted, ...search.accepted]);
   const refused = [...service.requests.keys()].filter((name) => !accepted.has(name));
   const invariants = Object.keys(service.invariants);
   const phase: Phase = {
@@ -19,12 +28,16 @@ export const servicePhase = (api: AnyService, replay: string): Phase => {
     details: [`${service.name}, without a cluster`, ...listed('requests accepted', [...accepted])],
     checked: [...invariants, noFailureRule],
     notCovered: [
-      ...(invariants.length === 0 ? ["the service's logic: it declares no invariants"] : []),
+      ...(invariants.length === 0 ? [noInvariants] : []),
       ...listed('requests that the service always refused', refused),
+      ...(cutShort === 0 ? [] : [`the end of ${counted(cutShort, 'sequence')}: the state grew too large or too slow`]),
     ],
-    fields: { requests },
+    doubts: [explosion ?? search.doubt ?? []].flat(),
+    fields: { requests, sequences, cutShort },
   };
-  if (E.isRight(verdict)) return phase;
-  const found = { ...verdict.left, check: 'INV' as const, replay };
+  const violation = E.isLeft(verdict) ? verdict.left : search.finding?.violation;
+  if (violation === undefined) return phase;
+  const replay = search.finding ? `${command} --seed ${search.finding.seed}` : command;
+  const found = { ...violation, check: 'INV' as const, replay };
   return { ...phase, finding: { found, headline: violationHeadline(found), lines: evidenceLines(found) } };
 };

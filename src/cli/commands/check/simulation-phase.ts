@@ -20,7 +20,7 @@ const reasons: Readonly<Record<string, string>> = {
   'host refinement': 'the system has no host code, so its protocol ran alone',
   invariants: 'the system declares none',
   'spec refinement': 'the system has no spec of packets, which is optional',
-  linearizability: 'the clients have no model of the service',
+  linearizability: 'the clients have no model of the service, or recorded no reply',
   liveness: 'no run required progress; see liveUnder',
 };
 
@@ -89,13 +89,13 @@ export const simulationPhase = async (
     ? first
     : await earlierFailure(simulation, first, () => clock() < endMs);
   const subject = { system, application, plant: undefined, run, shrinkSeconds: shrinkSecondsForTerminal };
-  const { violation, trace, shorten } = isEndless(found)
-    ? lastStepReport(found)
-    : await counterexampleReport(found, await makeCounterexample(subject), subject);
+  const made = isEndless(found) ? undefined : await makeCounterexample(subject);
+  const counterexample = made && E.isRight(made) ? made.right.counterexample : undefined;
+  const { violation, trace, shorten } = made ? await counterexampleReport(found, made, subject) : lastStepReport(found);
   const replay = replayCommand(system, flags, run, simulation);
   const headline = shorten(violationHeadline(violation));
   const lines = [...evidenceLines(violation).map(shorten), '', ...trace];
   // The checker itself threw, so the result is neither a pass nor a violation.
   if (found.check === 'JUDGE') return { ...phase, error: [headline, ...lines, `reproduce: ${replay}`] };
-  return { ...phase, finding: { found: { ...found, replay }, headline, lines } };
+  return { ...phase, finding: { found: { ...found, replay }, headline, lines, counterexample } };
 };

@@ -2,13 +2,14 @@
 
 import { type ExitCode, exitCodes } from '../../../system/tools/outcome.js';
 import { coverageLabel } from '../../output/labels.js';
-import { listed, type Phase } from './phase.js';
+import { type Finding, listed, type Phase } from './phase.js';
 
 /** The report, for people and for programs. */
 export interface Verdict {
   readonly exitCode: ExitCode;
   readonly lines: readonly string[];
   readonly fields: Readonly<Record<string, unknown>>;
+  readonly finding?: Finding;
 }
 
 const codes = {
@@ -35,6 +36,8 @@ export const verdictOf = (system: string, phases: readonly Phase[], skipped: rea
   const fieldsOf = (name: Phase['name']): unknown => phases.find((phase) => phase.name === name)?.fields ?? null;
   const counts = {
     exploration: fieldsOf('model checker'),
+    serviceSearch: fieldsOf('service test'),
+    episodeSearch: fieldsOf('episode search'),
     randomSearch: fieldsOf('random search'),
     simulation: fieldsOf('simulator'),
   };
@@ -47,7 +50,7 @@ export const verdictOf = (system: string, phases: readonly Phase[], skipped: rea
     if (finding === undefined) continue;
     const { headline, lines, found } = finding;
     const origin = ['', `found by the ${name} after ${extent}`, `reproduce: ${found.replay}`];
-    return verdict('failed', [headline, ...lines, ...origin], { violations: 1, found: [found] });
+    return { ...verdict('failed', [headline, ...lines, ...origin], { violations: 1, found: [found] }), finding };
   }
   const error = phases.findLast((phase) => phase.error !== undefined)?.error;
   if (error !== undefined) return verdict('error', error, { error: error[0] });

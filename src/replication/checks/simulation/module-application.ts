@@ -16,6 +16,7 @@ import { Random } from '../../../checks/simulator/random.js';
 import { underOtherClock } from '../../../refinement/host/other-clock.js';
 import { equalValues, showValue, toPlain } from '../../../refinement/values/index.js';
 import { E, O } from '../../../spec/prelude.js';
+import { brokenRuleMessage } from '../../../system/monitoring/violation-words.js';
 import { isService } from '../../../system/service/api.js';
 import { type Definition, definitionOf, versionsOf } from '../../../system/service/definition.js';
 import { fromJson } from '../../../system/service/language.js';
@@ -152,7 +153,7 @@ const withServiceChecks = (application: AnyApplication, service: Definition): An
         ? verdict.left
         : violationUnder(service, activeDefinition(service, state), executed);
       if (violation === undefined) return applied;
-      throw new BrokenContract(`it breaks the rule "${violation.rule}": ${JSON.stringify(violation.evidence)}`);
+      throw new BrokenContract(brokenRuleMessage(violation));
     },
   };
 };

@@ -23,6 +23,7 @@ import { managed } from '../../service/state.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { applicationTime, managedVersion, type ServiceMessage, versionOf } from '../../shared/messages.js';
 import { operationsIn, requestName } from '../../spec.js';
+import type { LoneTimers } from './lone-timers.js';
 
 /** After the faults heal, an idle cluster must fire the timers that are due within this time. */
 const awaitedMs = 1500;
@@ -47,6 +48,10 @@ class ServiceMonitor {
     this.#latest = latest;
     this.#reference = new ReferenceService(versionsOf(latest)[0]);
     this.#fold = foldOfNothing(configuration);
+  }
+
+  get hasTimers(): boolean {
+    return this.#reference.timers.length > 0;
   }
 
   /** Wraps `client` to record when it first sends each request. */
@@ -157,9 +162,15 @@ type Cluster = SimulatedCluster<ServiceTypes>;
  * Adds the service monitor to `cluster`. It also injects the command that switches the service's version, because some
  * simulated nodes start without version agreement, and would never issue that command themselves.
  */
-export const withServiceMonitor = (cluster: Cluster, latest: Definition, random: Random): Cluster => {
+export const withServiceMonitor = (
+  cluster: Cluster,
+  latest: Definition,
+  random: Random,
+  lone?: LoneTimers,
+): Cluster => {
   const { constants, clients, tally, progress, judgeTiming } = cluster;
   const monitor = new ServiceMonitor(constants, latest);
+  if (lone !== undefined) lone.isPending = () => monitor.hasTimers;
   let offerChance = random.pick([0.005, 0.02, 0.1]);
   const settled = (): Progress => {
     offerChance = 0.2;

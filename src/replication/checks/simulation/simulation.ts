@@ -37,6 +37,7 @@ import { RsmClientHistory } from './history.js';
 import { KeyVersions } from './key-versions.js';
 import { LimitProbe } from './limit-probe.js';
 import type { AppendedIn, ProposedIn } from './log-order.js';
+import { LoneTimers } from './lone-timers.js';
 import { MemberLosses } from './losses.js';
 import { dependsOnLog, simulatedApplication } from './module-application.js';
 import { Operator } from './operator.js';
@@ -220,8 +221,9 @@ const requestsFor = (
   scenario: Scenario,
   versions: KeyVersions | undefined,
   options: DrawOptions,
+  lone: LoneTimers | undefined,
 ): MachineParts['nextValue'] => {
-  if (app.requests) return requestsOf(app.requests);
+  if (app.requests) return lone?.restrict(requestsOf(app.requests)) ?? requestsOf(app.requests);
   if (app === counter) return increment;
   const plain = kvCommands(parameters.requestBytesMax, scenario);
   if (versions === undefined) return plain;
@@ -253,10 +255,12 @@ const withLimitProbe = (
   return followedBy(recovered, () => client.probe(operation));
 };
 
-const withServiceChecks = (cluster: Cluster, random: Random): Cluster => {
+const withServiceChecks = (cluster: Cluster, random: Random, lone: LoneTimers | undefined): Cluster => {
   const { app } = cluster.constants;
   const service = serviceOf(app);
-  return service !== undefined && dependsOnLog(app) ? withServiceMonitor(cluster, service, random.fork()) : cluster;
+  return service !== undefined && dependsOnLog(app)
+    ? withServiceMonitor(cluster, service, random.fork(), lone)
+    : cluster;
 };
 
 const drawCluster = (
@@ -288,7 +292,8 @@ const drawCluster = (
   const versions = usesVersions && !hasRedis ? new KeyVersions() : undefined;
   const { proposedIn, keepsDeadlines, appendedIn } = engine;
   const history = new RsmClientHistory(founded, versions, proposedIn as ProposedIn, keepsDeadlines, appendedIn);
-  const nextValue = requestsFor(founded, scenario, versions, options);
+  const lone = LoneTimers.of(serviceOf(application), options);
+  const nextValue = requestsFor(founded, scenario, versions, options, lone);
   const { requestBytesMax } = parameters;
   const file = { replicas, joined: () => joined, app: application, requestBytesMax };
   const parts: MachineParts = { ...file, nextValue, history, membersMs: 100 };
@@ -336,7 +341,7 @@ const drawCluster = (
   const cluster = hasProductionSettings(options)
     ? withReplyChecks(plain, history, random, hasRedis, options.tier)
     : plain;
-  if (application !== kv) return withServiceChecks(cluster, random);
+  if (application !== kv) return withServiceChecks(cluster, random, lone);
   if (!hasRedis && drawsProbe(random, options)) return probed(cluster, parts, options, engine.hasExactTtls);
   return { ...cluster, hasQuotas: scenario.workload === undefined && drawsQuotas(random, options, quotaVersion) };
 };

@@ -1,0 +1,49 @@
+/** Replays a finding of the episode search. Its nodes run the protocol, because host code may make other choices. */
+import type { ActionProtocol, ActionStep } from '../../protocol/actions.js';
+import { packetKeyBy } from '../../protocol/global-state.js';
+import { continuedAlone } from '../../refinement/run/alone.js';
+import { ProtocolRunner } from '../../refinement/run/protocol-runner.js';
+import type { SystemTypes } from '../../refinement/system-types.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { SimulatedSystem } from '../simulator/simulated-system.js';
+import { RequestHistory, requestMessage, type SentRequest } from './request-history.js';
+
+export type RunnerOf<T extends SystemTypes> = ProtocolRunner<T['constants'], T['state'], T['message']>;
+
+/** A new node. The system must have an understudy, which shows that its protocol is a table of actions. */
+export const newRunner = <T extends SystemTypes>(
+  { definition }: SimulatedSystem<T>,
+  constants: T['constants'],
+  me: EndPoint,
+): RunnerOf<T> => {
+  type Table = ActionProtocol<T['constants'], T['state'], T['message'], ActionStep<T['message']>>;
+  const protocol = definition.refinement.protocol as unknown as Table;
+  return new ProtocolRunner(protocol, me, protocol.init(constants, me));
+};
+
+/** `system` without its host code, and with clients that send only `requests`. */
+export const protocolOnly = <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  requests: readonly SentRequest[],
+): SimulatedSystem<T> => {
+  const { scheduledClients: _, ...same } = system;
+  const { definition, askedService } = system;
+  const packetKey = packetKeyBy<T['message']>(definition.refinement.codec.encode);
+  const keyOf = (source: EndPoint, message: T['message']): string => packetKey({ source, target: source, message });
+  return {
+    ...same,
+    definition: {
+      ...continuedAlone(definition, undefined),
+      createHost: (constants, me) => newRunner(system, constants, me) as never,
+    },
+    ...(askedService && {
+      scheduledClients: (constants) => {
+        const { clients } = askedService(constants);
+        const known = new Map(
+          requests.map((one) => [keyOf(one.client as EndPoint, requestMessage(clients, one)), one]),
+        );
+        return new RequestHistory(clients, ({ source, message }) => known.get(keyOf(source, message)));
+      },
+    }),
+  };
+};

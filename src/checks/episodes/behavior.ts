@@ -1,0 +1,216 @@
+/** Executes the events of a plan on a cluster. */
+import type { SystemTypes } from '../../refinement/system-types.js';
+import { bootSource, seedMax } from '../../spec/boot.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { Packet } from '../../spec/packet.js';
+import { versionSource } from '../../spec/version-source.js';
+import type { DrawnCluster } from '../counterexamples/recorder.js';
+import type { HistoryVerdict } from '../linearizability/index.js';
+import { Random } from '../simulator/random.js';
+import type { RunOptions } from '../simulator/run-result.js';
+import type { SimulatedSystem } from '../simulator/simulated-system.js';
+import { EpisodeClients, type Requests } from './clients.js';
+import { Clocks } from './clocks.js';
+import { OverLimit, ProtocolCluster } from './cluster.js';
+import { EpisodeNetwork } from './network.js';
+import type { Plan, PlannedEvent, Tolerated } from './plan.js';
+
+/** What the behaviors of one seed share. `run` is the simulated run that has the same cluster. */
+export interface Setting<T extends SystemTypes> {
+  readonly system: SimulatedSystem<T>;
+  readonly run: RunOptions;
+  readonly cluster: DrawnCluster<T['constants']>;
+  readonly requests: Requests<T['message']> | undefined;
+  readonly may: Tolerated;
+}
+
+/** The packets that are delivered in a row before the nodes count as sending for ever. */
+const deliveriesMax = 300;
+
+/** Only a longer behavior asks whether its time is up, because reading the CPU time costs as much as many steps. */
+const usualStepsMax = 500;
+
+/** A protocol may count this many ticks of its timer before it acts. */
+const silentTimersMax = 40;
+
+/** A later timer stands for "never". Clock readings near the largest integer would overflow in a correct protocol. */
+const waitMsMax = 2 ** 32;
+
+export class Behavior<T extends SystemTypes> {
+  readonly plan: Plan;
+  readonly cluster: ProtocolCluster<T>;
+  readonly clients: EpisodeClients<T['message']> | undefined;
+  /** Whether the nodes were still sending at a limit. */
+  isCutShort = false;
+  verdict: HistoryVerdict | undefined;
+  readonly #setting: Setting<T>;
+  readonly #network: EpisodeNetwork<T['message']>;
+  readonly #clocks: Clocks;
+  #random: Random;
+  /** The requests that made a node send to a peer. */
+  #passedOn = 0;
+
+  constructor(setting: Setting<T>, plan: Plan) {
+    const { system, cluster, requests } = setting;
+    this.plan = plan;
+    this.cluster = new ProtocolCluster(system, cluster, plan.checkedAfter !== 'step');
+    this.clients = requests && new EpisodeClients(requests, plan, (packet, onTaken) => this.#offer(packet, onTaken));
+    this.#setting = setting;
+    this.#random = new Random(plan.seed);
+    this.#network = new EpisodeNetwork(plan, cluster.hosts);
+    this.#clocks = new Clocks(cluster.hosts, system.claims.clocks, this.#random);
+  }
+
+  /** Returns the rule that seems broken, or the message of an exception. Only a replay can confirm it. */
+  run(goesOn: () => boolean = () => true): string | undefined {
+    try {
+      this.#start();
+      for (const event of this.plan.events) {
+        if (this.cluster.stepCount > usualStepsMax && !goesOn()) break;
+        this.#take(event);
+      }
+      this.cluster.checkAll();
+      this.verdict = this.clients?.history.judge();
+      return this.verdict?.answer === 'not' ? this.verdict.violation.rule : undefined;
+    } catch (error) {
+      if (!(error instanceof OverLimit)) return error instanceof Error ? error.message : String(error);
+      this.isCutShort = true;
+      return undefined;
+    }
+  }
+
+  #start(): void {
+    const { system, cluster } = this.#setting;
+    const { versions } = system.definition;
+    for (const node of cluster.hosts) this.#boot(node);
+    const message = this.#random.chance(0.5) ? versions?.switchover?.message(versions.current) : undefined;
+    if (message) for (const target of cluster.hosts) this.#step(target, { source: versionSource, target, message });
+    if (this.#random.chance(0.5)) this.#flow(Infinity);
+  }
+
+  #take(event: PlannedEvent): void {
+    const { episode, seed, deliveries } = event;
+    const { may } = this.#setting;
+    const random = new Random(seed);
+    const resumes = random.chance(may.loss ? 0.05 : 0.7) || !may.reorder;
+    const isNew = episode !== this.#network.episode;
+    if (isNew || this.plan.checkedAfter === 'event') this.cluster.checkDeferred();
+    if (isNew) this.#network.connect(episode, resumes);
+    this.#random = random;
+    this.#clocks.advance(1);
+    if (isNew) for (const node of episode.restarted) this.#boot(node);
+    this.#act(event);
+    this.#flow(deliveries);
+  }
+
+  #act({ episode: { connected }, kind, position }: PlannedEvent): void {
+    const random = this.#random;
+    const node = random.pick(connected);
+    if (kind === 'timer') this.#fireTimer(node);
+    else if (kind === 'wait') this.#wait(connected);
+    else if (kind === 'restart') for (const one of random.chance(0.15) ? connected : [node]) this.#boot(one);
+    else if (kind === 'release') this.#network.releaseSome(random);
+    else if (kind === 'read') this.clients?.read(connected, random);
+    else if (kind === 'retry') this.clients?.retry(connected, random);
+    else if (kind === 'write') this.clients?.write(position, connected, random);
+    else this.#insist(position, connected);
+  }
+
+  /** Fires timers until a connected node starts to replicate a write. That usually takes an election. */
+  #insist(position: number, connected: readonly EndPoint[]): void {
+    const random = this.#random;
+    for (let attempts = connected.length > 1 ? 4 : 0; attempts > 0; attempts--) {
+      const sent = this.#passedOn;
+      this.clients?.write(position, connected, random, true);
+      if (this.#passedOn > sent) return;
+      this.#fireTimer(random.pick(connected));
+      this.#flow(Infinity);
+    }
+  }
+
+  /** A node's whole state is durable, so a restart shows to its protocol only as the boot input. */
+  #boot(target: EndPoint): void {
+    const message = this.#setting.system.definition.refinement.protocol.boot?.(this.#random.int(0, seedMax));
+    this.#step(target, message && { source: bootSource, target, message });
+  }
+
+  #msUntilTimer(node: EndPoint): number {
+    return this.#clocks.msUntil(node, this.cluster.wakeAtMs(node));
+  }
+
+  /** Without a bound on drift, the other clocks stand still, so a deposed leader does not notice its timeout. */
+  #pass(ms: number, nodes: readonly EndPoint[]): void {
+    if (this.#setting.may.jump) for (const node of nodes) this.#clocks.jump(node, ms);
+    else this.#clocks.advance(ms);
+  }
+
+  /** Fires the timers of one node until it sends. A late timer lets a periodic check find its peers overdue. */
+  #fireTimer(node: EndPoint): void {
+    const lateness = this.#random.pick([1, 1, 1, 1, 4, 30]);
+    for (let fired = 0; fired < silentTimersMax; fired++) {
+      const ms = this.#msUntilTimer(node) * lateness;
+      if (!(ms < waitMsMax)) return;
+      this.#pass(ms, [node]);
+      if (this.#step(node) > 0) return;
+    }
+  }
+
+  /** Lets the connected nodes run normally for a while, so that a failure detector suspects only the others. */
+  #wait(connected: readonly EndPoint[]): void {
+    const stride = this.#random.pick([1, 1, 3]);
+    for (let rounds = this.#random.pick([2, 5, 12]); rounds > 0; rounds--) {
+      this.#flow(Infinity);
+      const waitsMs = connected.map((node) => this.#msUntilTimer(node)).filter((ms) => ms < waitMsMax);
+      // A lease may expire without any timer.
+      const ms = waitsMs.length === 0 ? this.#random.pick([10, 100, 1000]) : Math.min(...waitsMs) * stride;
+      this.#pass(ms, connected);
+      for (const node of connected) if (this.cluster.wakeAtMs(node) <= this.#clocks.read(node)) this.#step(node);
+    }
+  }
+
+  #flow(deliveries: number): void {
+    for (let left = Math.min(deliveries, deliveriesMax); left > 0; left--) {
+      const packet = this.#network.next(this.#random);
+      if (packet === undefined) return;
+      this.#network.mayDuplicate(packet, this.#random);
+      this.#step(packet.target, packet);
+      if (this.plan.staleChance > 0) this.#network.remember(packet);
+    }
+    if (deliveries > deliveriesMax) this.isCutShort = true;
+  }
+
+  /** Returns the number of packets sent. */
+  #step(node: EndPoint, packet?: Packet<T['message']>): number {
+    const sends = this.cluster.step(node, this.#clocks.read(node), packet) ?? [];
+    this.#route(sends);
+    if (sends.length > 1) this.#deliverOld(node);
+    return sends.length;
+  }
+
+  /** A node that has just asked its peers for something is the most likely to mistake an old packet for an answer. */
+  #deliverOld(node: EndPoint): void {
+    if (!this.#random.chance(this.plan.staleChance)) return;
+    for (const packet of this.#network.oldPackets(node, this.#random))
+      this.#route(this.cluster.step(node, this.#clocks.read(node), packet, true) ?? []);
+  }
+
+  #offer(packet: Packet<T['message']>, onTaken: () => void): boolean {
+    const sends = this.cluster.step(packet.target, this.#clocks.read(packet.target), packet, true);
+    if (sends === undefined) return false;
+    onTaken();
+    if (sends.some(({ target }) => this.cluster.has(target))) this.#passedOn++;
+    this.#network.mayDuplicate(packet, this.#random);
+    this.#route(sends);
+    if (sends.length > 1) this.#deliverOld(packet.target);
+    return true;
+  }
+
+  /** A reply arrives at once or never. The shorter a request takes, the fewer orders can explain its reply. */
+  #route(sends: readonly Packet<T['message']>[]): void {
+    for (const packet of sends) {
+      if (this.cluster.has(packet.target)) this.#network.send(packet);
+      else if (!this.#random.chance(this.plan.holdChance) && this.clients?.history.receives(packet))
+        this.cluster.clientStep(packet);
+    }
+  }
+}

@@ -1,0 +1,117 @@
+/** Confirms a failing behavior with the ordinary checks, and shrinks it to a counterexample. */
+import { withoutPurityChecks } from '../../protocol/purity/pure.js';
+import type { SystemTypes } from '../../refinement/system-types.js';
+import { bootSource } from '../../spec/boot.js';
+import type { Made } from '../counterexamples/counterexample-results.js';
+import type { PlainConstants } from '../counterexamples/plain-constants.js';
+import { clusterOf, headOf, plainSchedule, violationOf } from '../counterexamples/plain-form.js';
+import { protocolOnly } from '../counterexamples/protocol-only.js';
+import type { SentRequest } from '../counterexamples/request-history.js';
+import { receivesIn, type Schedule } from '../counterexamples/schedule.js';
+import { type Execution, execute, type FoundInSchedule } from '../counterexamples/scheduled-run.js';
+import type { SearchLimits } from '../counterexamples/search.js';
+import { shrink } from '../counterexamples/shrink.js';
+import { subjectOf } from '../counterexamples/subject.js';
+import { endsWithin, stepMsMaxDefault } from '../simulator/ends-within.js';
+import { fewer } from '../simulator/fewer.js';
+import { highestVersion } from '../simulator/version-offers.js';
+import { Behavior, type Setting } from './behavior.js';
+import type { Plan } from './plan.js';
+
+/** A behavior whose replay failed. */
+export interface Confirmed<T extends SystemTypes> {
+  readonly setting: Setting<T>;
+  readonly plan: Plan;
+  readonly requests: readonly SentRequest[];
+  readonly execution: Execution;
+  readonly found: FoundInSchedule;
+}
+
+export const confirm = <T extends SystemTypes>(
+  setting: Setting<T>,
+  { plan, cluster, clients }: Behavior<T>,
+  stepMsMax = stepMsMaxDefault,
+): Confirmed<T> | undefined => {
+  const requests = clients?.sent ?? [];
+  const system = protocolOnly(setting.system, requests);
+  const execution = execute(system, setting.cluster, cluster.schedule, { clients: true, stepMsMax });
+  return execution.found && { setting, plan, requests, execution, found: execution.found };
+};
+
+/** Removing events is fast, and the rest is still a behavior that the system's claims allow. */
+const withFewerEvents = <T extends SystemTypes>(first: Confirmed<T>, goesOn: () => boolean): Confirmed<T> => {
+  const { setting, plan } = first;
+  const checkedAfter = plan.checkedAfter === 'step' ? 'step' : 'event';
+  let best = new Behavior(setting, { ...plan, checkedAfter });
+  const search = (): void => {
+    const rule = best.run();
+    const fails = (events: Plan['events']): boolean => {
+      const candidate = new Behavior(setting, { ...plan, checkedAfter, events });
+      if (candidate.run() !== rule) return false;
+      best = candidate;
+      return true;
+    };
+    fewer(plan.events, fails, goesOn);
+  };
+  withoutPurityChecks(() => endsWithin(stepMsMaxDefault, search));
+  return confirm(setting, best) ?? first;
+};
+
+/** A real node takes no step before its boot input. */
+const bootsFirst = (schedule: Schedule, hosts: readonly string[]): boolean =>
+  hosts.every((host) => {
+    const first = schedule.find(({ node }) => node === host);
+    return first === undefined || first.receives[0]?.source === bootSource;
+  });
+
+const withFewerSteps = <T extends SystemTypes>(
+  { setting: { system, cluster }, requests, execution, found }: Confirmed<T>,
+  plain: PlainConstants<T['constants']> | undefined,
+  limits: SearchLimits,
+) => {
+  const replayed = protocolOnly(system, requests);
+  const subject = subjectOf(replayed, plain);
+  const boots = system.definition.refinement.protocol.boot !== undefined;
+  // The clients' rules apply whatever the violation is.
+  const run: typeof subject.run = (of, schedule, judged) =>
+    subject.run(of, !boots || bootsFirst(schedule, of.hosts) ? schedule : [], judged, true);
+  const start = { cluster, schedule: execution.happened, execution };
+  const small = shrink({ ...subject, run, simpler: () => [] }, start, found, limits);
+  const last = execute(replayed, small.cluster, small.schedule, { clients: true });
+  return last.found && { ...small, execution: last };
+};
+
+/** Shrinks a finding within `limits`, or not at all without them. */
+export const counterexampleOf = <T extends SystemTypes>(
+  first: Confirmed<T>,
+  plain: PlainConstants<T['constants']> | undefined,
+  limits: SearchLimits | undefined,
+): Made => {
+  const { system, cluster, run, may } = first.setting;
+  const { definition, workloadVersion } = system;
+  const endMs = limits === undefined ? 0 : limits.nowMs() + limits.msMax;
+  const short = limits ? withFewerEvents(first, () => limits.nowMs() < endMs) : first;
+  // The shrinker of schedules drops, repeats and reorders packets.
+  const mayDropSteps = may.loss && may.duplicate && may.reorder;
+  const small =
+    limits && mayDropSteps ? withFewerSteps(short, plain, { ...limits, msMax: endMs - limits.nowMs() }) : undefined;
+  const { happened, traceHash, found = short.found } = (small ?? short).execution;
+  const head = headOf(definition.name, run, undefined, highestVersion(definition, run), workloadVersion);
+  const sizeOf = (schedule: Schedule): Made['kept'] => ({ steps: schedule.length, receives: receivesIn(schedule) });
+  return {
+    counterexample: {
+      ...head,
+      run: { ...head.run, episodes: { requests: [...short.requests] } },
+      cluster: clusterOf(plain?.describe((small?.cluster ?? cluster).constants)),
+      schedule: plainSchedule(happened, definition.refinement.codec),
+      violation: violationOf(found),
+      traceHash,
+    },
+    recorded: sizeOf(first.execution.happened),
+    kept: sizeOf(happened),
+    attempts: small?.attempts ?? 0,
+    minimal: limits !== undefined && limits.nowMs() < endMs,
+    healedAfter: undefined,
+    deterministic: true,
+  };
+};

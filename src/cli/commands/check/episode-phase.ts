@@ -1,0 +1,60 @@
+/** The episode search of `ironkeel check`. */
+import { counterexampleOf } from '../../../checks/episodes/finding.js';
+import { type EpisodeCounts, searchEpisodes, whyNoEpisodes } from '../../../checks/episodes/search.js';
+import { checkedAlone } from '../../../layers/checked-alone.js';
+import type { ActionTypes } from '../../../refinement/definition.js';
+import type { SystemTypes } from '../../../refinement/system-types.js';
+import { systemNamed } from '../../../registry/systems.js';
+import { E } from '../../../spec/prelude.js';
+import type { TypedSystem } from '../../../system/define-system.js';
+import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
+import { counterexampleReport, isEndless, shrinkSecondsForTerminal } from '../simulate/violation-report.js';
+import { counted, type Phase, workClock } from './phase.js';
+
+const coverageOf = (counts: EpisodeCounts): Phase => {
+  const { behaviors, steps, replies, cutShort, undecided, unconfirmed } = counts;
+  const some = (count: number, what: string): readonly string[] =>
+    count === 0 ? [] : [`${counted(count, 'behavior')} of the episode search: ${what}`];
+  return {
+    name: 'episode search',
+    extent: `${counted(behaviors, 'behavior')} in episodes`,
+    details: [`the protocol alone, ${counted(steps, 'step')}, ${counted(replies, 'result')} checked`],
+    notCovered: [
+      ...some(cutShort, 'the nodes kept sending, so delivery stopped at a limit'),
+      ...some(undecided, 'the replies had too many possible orders to check'),
+      ...some(unconfirmed, 'a failure did not recur in the replay'),
+    ],
+    fields: { ...counts },
+  };
+};
+
+/** Searches the protocol of the system `name`. A string says why the search does not apply. */
+export const episodePhase = async (name: string, seed: number, timeLimitMs: number): Promise<Phase | string> => {
+  const typed = (await checkedAlone(await systemNamed(name))) as Partial<TypedSystem<ActionTypes & SystemTypes>>;
+  if (typed.simulated === undefined) return 'the system does not come from defineSystem';
+  const { plain = typed.parts?.plain, ...system } = await typed.simulated();
+  const clock = workClock();
+  const searched = E.tryCatch(
+    () => whyNoEpisodes(system) ?? searchEpisodes(system, { seed, goesOn: () => clock() < timeLimitMs }),
+    String,
+  );
+  // The system could not generate a cluster or its requests. The simulator follows, and usually says more.
+  if (E.isLeft(searched)) return { name: 'episode search', extent: 'no result', error: [searched.left], fields: {} };
+  if (typeof searched.right === 'string') return searched.right;
+  const { counts, finding } = searched.right;
+  if (finding === undefined) return coverageOf(counts);
+
+  const limits = { stepsMax: Infinity, msMax: 1000 * shrinkSecondsForTerminal, nowMs: clock };
+  const made = counterexampleOf(finding, plain, isEndless(finding.found) ? undefined : limits);
+  const { at, ...first } = finding.found;
+  const timeMs = finding.execution.happened[at]?.timeMs ?? 0;
+  const replay = `ironkeel check ${name} --seed ${finding.seed}`;
+  const found = { ...first, seed: finding.seed, step: at + 1, timeMs, trace: [], replay };
+  const subject = { system: name, application: undefined, plant: undefined };
+  // The report's hint about a shorter trace names a flag of `simulate`, which cannot repeat this search.
+  const { violation, trace, shorten } = await counterexampleReport(found, E.right({ ...made, minimal: true }), subject);
+  const headline = shorten(violationHeadline(violation));
+  const lines = [...evidenceLines(violation).map(shorten), '', ...trace];
+  if (found.check === 'JUDGE') return { ...coverageOf(counts), error: [headline, ...lines, `reproduce: ${replay}`] };
+  return { ...coverageOf(counts), finding: { found, headline, lines, counterexample: made.counterexample } };
+};

@@ -1,0 +1,27 @@
+/** The search of a service's own logic, after a campaign of `ironkeel simulate`. */
+import type { CampaignResult } from '../../../checks/simulator/campaign/campaign.js';
+import { serviceNamed } from '../../../registry/subject.js';
+import { systemNamed } from '../../../registry/systems.js';
+import { definitionOf } from '../../../system/service/definition.js';
+
+const requestsPerRun = 200;
+
+/** Adds the search's verdict to a campaign that passed. A single run is a replay, which stays as it is. */
+export const withServiceSearch = async (
+  result: CampaignResult,
+  system: string,
+  application: string | undefined,
+  seed: number,
+): Promise<{ readonly result: CampaignResult; readonly replay?: string }> => {
+  if (result.runs <= 1 || result.found.length > 0 || !result.complete) return { result };
+  const api = (await serviceNamed(application)) ?? (await systemNamed(system)).api;
+  if (api === undefined) return { result };
+  const { searchService, upTo } = await import('../../../system/service/search.js');
+  const { finding, doubt } = searchService(definitionOf(api), seed, upTo(result.runs * requestsPerRun));
+  if (finding === undefined) return { result: doubt === undefined ? result : { inconclusive: doubt, ...result } };
+  const place = { seed: finding.seed, node: 'cluster', step: 0, timeMs: 0, stoppedBeforeRelease: undefined, trace: [] };
+  return {
+    result: { ...result, found: [{ ...finding.violation, check: 'INV', ...place }] },
+    replay: `ironkeel check ${system}${application ? ` --application ${application}` : ''} --seed ${finding.seed}`,
+  };
+};

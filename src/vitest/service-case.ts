@@ -1,0 +1,18 @@
+/** The search of a service's own logic as a case of the refinement suite. */
+import { type SuiteCase, SuiteFailure } from '../checks/suite/suite-case.js';
+import { evidenceLines, violationHeadline } from '../system/monitoring/violation-words.js';
+import type { AnyService } from '../system/service/api.js';
+import { definitionOf } from '../system/service/definition.js';
+import { searchService, upTo } from '../system/service/search.js';
+
+export const serviceCase = (api: AnyService, seed: number, requestsMax: number): SuiteCase => ({
+  name: 'the service passes a search of its own logic',
+  run: () => {
+    const { finding, doubt } = searchService(definitionOf(api), seed, upTo(requestsMax));
+    if (doubt !== undefined) throw new SuiteFailure(doubt);
+    if (finding === undefined) return;
+    const again = `again: IRONKEEL_SEED=${finding.seed} npx vitest run -t "its own logic"`;
+    const { violation } = finding;
+    throw new SuiteFailure([violationHeadline(violation), ...evidenceLines(violation), again].join('\n'));
+  },
+});
