@@ -114,7 +114,7 @@ export class NodeJudge<T extends HostTypes> {
   #restored(restore: NonNullable<SystemDefinition<T>['restore']>, state: T['state']): Check {
     const { host } = this;
     try {
-      restore(host, state);
+      restore(host, state, this.#parts.sharesValues);
       return (
         this.#judge?.compareAll(host) ??
         new ComponentComparison(this.#definition.refinement.components).full(host, state)

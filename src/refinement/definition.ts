@@ -1,4 +1,5 @@
 /** The definition of a system that nodes and the simulator use: its protocol, and the code that implements it. */
+
 import type { ActionRecord } from '../host/action-record.js';
 import type { Codec } from '../network/codec/codec.js';
 import type { ActionProtocol } from '../protocol/actions.js';
@@ -14,6 +15,7 @@ import type { RunningService } from './running-service.js';
 import type { ServiceAccess } from './service-control.js';
 import type { HostOf, HostTypes } from './system-types.js';
 import type { UserCode } from './user-code.js';
+import { copiedExceptStores } from './values/copy.js';
 import { copied } from './values/index.js';
 
 /** A node's entry in the cluster configuration. */
@@ -309,8 +311,8 @@ export interface SystemDefinition<T extends HostTypes> {
   /** The health report: from the host while the host code is running, and otherwise from the protocol state. */
   readonly health?: { readonly host?: Hosted<T>['health']; readonly state?: NodeDefinition<T>['health'] };
   readonly handOver?: Hosted<T>['handOver'];
-  /** Updates a fresh host so that it abstracts to `state`. The host gets a copy of all but the fixed fields. */
-  readonly restore?: Hosted<T>['restore'];
+  /** Updates a fresh host so that it abstracts to `state`. The host gets a copy of all but the fixed fields and shared stores. */
+  readonly restore?: ((host: T['host'], state: T['state'], sharesStores?: boolean) => void) | undefined;
   /** Creates the understudy, which runs the protocol itself in place of the host, starting in state `from`. */
   readonly understudy?: (me: EndPoint, from: T['state']) => ProtocolRunner<T['constants'], T['state'], T['message']>;
 }
@@ -375,7 +377,10 @@ export const hostedBy = <T extends ActionTypes>(
     ...(acceptsByteViews && { acceptsByteViews }),
     health: { host: hostHealth, state: health },
     ...(handOver && { handOver }),
-    ...(restore && { restore: (host, state) => restore(host, trace.restore(state, copied(trace.strip(state)))) }),
+    ...(restore && {
+      restore: (host, state, sharesStores) =>
+        restore(host, trace.restore(state, (sharesStores ? copiedExceptStores : copied)(trace.strip(state)))),
+    }),
     understudy: (me, from) => new ProtocolRunner(protocol as never, me, from, answersFirst),
     refinement: {
       protocol,

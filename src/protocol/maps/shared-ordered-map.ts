@@ -59,6 +59,11 @@ export class SharedOrderedMap<V> extends OrderedMap<V> {
     return true;
   }
 
+  /** An equal map in the same memory. */
+  twin(): SharedOrderedMap<V> {
+    return new SharedOrderedMap(this.settled());
+  }
+
   /** Whether both use the same memory, and are therefore equal. */
   isSharedWith(other: unknown): boolean {
     return other instanceof SharedOrderedMap && other.base === this.base && other.deferred === this.deferred;

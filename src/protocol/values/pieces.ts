@@ -19,8 +19,8 @@ const pieceMark = '+';
 /** Caps the data in a piece, so that it fits in a 64 MiB message even if JSON needs six bytes for each character. */
 const roomMax = 8 * 2 ** 20;
 
-/** A hash map and an object cannot seek to a position, so their keys are listed once for all pieces. */
-const listedKeys = new WeakMap<object, readonly MapKey[]>();
+/** A hash map and an object cannot seek to a position, so their keys are listed once, as pieces reach them. */
+const listedKeys = new WeakMap<object, { readonly keys: MapKey[]; readonly rest: Iterator<MapKey> }>();
 
 function* entriesFrom(container: object, position: number): Generator<Entry> {
   if (Array.isArray(container)) for (let i = position; i < container.length; i++) yield [i, container[i]];
@@ -29,9 +29,18 @@ function* entriesFrom(container: object, position: number): Generator<Entry> {
     if (first !== undefined) yield* container.entriesFrom(first);
   } else {
     const isMap = container instanceof MapValue;
-    const keys = listedKeys.get(container) ?? (isMap ? [...container.keys()] : Object.keys(container));
-    listedKeys.set(container, keys);
-    for (let i = position; i < keys.length; i++) {
+    const listed = listedKeys.get(container) ?? {
+      keys: [] as MapKey[],
+      rest: isMap ? container.keys() : Object.keys(container).values(),
+    };
+    listedKeys.set(container, listed);
+    const { keys, rest } = listed;
+    for (let i = position; ; i++) {
+      while (keys.length <= i) {
+        const next = rest.next();
+        if (next.done === true) return;
+        keys.push(next.value);
+      }
       const key = keys[i] as MapKey;
       yield [key, isMap ? container.get(key) : (container as PlainObject)[key]];
     }

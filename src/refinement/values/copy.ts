@@ -13,9 +13,9 @@ function* copiedEntries<K>(map: Iterable<readonly [K, unknown]>): Generator<read
   for (const [key, value] of map) yield [key, copied(value)];
 }
 
-const copiedFields = (value: PlainObject): PlainObject => {
+const copiedFields = (value: PlainObject, copyOf: (field: unknown) => unknown): PlainObject => {
   const copy: Record<string, unknown> = { ...value };
-  for (const name in copy) if (typeof copy[name] === 'object') copy[name] = copied(copy[name]);
+  for (const name in copy) if (typeof copy[name] === 'object') copy[name] = copyOf(copy[name]);
   return copy;
 };
 
@@ -32,7 +32,7 @@ export const copied = (value: unknown): unknown => {
     case 'array':
       return v.value.map((item) => copied(item));
     case 'object':
-      return copiedFields(v.value);
+      return copiedFields(v.value, copied);
     case 'map':
       if (v.value instanceof BytesMap) return v.value.copy();
       if (v.value instanceof SharedOrderedMap) return new SharedOrderedMap(OrderedMap.of(copiedEntries(v.value)));
@@ -43,4 +43,12 @@ export const copied = (value: unknown): unknown => {
     default:
       return value;
   }
+};
+
+/** Like `copied`, but without a copy of the maps that a deployed host would give up at once (`shareEqualMaps`). */
+export const copiedExceptStores = (value: unknown): unknown => {
+  if (value instanceof BytesMap) return new BytesMap(value.asStored());
+  if (value instanceof SharedOrderedMap) return value.twin();
+  const v = kindIfAny(value);
+  return v?.kind === 'object' ? copiedFields(v.value, copiedExceptStores) : copied(value);
 };
