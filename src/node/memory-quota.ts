@@ -16,6 +16,9 @@ import { E } from '../spec/prelude.js';
  */
 const [fixedMagic, defaultMagic] = ['memory', 'budget'];
 
+/** A joining node asks with its limit. A member answers with the size of its store, if that is larger. */
+const [joinerMagic, storedMagic] = ['joiner', 'stored'];
+
 const limitCodec = codecOf(schema((S) => S.struct({ magic: S.text(6), birth: S.nat, limitBytes: S.nat })));
 
 const mebibyte = 2 ** 20;
@@ -39,7 +42,7 @@ const quotaByDefault = (defaultBytes: number, { memory, size }: QuotaHealth): nu
   return Math.max(defaultBytes, Math.min(limitBytes, roomAbove(usedBytes)));
 };
 
-type QuotaHealth = Pick<NodeHealth, 'members' | 'leader' | 'memory' | 'size'>;
+type QuotaHealth = Pick<NodeHealth, 'members' | 'joining' | 'leader' | 'memory' | 'size'>;
 
 /** How much a process can store. */
 export interface MemoryLimit {
@@ -71,6 +74,9 @@ export interface QuotaParts {
   readonly health: () => QuotaHealth | undefined;
   readonly send: (target: EndPoint, message: Uint8Array) => void;
   readonly offer: (limitBytes: number) => void;
+  /** The nodes to ask whether the store fits; none once this node is a voting member. */
+  readonly joinsVia?: () => readonly EndPoint[];
+  readonly onStoreTooLarge?: ((usedBytes: number, limitBytes: number) => void) | undefined;
 }
 
 /** One node's part. Its owner calls `tick` about ten times a second. */
@@ -79,6 +85,7 @@ export class MemoryQuota {
   /** The other replicas, with the limit that each reported last. */
   #limits = new Map<EndPoint, MemoryLimit | undefined>();
   #idleTicks = 0;
+  #isTooSmall = false;
 
   constructor(parts: QuotaParts) {
     this.#parts = parts;
@@ -89,15 +96,34 @@ export class MemoryQuota {
     const decoded = limitCodec.decode(bytes);
     if (E.isLeft(decoded)) return false;
     const { magic, birth, limitBytes } = decoded.right;
+    if (magic === joinerMagic || magic === storedMagic) {
+      if (birth === this.#parts.birth) this.#compareWithStore(source, magic, limitBytes);
+      return true;
+    }
     if (magic !== fixedMagic && magic !== defaultMagic) return false;
     if (birth === this.#parts.birth && this.#limits.has(source))
       this.#limits.set(source, { bytes: limitBytes, isDefault: magic === defaultMagic });
     return true;
   }
 
+  #compareWithStore(source: EndPoint, magic: string, bytes: number): void {
+    const { birth, limit, health, send, joinsVia, onStoreTooLarge } = this.#parts;
+    if (magic === joinerMagic) {
+      const { members = [], joining = [], leader, memory: { usedBytes = 0 } = {} } = health() ?? {};
+      // Without a leader, each member holds data of its own.
+      if (leader !== undefined && usedBytes > bytes && [...members, ...joining].includes(source))
+        send(source, limitCodec.encode({ magic: storedMagic, birth, limitBytes: usedBytes }));
+    } else if (!this.#isTooSmall && joinsVia?.().includes(source) === true) {
+      this.#isTooSmall = true;
+      onStoreTooLarge?.(bytes, limit.bytes);
+    }
+  }
+
   tick(): void {
     if (--this.#idleTicks > 0) return;
     const { me, birth, limit, health, send, offer } = this.#parts;
+    for (const contact of this.#isTooSmall ? [] : (this.#parts.joinsVia?.() ?? []))
+      send(contact, limitCodec.encode({ magic: joinerMagic, birth, limitBytes: limit.bytes }));
     const known = health();
     if (known === undefined) return;
     const { members = [], leader, memory } = known;

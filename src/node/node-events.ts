@@ -41,6 +41,8 @@ export interface NodeEvents {
    * start treats the storage as lost. Called once; the caller ends the node. Without it, `onRefused` is called.
    */
   readonly onStorageRolledBack?: (finding: string) => void;
+  /** The store that the node is about to copy exceeds its memory limit. Called once. */
+  readonly onStoreTooLarge?: (usedBytes: number, limitBytes: number) => void;
   /** The node was removed from the cluster, which can do without it now. Called once. */
   readonly onLeft?: () => void;
   /** The parameters that the nodes agree on while they run: at first, and whenever one has changed. */

@@ -507,6 +507,8 @@ export class Node<T extends HostTypes> {
       health: () => ((this.versions?.active ?? 0) >= input.since ? this.health : undefined),
       send: (target, message) => transport.sendAside(target, message),
       offer: (limitBytes) => this.#offer(input.message(limitBytes)),
+      joinsVia: () => (this.#setup.judge.standing.isIn ? [] : this.#contacts),
+      onStoreTooLarge: this.#listener.onStoreTooLarge,
     });
     this.#stopQuota = every(timers, askPeriodMs, () => this.#quota?.tick());
   }

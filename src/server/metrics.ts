@@ -111,6 +111,16 @@ const addObserved = (figures: Figures, { observer, me }: Measured, observed: Obs
     figures.add('store_used_bytes', 'Size of the stored keys, as the memory quota counts it', usedBytes);
     figures.add('store_quota_bytes', 'Size above which the store refuses writes that would grow it', limitBytes);
   }
+  if (health.transfers !== undefined) {
+    const doneBytes = Math.min(...health.transfers.map((transfer) => transfer.doneBytes));
+    figures.add(
+      'transfer_done_bytes',
+      'Acknowledged bytes of the least advanced state that the node is sending',
+      doneBytes,
+    );
+    if (usedBytes !== undefined)
+      figures.add('transfer_size_bytes', 'Upper estimate of the size of that state', Math.max(usedBytes, doneBytes));
+  }
   if (sessionsMissed !== undefined)
     figures.add('sessions_missed_total', 'Requests whose session had been evicted', sessionsMissed);
   for (const [name, [value, meaning]] of Object.entries(health.figures)) figures.add(name, meaning, value);

@@ -1,4 +1,5 @@
 /** Runs a node with its ports and its log, for `ironkeel serve` and for programs that embed a node. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EtcdPort } from '../etcd/server/port.js';
@@ -15,6 +16,7 @@ import { groupWarnings } from '../system/cluster-file/groups.js';
 import type { Runner } from '../system/define-system.js';
 import type { Log, NodeEvents } from '../system/monitoring/events.js';
 import { NodeObserver } from '../system/monitoring/node-observer.js';
+import { logStoreTooLarge } from '../system/monitoring/quota-watch.js';
 import { violationWords } from '../system/monitoring/violation-words.js';
 import {
   type CheckLevel,
@@ -207,6 +209,7 @@ export class NodeServer {
         joinProgress.recovered(isRestart);
         updateGateway();
       },
+      onStoreTooLarge: logStoreTooLarge(this.#log),
       onReturning: () => {
         joinProgress.returning();
         updateGateway();

@@ -59,6 +59,7 @@ export const health = ({ control, executor, transfer, members, queue, slots, rea
     logStart: executor.logStart,
     isAsking: transfer.source !== null || transfer.inbound !== undefined,
     inboundOpn: transfer.inbound?.opn,
+    outbound: transfer.outbound,
     isStarting: executor.opsComplete < (readyOpn ?? Infinity) && control.peers.length > 1,
     uses: executor.sessions.uses,
     sessions: executor.sessions.live.size,

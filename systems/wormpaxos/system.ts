@@ -59,6 +59,7 @@ export const wormpaxosLayer = systemOf<PaxosTypes>({
       logStart,
       isAsking: transfer.source !== null || transfer.inbound !== null,
       inboundOpn: transfer.inbound?.opn,
+      outbound: transfer.outbound,
       uses: machine.sessions.uses,
       sessions: machine.sessions.live.size,
     }),

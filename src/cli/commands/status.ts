@@ -107,7 +107,21 @@ const withClusterIds = ({ config }: LoadedCluster, status: ClusterStatus, ids: r
 /** The fields that every system's row has in the JSON output. A system's own field of the same name replaces one. */
 const commonFields = (view: NodeView) => {
   const { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes, quota, service } = view;
-  return { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes, quota, service };
+  return {
+    id,
+    group,
+    address,
+    state,
+    role,
+    release,
+    protocolVersion,
+    lag,
+    size,
+    storageBytes,
+    quota,
+    service,
+    transfer: view.transfer,
+  };
 };
 
 const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags: StatusFlags): Promise<void> => {

@@ -1,6 +1,8 @@
 /** A replica's health report for operators. */
+
 import type { NodeHealth } from '../../refinement/health.js';
-import { quorumSize } from '../protocol/state.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { type Outbound, quorumSize } from '../protocol/state.js';
 import type { AnyApplication } from '../shared/application.js';
 import { type Ballot, ballotSpan, configurationOf, type Membership, versionOf } from '../shared/messages.js';
 
@@ -23,6 +25,8 @@ export interface HealthParts {
   readonly inboundOpn?: number | undefined;
   /** See `NodeHealth`. Only host code knows it. */
   readonly isStarting?: boolean;
+  /** The states that it is sending: `transfer.outbound`. */
+  readonly outbound?: Iterable<readonly [EndPoint, Outbound]>;
   readonly uses: number;
   readonly sessions: number;
   readonly sessionsMissed?: number;
@@ -61,6 +65,9 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
   const { membership, view, owed, opsComplete, logStart, highestCheckpoint, isAsking, sessionsMissed } = parts;
   const members = membership.members.map(({ address }) => address);
   const lag = Math.max(opsComplete, highestCheckpoint, parts.inboundOpn ?? 0) - opsComplete;
+  const transfers = [...(parts.outbound ?? [])].flatMap(([to, { opn, stream }]) =>
+    stream?.receivedBytes ? [{ to, doneBytes: stream.receivedBytes, isOutrun: opn < logStart }] : [],
+  );
   const quota = parts.application?.quota;
   const seqno = view.seqno % ballotSpan;
   return {
@@ -76,6 +83,7 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
     leader: { view: `${configurationOf(view)}.${seqno}.${view.proposer}`, address: members[view.proposer] },
     ...(lag > (isAsking ? 0 : lagMax) && { behind: lag }),
     ...(parts.isStarting === true && { isStarting: true }),
+    ...(transfers.length > 0 && { transfers }),
     owed,
     ...(sessionsMissed !== undefined && { sessionsMissed }),
     figures: {

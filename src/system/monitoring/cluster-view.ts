@@ -64,6 +64,13 @@ export interface NodeView {
   readonly roundTripMs?: number;
   /** The size of the data directory; absent for an in-memory node. */
   readonly storageBytes?: number;
+  /** The state that it is receiving from the node `from`. `isOutrun`: writes are so fast that it will need another. */
+  readonly transfer?: {
+    readonly from: string;
+    readonly doneBytes: number;
+    readonly totalBytes?: number | undefined;
+    readonly isOutrun: boolean;
+  };
   /** The store's memory quota. `setBy` is the ID of the node whose limit determines it. */
   readonly quota?: {
     readonly limitBytes: number;

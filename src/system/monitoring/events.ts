@@ -76,7 +76,9 @@ export interface EventFields {
   stopping: { why: string };
   storageRolledBack: Described;
   storageSetAside: Described & { cause: string; directory: string };
+  storeTooLarge: Described & { usedBytes: number; limitBytes: number };
   tls: Described;
+  transfer: Described & { peer: string; doneBytes: number; totalBytes: number | undefined };
   trustNetwork: Described;
   unlocked: Described;
   versionActive: { version: number };

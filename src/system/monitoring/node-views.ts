@@ -1,4 +1,5 @@
 /** Combines the answers of one poll into a view of each node. Pure. */
+
 import { type EndPoint, parseEndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { ClusterConfig } from '../cluster-file/cluster-file.js';
@@ -6,6 +7,7 @@ import type { Amount, NodeState, NodeView } from './cluster-view.js';
 import { ratesOf } from './rates.js';
 import type { ReportedState } from './report.js';
 import type { NodeAnswer } from './report-client.js';
+import { progressOf } from './transfer-watch.js';
 
 type Health = NonNullable<ReportedState['health']>;
 type ListedNode = ClusterConfig['nodes'][number];
@@ -108,6 +110,18 @@ const silentNode = (node: ListedNode, { answers, roster }: Poll, canAsk: boolean
   return { id, address, state: 'up', problem: 'the configuration does not list this member and its key: add it' };
 };
 
+/** Only the sender knows how far a transfer is. */
+const transferTo = (receiver: EndPoint, { nodes, answers }: Poll): NodeView['transfer'] => {
+  for (const { id, address } of nodes) {
+    const answer = answers.get(address);
+    if (answer === undefined || answer.tag === 'condition') continue;
+    const { health, quota } = answer.report.state;
+    const sent = health?.transfers?.find(({ to }) => to === receiver);
+    if (sent !== undefined) return { from: id, ...progressOf(sent, quota?.usedBytes) };
+  }
+  return undefined;
+};
+
 /** The view of each node. `canAsk`: whether the tool has what it takes to reach a node, such as its public key. */
 export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): readonly NodeView[] => {
   const { nodes, answers, roster, before } = poll;
@@ -145,6 +159,7 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
       ...ratesOf(before.get(address), reported),
       roundTripMs: answer.roundTripMs,
       storageBytes: reported.storageBytes,
+      transfer: transferTo(address, poll),
       quota: reported.quota,
       service: reported.service,
       memoryBytes: reported.memoryBytes,

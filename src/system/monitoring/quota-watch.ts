@@ -31,3 +31,11 @@ export const watchQuota = (log: Log, nameOf: (address: EndPoint) => string): ((q
     } else log('info', 'quotaFreed', { limitBytes, usedBytes, message: `${used}, and has room again` });
   };
 };
+
+/** Warns that a joining node is about to copy more than its memory is meant for. */
+export const logStoreTooLarge =
+  (log: Log) =>
+  (usedBytes: number, limitBytes: number): void => {
+    const message = `the store holds ${byteWords(usedBytes)}, but this node's memory is only enough for ${byteWords(limitBytes)}, so it may run out while it copies the state: restart it with a larger heap and container, or a higher --max-memory`;
+    log('warn', 'storeTooLarge', { usedBytes, limitBytes, message });
+  };

@@ -21,6 +21,7 @@ const health = t.partial({
   leader: t.type({ view: t.string, address: optional(t.string) }),
   role: t.string,
   behind: t.number,
+  transfers: t.readonlyArray(t.type({ to: t.string, doneBytes: t.number, isOutrun: t.boolean })),
   applied: amount,
   size: amount,
   requests: t.number,

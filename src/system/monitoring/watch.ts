@@ -9,6 +9,7 @@ import { onRequestFailure } from '../service/failures.js';
 import type { Log } from './events.js';
 import { watchQuota } from './quota-watch.js';
 import { watchService } from './service-watch.js';
+import { watchTransfers } from './transfer-watch.js';
 
 /** The polling interval. It is shorter than the default `viewTimeoutMs` of 500, so that views are rarely missed. */
 const lookMs = 200;
@@ -30,6 +31,7 @@ export class NodeWatch {
   readonly #timer: NodeJS.Timeout;
   readonly #compareQuota: ReturnType<typeof watchQuota>;
   readonly #compareService: ReturnType<typeof watchService>;
+  readonly #compareTransfers: ReturnType<typeof watchTransfers>;
   readonly #stopFailures: () => void;
   #looks = 0;
   #looksWithoutQuorum = 0;
@@ -43,6 +45,7 @@ export class NodeWatch {
     this.#node = node;
     this.#log = log;
     this.#nameOf = nameOf;
+    this.#compareTransfers = watchTransfers(log, nameOf);
     this.#compareQuota = watchQuota(log, nameOf);
     this.#compareService = watchService(log, nameOf);
     this.#stopFailures = onRequestFailure(({ request, error, stack }) =>
@@ -59,6 +62,7 @@ export class NodeWatch {
     if (versions !== undefined) this.#compareVersions(versions);
     if (quota !== undefined) this.#compareQuota(quota);
     if (service !== undefined) this.#compareService(service);
+    if (health !== undefined) this.#compareTransfers(health);
     this.#comparePeers(peers);
     if (health !== undefined) this.#compareQuorum(health, peers);
     if (health?.needsLeader) this.#compareLeader(health, peers);

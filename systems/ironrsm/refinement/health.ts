@@ -21,6 +21,7 @@ export const replicaHealth = (s: Replica): NodeHealth => {
     truncationPoint: acceptor.truncationPoint,
     isAsking: transfer.source !== null || transfer.inbound !== null,
     inboundOpn: transfer.inbound?.opn,
+    outbound: transfer.outbound,
     ...{ uses: sessions.uses, sessions: sessions.live.size },
   });
 };

@@ -39,6 +39,7 @@ export const health = ({
     truncationPoint: acceptor.truncationPoint,
     isAsking: transfer.source !== null || transfer.inbound !== undefined,
     inboundOpn: transfer.inbound?.opn,
+    outbound: transfer.outbound,
     isStarting: executor.opsComplete < (firstQuorum.checkpoint ?? Infinity),
     ...{ uses: executor.sessions.uses, sessions: executor.sessions.live.size },
     sessionsMissed: executor.endedAsked,

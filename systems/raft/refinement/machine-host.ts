@@ -56,10 +56,11 @@ export const hostedMachine = (executable: Executable<unknown>, codec: AppliedCod
     hasLeft: () => false,
     newcomers: () => noNewcomers,
   },
-  health: ({ consensus: { server }, count, usage }: MachineHost) => ({
+  health: ({ consensus: { server, transfers }, count, usage }: MachineHost) => ({
     ...coreHealth(server, server.log.config, server.reportedCommit),
     isStarting: server.lead === null && server.reportedCommit < 0,
     requests: count,
+    ...(transfers.length > 0 && { transfers }),
     ...(usage && { memory: usage }),
   }),
   activeVersion: ({ usage }: MachineHost) => (usage === undefined ? 1 : 2),

@@ -68,8 +68,15 @@ export const members: KnownMembers<ReplicaHost> = {
   newcomers: ({ members: own, consensus: { server } }) => keyedPeers(own.current, server.log.config, server.introduced),
 };
 
-export const health = ({ consensus: { server }, executor, requests, reads, readyIndex }: ReplicaHost): NodeHealth =>
-  replicaHealth(server, server.lead === null ? server.reportedCommit : 0, {
+export const health = ({
+  consensus: { server, transfers },
+  executor,
+  requests,
+  reads,
+  readyIndex,
+}: ReplicaHost): NodeHealth => ({
+  ...(transfers.length > 0 && { transfers }),
+  ...replicaHealth(server, server.lead === null ? server.reportedCommit : 0, {
     membership: executor.members.current,
     uses: executor.sessions.uses,
     sessions: executor.sessions.live.size,
@@ -79,7 +86,8 @@ export const health = ({ consensus: { server }, executor, requests, reads, ready
     app: executor.app,
     isStarting: isStarting(server, readyIndex),
     queued: requests.queue.length + reads.queue.length,
-  });
+  }),
+});
 
 /** A leader that is about to stop transfers its leadership. */
 export const handOver = (host: ReplicaHost): boolean => host.consensus.handOver();

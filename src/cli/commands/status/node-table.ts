@@ -3,6 +3,7 @@
 import type { StatusFields } from '../../../system/clients/status.js';
 import { byteWords } from '../../../system/monitoring/byte-words.js';
 import type { Amount, NodeView } from '../../../system/monitoring/cluster-view.js';
+import { transferWords } from '../../../system/monitoring/transfer-watch.js';
 import { table } from '../../../system/tools/table.js';
 import { printable } from '../../../text/printable.js';
 
@@ -54,6 +55,7 @@ const commonColumns: readonly Column[] = [
   ['version', ({ view }) => view.release],
   ['protocol', ({ view }) => shownValue(view.protocolVersion)],
   ['lag', ({ view }) => shownAmount(view.lag)],
+  ['transfer', ({ view: { transfer } }) => transfer && `from ${transfer.from}: ${transferWords(transfer)}`],
   ['size', ({ view }) => shownAmount(view.size)],
   ['revision', ({ view }) => shownValue(view.figures?.etcd_revision)],
   ['leases', ({ view }) => shownValue(view.figures?.etcd_leases)],

@@ -114,8 +114,10 @@ const healthOf = (host: GroupHost, inner: NodeHealth | undefined): NodeHealth =>
   const { queue: inputs, reads, readsAnswered } = host.intake;
   const health = memberHealth(viewOf(host), inputs.length + reads.length, inner, host.consensus.server.reportedCommit);
   const answered = [readsAnswered, 'Reads that this node answered as a leader, without the log'] as const;
+  const { transfers } = host.consensus;
   return {
     ...health,
+    ...(transfers.length > 0 && { transfers }),
     isStarting: isStarting(host.consensus.server, host.readyIndex),
     figures: { ...health.figures, reads_answered_total: answered },
   };
