@@ -55,7 +55,7 @@ const descriptions: ReadonlyMap<string, string> = new Map([
   ['bytes of one piece of a state that is transferred', 'approximate bytes per piece of a state transfer'],
   [
     'how often a piece is asked for again before the transfer is begun anew',
-    'retries per piece before the transfer restarts',
+    'silent progress checks before a piece is requested again',
   ],
   ['between two heartbeats', 'heartbeat interval'],
   ['between two heartbeats where nothing is outstanding', 'heartbeat interval when idle'],

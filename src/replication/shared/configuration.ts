@@ -50,7 +50,7 @@ export const serviceParameterTable = {
   catchUpOpsMax: [1024, 1, 65_536, 'batches in one supply to a replica that lags', 'own'],
   catchUpBytesMax: [1 << 18, 1024, messageBytes, 'bytes of batches in one supply to a replica that lags', 'own'],
   pieceBytesMax: [1 << 17, 1024, messageBytes, 'bytes of one piece of a state that is transferred', 'own'],
-  transferTriesMax: [8, 1, 1000, 'silent progress checks before a piece of a state is requested again', 'own'],
+  transferTriesMax: [8, 1, 1000, 'how often a piece is asked for again before the transfer is begun anew', 'own'],
 } as const satisfies ParameterTable;
 
 /** A value for each of `serviceParameterTable`. */

@@ -102,8 +102,11 @@ export const paxosModes: readonly TemporaryMode<PaxosStep>[] = [
     name: 'a supplier releases the state and the log of a stream that has stalled',
     isActiveAfter: ({ after }) => after.transfer.outbound.size > 0,
     isRenewedBy: (step) =>
-      changesView(step) || (sentOf(step, 'statePiece') ?? sentOf(step, 'catchUpSupply')) !== undefined,
+      changesView(step) ||
+      step.received?.tag === 'stateRequest' ||
+      (sentOf(step, 'statePiece') ?? sentOf(step, 'catchUpSupply')) !== undefined,
     periodMs: epochMs,
+    waitsForTransit: true,
     periods: () => idleEpochsMax.begun + 1,
   },
   {
