@@ -3,6 +3,8 @@
  * `ironkeel/refinement`, `ironkeel/checks`, `ironkeel/client` and `ironkeel/key-value`. `ironkeel/transformers`,
  * `ironkeel/tools`, `ironkeel/vitest` and the systems, such as `ironkeel/systems/lock`, are separate.
  */
+import './spec/bundled.js';
+
 export * from './checks/index.js';
 export type { Healed, Progress } from './checks/simulator/checkers/progress.js';
 export * from './client/index.js';

@@ -4,12 +4,6 @@ import type { AnyService, ServiceCalls } from '../system/service/api.js';
 import type { Connection, ConnectOptions, Opener, ServiceMethods } from './connection.js';
 
 /**
- * This module reaches the built-in systems, which import the entry point that exports `connect`. A literal specifier
- * would make every system a dependency of every other one, for the import rules and for bundlers.
- */
-const openerModule = './open.js';
-
-/**
  * Opens a client of the cluster that the configuration file describes. It sends nothing until the first call, so the
  * nodes need not be running yet. Throws if the configuration, the system's module or the key cannot be used.
  */
@@ -20,6 +14,8 @@ export const connect = async <Calls extends ServiceCalls = Record<never, never>>
   const path = configFile instanceof URL ? fileURLToPath(configFile) : configFile;
   if (typeof path !== 'string')
     throw new TypeError("connect takes the path of a cluster configuration, as in connect('cluster.yaml')");
-  const { open } = (await import(openerModule)) as Opener;
+  // That module reaches the built-in systems, which import the entry point that exports `connect`. The cast hides this
+  // cycle from the import rules, and compiles to a literal, which bundlers follow.
+  const { open } = (await import('./open.js' as string)) as Opener;
   return (await open(path, options)) as Connection & ServiceMethods<Calls>;
 };

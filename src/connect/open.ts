@@ -3,6 +3,7 @@
 import { timeoutProblem } from '../client/failure.js';
 import { clusterFrom, configText, type LoadedCluster } from '../registry/cluster-config.js';
 import { operationsOf, serviceOf } from '../registry/operations.js';
+import { isBundled } from '../spec/bundled.js';
 import { E } from '../spec/prelude.js';
 import { readClusterConfig, withClientKey } from '../system/cluster-file/client-config.js';
 import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
@@ -92,7 +93,7 @@ const connectionOf = (shared: Shared, settings: CallSettings): Connection => {
 
 /** The given service must be the cluster's. Another one could send requests that mean something else there. */
 const serviceFor = async (loaded: LoadedCluster, given: AnyService | undefined): Promise<AnyService | undefined> => {
-  const own = await serviceOf(loaded);
+  const own = isBundled && given !== undefined ? loaded.system.api : await serviceOf(loaded);
   if (given === undefined) return own;
   const { name } = definitionOf(given);
   const { system, application = '' } = loaded.config;

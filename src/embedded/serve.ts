@@ -1,8 +1,10 @@
 /** `serve`: runs a node inside the caller's process (docs/guides/client-library.md). */
+
 import { fileURLToPath } from 'node:url';
+import { isBundled } from '../spec/bundled.js';
 import type { EmbeddedNode, EmbeddedOptions, Starter } from './embedded-node.js';
 
-/** Not a literal specifier, for the same reason as in `connect`: this module reaches all built-in systems. */
+/** Not a literal specifier, because that module reaches all built-in systems, which import this one. */
 const starterModule = './start.js';
 
 /**
@@ -14,6 +16,10 @@ export const serve = async (configFile: string | URL, options: EmbeddedOptions):
   if (typeof path !== 'string' || typeof options?.node !== 'string')
     throw new TypeError(
       "serve takes a cluster configuration and a node's ID, as in serve('cluster.yaml', { node: 'a' })",
+    );
+  if (isBundled)
+    throw new Error(
+      'serve cannot run from a bundle, because a node loads modules by their paths: mark the package ironkeel as external',
     );
   return ((await import(starterModule)) as Starter).start(path, options);
 };

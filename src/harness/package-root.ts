@@ -1,11 +1,14 @@
 /** Locates the package's root, from both built files and sources. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { codeUrl, isBundled } from '../spec/bundled.js';
 
 const findRoot = (): string => {
-  let at = dirname(fileURLToPath(import.meta.url));
-  while (!existsSync(join(at, 'package.json'))) {
+  let at = dirname(fileURLToPath(codeUrl));
+  // A bundled client loads this module, but never uses the root.
+  while (!isBundled && !existsSync(join(at, 'package.json'))) {
     const up = dirname(at);
     if (up === at) throw new Error('the package.json of ironkeel is missing');
     at = up;

@@ -3,7 +3,9 @@
  * noise-handshake and sodium-native. Both load lazily, so an unencrypted cluster also runs on platforms without
  * sodium's binary.
  */
+
 import { createRequire } from 'node:module';
+import { codeUrl, isBundled } from '../../spec/bundled.js';
 import { E } from '../../spec/prelude.js';
 
 /** An X25519 key pair. Each key has 32 bytes. */
@@ -35,7 +37,7 @@ interface Sodium {
   crypto_generichash(out: Uint8Array, input: Uint8Array, key: Uint8Array): void;
 }
 
-const require = createRequire(import.meta.url);
+const require = createRequire(codeUrl);
 
 let loaded: { readonly noise: Noise; readonly sodium: Sodium; readonly curve: Curve } | undefined;
 interface Curve {
@@ -54,6 +56,10 @@ export const loadNoise = (): E.Either<string, unknown> => {
     return E.right(undefined);
   } catch (error) {
     const why = error instanceof Error ? error.message.split('\n')[0] : String(error);
+    if (isBundled)
+      return E.left(
+        `encryption needs the packages noise-handshake and sodium-native, which cannot be bundled: install them beside the bundle (${why})`,
+      );
     return E.left(`encryption needs the package sodium-native, which failed to load on this machine (${why})`);
   }
 };
