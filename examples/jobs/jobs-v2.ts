@@ -13,12 +13,8 @@ const from = S.int(1, 1e15);
 export const api = service({
   name: 'jobs',
   init: migrate(v1.api.init),
-  upgrade: { from: v1.api, migrate },
+  upgrade: { from: v1.api, migrate, keep: ['push', 'pushAll', 'take', 'ack', 'ready', 'list'] },
   requests: {
-    push: { args: { body: v1.body, priority: v1.priority }, returns: S.nat, apply: v1.push },
-    pushAll: { args: { bodies: S.list(v1.body, 100) }, returns: S.nat, apply: v1.pushAll },
-    take: { args: { visibleMs: S.int(1, 3_600_000) }, returns: S.nullable(v1.leased), timed: true, apply: v1.take },
-    ack: { args: { id: S.nat, attempt: S.nat }, returns: S.boolean, timed: true, apply: v1.ack },
     release: {
       args: { id: S.nat },
       timed: true,
@@ -28,8 +24,6 @@ export const api = service({
         return [{ ...queue, jobs: queue.jobs.delete(id), dead: queue.dead.set(id, job) }, 'ok'];
       },
     },
-    ready: { returns: S.nat, read: (queue) => queue.ready.size },
-    list: { args: { from }, returns: v1.page, read: (queue, { from }) => v1.list(queue.jobs, from) },
     dead: { args: { from }, returns: v1.page, read: (queue, { from }) => v1.list(queue.dead, from) },
   },
   invariants: {

@@ -5,6 +5,7 @@ import type { LoadedCluster } from '../registry/cluster-config.js';
 import type { WatchPort } from '../replication/client/watch-port.js';
 import { E } from '../spec/prelude.js';
 import { clientSocketFor } from '../system/cluster-file/cluster-file.js';
+import { serviceFor } from '../system/code-guard/client-check.js';
 import { isRefusal } from '../system/service/api.js';
 import type { Definition } from '../system/service/definition.js';
 import { loggedLine } from '../system/service/logged-request.js';
@@ -97,10 +98,17 @@ export class Watches {
     if (this.#isClosed) throw new CallError(closedError(false));
     const service = this.#serviceWith(tag);
     const positional = positionalArguments(service, tag, args) as readonly CallArgument[];
-    const line = E.tryCatch(() => loggedLine(service, { ...(args as object), tag }), E.toError);
-    const request = Buffer.from(E.isRight(line) ? line.right : refuse(line.left.message));
-    if (request.length > watchedBytesMax)
-      refuse(`a watched request may have ${watchedBytesMax} bytes, not ${request.length}: use shorter arguments`);
+    const encode = (): Uint8Array => {
+      const line = E.tryCatch(
+        () => loggedLine(serviceFor(this.#cluster.config, service), { ...(args as object), tag }),
+        E.toError,
+      );
+      const bytes = Buffer.from(E.isRight(line) ? line.right : refuse(line.left.message));
+      if (bytes.length <= watchedBytesMax) return bytes;
+      return refuse(`a watched request may have ${watchedBytesMax} bytes, not ${bytes.length}: use shorter arguments`);
+    };
+    // This refuses bad arguments at once. The final form depends on what the first call learns about the cluster.
+    encode();
     if (this.#running.size >= connectionWatchesMax) throw noRoom('this connection', connectionWatchesMax);
     this.#running.set(values, undefined);
     const turn = this.#starting.length < startingMax ? undefined : this.#starting.shift();
@@ -109,6 +117,7 @@ export class Watches {
     this.#starting.push(first.catch(() => undefined));
     await first;
     if (values.hasEnded) return;
+    const request = encode();
     this.#port ??= this.#open();
     const port = await this.#port;
     if (E.isLeft(port)) {

@@ -22,6 +22,8 @@ export interface EmbeddedOptions {
   readonly trustNetwork?: boolean;
   readonly holdVersion?: number;
   readonly acceptChangedCode?: boolean;
+  readonly switchWithMajority?: boolean;
+  readonly repair?: boolean;
   /** In bytes. The default assumes that the node has the process's heap to itself. */
   readonly maxMemory?: number;
   /** A loopback port, or `ADDRESS:PORT`. */

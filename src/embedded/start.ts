@@ -20,6 +20,8 @@ const optionTypes: Readonly<Record<keyof EmbeddedOptions, string>> = {
   trustNetwork: 'boolean',
   holdVersion: 'number',
   acceptChangedCode: 'boolean',
+  switchWithMajority: 'boolean',
+  repair: 'boolean',
   maxMemory: 'number',
   metrics: 'number or string',
   traceDir: 'string',

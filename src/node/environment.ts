@@ -31,7 +31,8 @@ export const every = (timers: Timers, periodMs: number, work: () => void): (() =
 };
 
 /** A data directory, on a real or a simulated disk. */
-export interface NodeStorage<T extends HostTypes> extends Pick<GuardParts, 'mayRejoin' | 'overwrite' | 'syncDelayMs'> {
+export interface NodeStorage<T extends HostTypes>
+  extends Pick<GuardParts, 'mayRejoin' | 'repairs' | 'overwrite' | 'syncDelayMs'> {
   readonly parts: Omit<DurableParts<T>, 'keeper' | 'onFailure'>;
   /** Whether an earlier process used the directory. Only then can the peers know of a rollback. */
   readonly hasPast: boolean;

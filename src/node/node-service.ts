@@ -7,7 +7,8 @@ import type { NodeVersions } from './node-versions.js';
 import { requestScreen, requestStackSlots } from './request-screen.js';
 import { type RolloutParts, ServiceRollout } from './service-rollout.js';
 
-interface NodeServiceParts<T extends HostTypes> extends Pick<RolloutParts<T['message']>, 'birth' | 'health' | 'offer'> {
+interface NodeServiceParts<T extends HostTypes>
+  extends Pick<RolloutParts<T['message']>, 'birth' | 'health' | 'offer' | 'checkpoint'> {
   readonly access: ServiceAccess<T['state'], T['message']> | undefined;
   readonly judge: NodeJudge<T>;
   readonly environment: Environment<T>;
@@ -38,6 +39,7 @@ export const startService = <T extends HostTypes>(
     stackSlots: requestStackSlots(),
     service: current as () => ServiceControl<T['message']>,
     acceptsInputs: () => (versions.status.active ?? 0) >= access.since,
+    protocolVersion: () => versions.status.active ?? 0,
     send: (target, message) => transport.sendAside(target, message),
   };
   const rollout = new ServiceRollout(parts);

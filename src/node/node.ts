@@ -25,6 +25,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 import { E } from '../spec/prelude.js';
 import { versionSource } from '../spec/version-source.js';
+import { isDivergence } from '../storage/divergence.js';
 import type { DurableNode } from '../storage/durable-node.js';
 import { restoredFrom } from '../storage/origin.js';
 import type { AuditJournal } from './audit-journal.js';
@@ -547,6 +548,7 @@ export class Node<T extends HostTypes> {
       versions: this.#versions,
       birth: id,
       health: () => this.health,
+      checkpoint: () => this.#durable?.store.requestCheckpoint(),
       offer: (message) => this.#offer(message),
     });
   }
@@ -700,6 +702,7 @@ export class Node<T extends HostTypes> {
   #refused(violation: Violation, goesOn = false, steps: readonly StepRecord<T['action']>[] = []): void {
     const step = this.steps;
     this.#violations++;
+    if (isDivergence(violation)) this.#recovery?.guard?.diverged();
     if (!goesOn) this.#stop(violation.code === 'JOURNAL_NOT_WRITTEN' ? undefined : `step ${step} was refused`);
     const trace = (): string | undefined =>
       step === 0 ? undefined : this.judge.traceOf(this.#setup.cluster, violation, steps);

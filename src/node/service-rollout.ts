@@ -1,5 +1,5 @@
 /**
- * Decides when a user's service switches to the version in this node's code (docs/adr/0059-services-on-engines.md).
+ * Decides when a user's service switches to this node's build and version (docs/adr/0059-services-on-engines.md).
  *
  * Once all members have the same code, each migrates a copy of its state. The leader logs the switch only after all
  * have succeeded. A `migrate` that throws thus stays out of the log, where old or repaired code could not replay it.
@@ -8,7 +8,7 @@ import { hash } from 'node:crypto';
 import { codecOf } from '../network/codec/message-codec.js';
 import { schema, type TypeOf } from '../network/codec/schema.js';
 import type { NodeHealth } from '../refinement/health.js';
-import type { ServiceControl } from '../refinement/service-control.js';
+import { buildsVersion, type ServiceControl } from '../refinement/service-control.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 
@@ -21,7 +21,7 @@ const announcementSchema = schema((S) =>
     birth: S.nat,
     /** A random ID of the sender's process. */
     run: S.nat,
-    /** A digest of the pending version and its behavior; empty if there is none. */
+    /** A digest of the pending version and build; empty if there is none. */
     code: S.text(64),
     /** The round in which the sender's dry run succeeded; empty if none did. */
     readyIn: S.text(64),
@@ -42,7 +42,11 @@ export interface ServiceStatus {
   readonly name: string;
   readonly active: number;
   readonly supported: number;
-  /** The members that have other code than this node's pending version, or that do not answer. */
+  /** The build that executes requests, if the node keeps builds. */
+  readonly build?: string | undefined;
+  /** The build with which the node was started, until it is active. */
+  readonly pendingBuild?: string | undefined;
+  /** The members that have other code than this node's pending build, or that do not answer. */
   readonly waitingFor: readonly EndPoint[];
   /** Why this node cannot switch, although all members have the code. */
   readonly obstacle?: string | undefined;
@@ -58,10 +62,21 @@ export interface RolloutParts<M> {
   readonly service: () => ServiceControl<M>;
   /** Whether the active protocol version accepts the service's inputs. */
   readonly acceptsInputs: () => boolean;
+  readonly protocolVersion: () => number;
+  /** Asks for a checkpoint, after which recovery and backups need only the active build. */
+  readonly checkpoint: () => void;
   readonly health: () => Pick<NodeHealth, 'members' | 'joining' | 'leader'> | undefined;
   readonly send: (target: EndPoint, message: Uint8Array) => void;
   readonly offer: (message: M) => void;
 }
+
+/** Whether a switch would change the code that executes requests. */
+const hasNewCode = ({
+  active,
+  supported,
+  builds,
+}: Pick<ServiceControl<never>, 'active' | 'supported' | 'builds'>): boolean =>
+  active < supported || builds?.active !== builds?.configured;
 
 /** One node's part. Its owner calls `tick` about ten times a second. */
 export class ServiceRollout<M> {
@@ -69,6 +84,9 @@ export class ServiceRollout<M> {
   readonly #received = new Map<EndPoint, Announcement & { readonly tick: number }>();
   #own: Announcement;
   #peers: readonly EndPoint[] = [];
+  /** The peers that a switch waits for. */
+  #awaited: readonly EndPoint[] = [];
+  #build: string | undefined;
   #leads = false;
   #tick = 0;
   #nextOfferTick = 0;
@@ -81,14 +99,17 @@ export class ServiceRollout<M> {
   }
 
   get status(): ServiceStatus {
-    const { name, active, supported } = this.#parts.service();
-    if (active >= supported) return { name, active, supported, waitingFor: [] };
+    const service = this.#parts.service();
+    const { name, active, supported, builds } = service;
+    const running = { name, active, supported, build: builds?.active };
+    if (!hasNewCode(service)) return { ...running, waitingFor: [] };
     const waitingFor = this.#waitingFor;
-    const isHeld = !this.#parts.acceptsInputs() && this.#tick > ticks.newCluster;
+    const pendingBuild = builds?.configured === builds?.active ? undefined : builds?.configured;
+    const isHeld = !this.#maySwitch(service) && this.#tick > ticks.newCluster;
     const obstacle = isHeld
       ? 'the cluster uses an older protocol version: remove --hold-version'
       : this.#dryRun?.mistake;
-    return { name, active, supported, waitingFor, obstacle: waitingFor.length === 0 ? obstacle : undefined };
+    return { ...running, pendingBuild, waitingFor, obstacle: waitingFor.length === 0 ? obstacle : undefined };
   }
 
   /** Whether this node orders the service's inputs. */
@@ -106,8 +127,9 @@ export class ServiceRollout<M> {
   /** A new cluster starts at the oldest version. Its first requests wait for the switch, so that old code runs none. */
   get delaysRequests(): boolean {
     if (this.#tick > ticks.newCluster || this.#dryRun?.mistake !== undefined) return false;
-    const { active, supported, isUnused } = this.#parts.service();
-    return active < supported && isUnused && !this.#waitingFor.some((peer) => this.#received.get(peer)?.code);
+    const { active, supported, isUnused, builds } = this.#parts.service();
+    const isAwaited = active < supported || builds?.isAwaited === true;
+    return isAwaited && isUnused && !this.#waitingFor.some((peer) => this.#received.get(peer)?.code);
   }
 
   /** Handles an out-of-band message. Returns `false` if it is not about the service. */
@@ -129,21 +151,36 @@ export class ServiceRollout<M> {
     this.#leads = acceptsInputs() && members.includes(me) && leader?.address === me;
     for (const [peer, { tick }] of this.#received)
       if (this.#tick - tick > ticks.fresh || !this.#peers.includes(peer)) this.#received.delete(peer);
+    const { builds } = service;
+    const skipsSilent = builds?.isMajorityEnough === true && this.#tick > ticks.fresh;
+    const answering = members.filter((member) => member === me || this.#received.has(member));
+    this.#awaited = skipsSilent && 2 * answering.length > members.length ? [...this.#received.keys()] : this.#peers;
+    if (builds?.active !== this.#build && builds?.hasSeveral()) this.#parts.checkpoint();
+    this.#build = builds?.active;
     const before = this.#own;
-    const code = service.active < service.supported ? digestOf(service.supported, service.fingerprint()) : '';
+    const maySwitch = this.#maySwitch(service);
+    const isPending = hasNewCode(service) || (maySwitch && builds?.isLogged === false);
+    const code = isPending ? digestOf(service.supported, service.fingerprint()) : '';
     this.#own = { ...before, code };
-    const readyIn = code !== '' && acceptsInputs() && this.#waitingFor.length === 0 ? this.#prepare(service) : '';
+    const readyIn = isPending && maySwitch && this.#waitingFor.length === 0 ? this.#prepare(service) : '';
     this.#own = { ...before, code, readyIn };
-    const isDue = this.#tick++ % ticks.announce === 0 || readyIn !== before.readyIn;
+    const isDue =
+      this.#tick++ % ticks.announce === 0 ||
+      readyIn !== before.readyIn ||
+      (builds !== undefined && code !== before.code);
     if (isDue && (code !== '' || acceptsInputs())) this.#announceTo(this.#peers);
-    const areAllReady = readyIn !== '' && this.#peers.every((peer) => this.#received.get(peer)?.readyIn === readyIn);
+    const areAllReady = readyIn !== '' && this.#awaited.every((peer) => this.#received.get(peer)?.readyIn === readyIn);
     if (!this.#leads || !areAllReady || this.#tick < this.#nextOfferTick) return;
     this.#nextOfferTick = this.#tick + ticks.announce;
     offer(service.switchInput());
   }
 
+  #maySwitch({ builds }: ServiceControl<M>): boolean {
+    return this.#parts.acceptsInputs() && (builds === undefined || this.#parts.protocolVersion() >= buildsVersion);
+  }
+
   get #waitingFor(): readonly EndPoint[] {
-    return this.#peers.filter((peer) => this.#received.get(peer)?.code !== this.#own.code);
+    return this.#awaited.filter((peer) => this.#received.get(peer)?.code !== this.#own.code);
   }
 
   /**
@@ -152,7 +189,12 @@ export class ServiceRollout<M> {
    */
   #prepare(service: ServiceControl<M>): string {
     const runs = [this.#own, ...this.#received.values()].map(({ run }) => run);
-    const round = digestOf(runs.sort(), service.active, service.failedSwitches);
+    const round = digestOf(
+      runs.sort(),
+      service.active,
+      service.failedSwitches,
+      ...(service.builds ? [this.#own.code] : []),
+    );
     // Requests may have removed the data on which the migration failed.
     const isRetryDue = this.#dryRun?.mistake !== undefined && this.#tick - this.#dryRun.tick >= ticks.retry;
     if (this.#dryRun?.round !== round || isRetryDue)

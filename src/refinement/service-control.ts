@@ -1,18 +1,39 @@
 /** The interface between a node's runtime and a user's service on a replication engine. */
 
+/** The engines' first protocol version in which a switch names a build, and replicas ignore the text of an exception. */
+export const buildsVersion = 5;
+
+/** A node's builds of a service (docs/code-changes.md). */
+export interface ServiceBuilds {
+  /** The name of the build that executes requests. */
+  readonly active: string;
+  /** The name of the build with which the node was started. */
+  readonly configured: string;
+  /** Whether the log has switched to `configured`. A new cluster executes its first build before that. */
+  readonly isLogged: boolean;
+  /** Whether a new cluster's requests should wait until it has. */
+  readonly isAwaited: boolean;
+  /** Whether a switch leaves out the members that do not answer. */
+  readonly isMajorityEnough: boolean;
+  /** Whether the WAL may hold entries of another build than `active`. */
+  hasSeveral(): boolean;
+}
+
 /** A view of the service in one state of its replica. Inputs reach the protocol from `versionSource`. */
 export interface ServiceControl<M> {
   readonly name: string;
   /** The latest version in this node's code. */
   readonly supported: number;
   readonly active: number;
+  /** Absent unless the node keeps builds. */
+  readonly builds?: ServiceBuilds | undefined;
   /** The number of logged attempts to switch versions whose migration failed. */
   readonly failedSwitches: number;
   /** Whether the state is still the initial one. */
   readonly isUnused: boolean;
   /** Why this node's code cannot run the state; `undefined` if it can. */
   problem(): string | undefined;
-  /** A digest of the behavior of the service's versions above `active`, to compare the nodes' code before a switch. */
+  /** Equal on nodes that have the same code, and have executed the same switches. */
   fingerprint(): string;
   /** Migrates the state and discards the result. Returns why that failed, if it did. */
   switchMistake(): string | undefined;

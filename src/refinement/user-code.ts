@@ -38,8 +38,7 @@ export interface UserCode<C, S, H> {
 }
 
 /** The advice at the end of an error about changed behavior. */
-export const declareVersionAdvice =
-  "To change an application's requests, keep the old declaration and add a version: service({ ..., version: 2, upgrade: { from: v1, migrate } }). For other forms, and for repairs, see docs/code-changes.md";
+export const declareVersionAdvice = 'See docs/code-changes.md for how to deploy a change safely';
 
 let executed: Set<string> | undefined;
 

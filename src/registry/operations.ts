@@ -68,12 +68,13 @@ export const serviceOf = async ({
 const applicationOperations = async (api: AnyService, request: ClientOperation): Promise<ClientOperations> => {
   const service = (await import('../system/service/definition.js')).definitionOf(api);
   const { explainedRefusal, loggedLine } = await import('../system/service/logged-request.js');
+  const { serviceFor } = await import('../system/code-guard/client-check.js');
   const { language } = service;
   const operation = (name: string, args: readonly string[]): ClientOperation => ({
     args,
     run: async (context) => {
       const line = E.tryCatch(
-        () => loggedLine(service, language.asWritten(askedOf([name, ...context.args]))),
+        () => loggedLine(serviceFor(context.config, service), language.asWritten(askedOf([name, ...context.args]))),
         (error) => (error as Error).message,
       );
       if (E.isLeft(line)) throw new UsageError(`The arguments are not valid for ${api.name}: ${line.left}.`);

@@ -4,6 +4,7 @@ import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { joinPiece } from '../protocol/values/pieces.js';
 import { E } from '../spec/prelude.js';
+import type { ConfiguredBuild } from '../system/builds/service-code.js';
 import { importApart } from '../system/modules.js';
 import { isService } from '../system/service/api.js';
 import { compatiblePiece, serviceApplication } from './service/application.js';
@@ -25,8 +26,8 @@ export const isBuiltIn = (app: AnyApplication): boolean =>
 /** For an application that defines no `piece` and `join`. */
 const inPieces = { piece: compatiblePiece, join: joinPiece };
 
-const applicationIn = (exported: unknown): E.Either<string, AnyApplication> => {
-  const service = isService(exported) ? serviceApplication(exported) : undefined;
+const applicationIn = (exported: unknown, build?: ConfiguredBuild): E.Either<string, AnyApplication> => {
+  const service = isService(exported) ? serviceApplication(exported, build) : undefined;
   const { name, initial, apply, piece, join } = (service ?? exported ?? {}) as Partial<Application<unknown>>;
   if (typeof name !== 'string' || name === '' || typeof apply !== 'function' || initial === undefined)
     return E.left('is not an application: expected an object with name, initial and apply');
@@ -53,5 +54,9 @@ export const applicationApart = async (place: string, copy: string): Promise<E.E
   const loaded = await importApart(isOwn ? fileURLToPath(new URL(path, import.meta.url)) : path, copy);
   if (E.isLeft(loaded)) return loaded;
   if (isOwn) return E.right(loaded.right[exported] as AnyApplication);
-  return E.mapLeft((why) => `${path}: its export "${exported}" ${why}`)(applicationIn(loaded.right[exported]));
+  const value = loaded.right[exported];
+  const build = isService(value)
+    ? await (await import('../system/builds/load-builds.js')).configuredBuild(value, path, exported, copy)
+    : undefined;
+  return E.mapLeft((why) => `${path}: its export "${exported}" ${why}`)(applicationIn(value, build));
 };

@@ -22,6 +22,8 @@ export interface ServeFlags extends GatewayFlags, EtcdFlags {
   readonly trustNetwork?: boolean;
   readonly holdVersion?: number;
   readonly acceptChangedCode?: boolean;
+  readonly switchWithMajority?: boolean;
+  readonly repair?: boolean;
   readonly maxMemory?: number;
   readonly logLevel: string;
 }

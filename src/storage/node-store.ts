@@ -62,6 +62,7 @@ export class NodeStore<T extends HostTypes> {
   #lastMs = 0;
   /** Whether a checkpoint is in progress. */
   #isWriting = false;
+  #isRequested = false;
   /** Set at shutdown, to cancel a background checkpoint. */
   #isOver = false;
   readonly #recordBytesMax: number;
@@ -186,6 +187,11 @@ export class NodeStore<T extends HostTypes> {
     }
   }
 
+  /** Makes a checkpoint due at the next step. */
+  requestCheckpoint(): void {
+    this.#isRequested = true;
+  }
+
   /**
    * Call it after appending a step. If a checkpoint is due, writes `state()` in pieces between the following steps, and
    * reports a failure to `onNotWritten`. Throws a `JournalWriteError` if the WAL cannot be rotated.
@@ -202,12 +208,13 @@ export class NodeStore<T extends HostTypes> {
       recordBytes: writer.fileBytes,
       passedMs: this.#lastMs - this.#stateAtMs,
     };
-    if (this.#isWriting || !isCheckpointDue(since, this.#recordBytesMax)) return;
+    if (this.#isWriting || !(this.#isRequested || isCheckpointDue(since, this.#recordBytesMax))) return;
     const now = state();
     if (now === undefined) return;
     // The steps after a checkpoint could not be replayed without the transfer, and with it the state is stored twice.
     if (withoutTransfers(this.#parts, now) !== now && mayAwaitTransfer(since, this.#recordBytesMax)) return;
     const place = { incarnation: writer.incarnation, file: writer.turnPage(step) };
+    this.#isRequested = false;
     this.#isWriting = true;
     this.#stateAtMs = this.#lastMs;
     this.#write(place, now, (error) => {

@@ -24,6 +24,9 @@ export const highWaterFile = 'high-water';
 /** The file that keeps a peer's evidence of a rollback, since that peer may be down at the next start. */
 export const rolledBackFile = 'rolled-back';
 
+/** An empty file that marks a state which differed from the other replicas'. */
+export const divergedFile = 'diverged';
+
 const prefix = 'damaged-';
 
 /** The subdirectories of a data directory that hold files which were set aside. */
@@ -41,6 +44,7 @@ const belongsToIncarnation = (name: string): boolean => {
     identityFiles.copy,
     highWaterFile,
     rolledBackFile,
+    divergedFile,
     clockFileName,
   ];
   return fixed.includes(finalName) || placeOfFile(finalName) !== undefined;

@@ -4,6 +4,7 @@
  * it in the same order: `open`, `resume`, the peers' check of `progress`, and then `begin`. If one of the first three
  * finds damage, they call `setAside` and start over.
  */
+
 import { join } from 'node:path';
 import { isAhead, type OwnProgress, type ProgressMark, type WalPosition } from '../bootstrap/rollback-witness.js';
 import { refusalWords } from '../host/directories.js';
@@ -12,6 +13,7 @@ import { JournalWriteError } from '../host/journal/index.js';
 import { wireVersion } from '../network/frame.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
+import { divergenceIn, markDiverged } from './divergence.js';
 import { DurableNode, type DurableParts } from './durable-node.js';
 import {
   type Identity,
@@ -45,6 +47,8 @@ export interface SetAside {
 export interface GuardParts extends Pick<MarkFileParts, 'overwrite' | 'time' | 'syncDelayMs'> {
   /** Whether the other members hold the node's data, and can admit a new incarnation of it. */
   readonly mayRejoin: boolean;
+  /** Whether a state that differed from the other replicas' is set aside. Otherwise the node refuses to start on it. */
+  readonly repairs?: boolean | undefined;
   /** Called when the files have been moved and a new incarnation is in place. */
   readonly onSetAside: (setAside: SetAside) => void;
 }
@@ -92,7 +96,8 @@ export class StorageGuard<T extends HostTypes> {
       if (E.isLeft(store)) return E.left(this.#lostIdentity() ?? store.left);
       this.#identity = store.right.identity;
       this.peerMarks.load();
-      return store;
+      const divergence = divergenceIn(disk, directory, this.#guard.repairs === true);
+      return divergence === undefined ? store : E.left(divergence);
     });
   }
 
@@ -132,6 +137,11 @@ export class StorageGuard<T extends HostTypes> {
     this.#attempt(() => E.right(new MarkFile(this.#markParts, join(directory, rolledBackFile), [mark]).close()));
     const finding = `${directory} is an older copy: its WAL ended at ${positionText(this.progress.recovered)}, but node ${witness} saw this node reach ${positionText(mark)}`;
     return { cause: 'rolledBack', finding, birth: mark.birth };
+  }
+
+  /** Records that the state differs from the other replicas'. If that fails, the next comparison stops the node again. */
+  diverged(): void {
+    this.#attempt(() => E.right(markDiverged(this.#parts.disk, this.#parts.directory)));
   }
 
   /** Replaces a damaged incarnation with a new one. A `Left` says in one sentence why the node must not start. */

@@ -3,21 +3,24 @@
  * several isolated copies, each with its own imports, so that the copies share no module state. Ironkeel's own modules
  * and Node's built-in modules are shared.
  */
+
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { noteCommonJs } from '../protocol/purity/ignored-writes.js';
+import { codeUrl, isBundled } from '../spec/bundled.js';
 import { E } from '../spec/prelude.js';
-import { inThreadHooks, ownDirectory } from './modules/hooks.js';
-import { registerModuleHooks } from './modules/in-thread.js';
+import { importsCommonJs, startHooks, urlOfCopy } from './modules/graph.js';
+import { ownDirectory } from './modules/hooks.js';
 import { noticingSloppyFiles } from './modules/strict-mode.js';
 import { importChecked } from './modules/twin.js';
 
 /** A module's exports, by name. */
 export type Exports = Readonly<Record<string, unknown>>;
 
-const { cache } = createRequire(import.meta.url);
-let isRegistered = false;
+const { cache } = createRequire(codeUrl);
+const imported = new Map<string, Exports>();
 
 /** An error in a user module. The message says what to fix, in one sentence without a final period. */
 export class ModuleFault extends Error {
@@ -58,25 +61,34 @@ export const whyOf = (error: unknown): string => {
   return isTheirs && !line.includes(file) ? `${line} (${file}:${at})` : line;
 };
 
-const load = async (href: string, path: string): Promise<E.Either<string, Exports>> => {
-  if (!isRegistered && !href.startsWith(ownDirectory)) {
-    registerModuleHooks(inThreadHooks, new URL('./modules/hooks.js', import.meta.url));
-    isRegistered = true;
-  }
-  try {
-    return E.right(
-      (await (href.startsWith(ownDirectory)
-        ? import(href)
-        : noticingSloppyFiles(() => importChecked(href)))) as Exports,
+const load = async (file: string, copy = ''): Promise<E.Either<string, Exports>> => {
+  const href = `${pathToFileURL(file).href}${copy && `?apart=${copy}`}`;
+  if (isBundled)
+    return E.left(
+      `${file} cannot be loaded from a bundle: import it and pass it to connect as { api } or { system }, or mark the package ironkeel as external`,
     );
+  try {
+    if (href.startsWith(ownDirectory)) return E.right((await import(href)) as Exports);
+    startHooks();
+    const exports = (await noticingSloppyFiles(() => importChecked(href))) as Exports;
+    if (importsCommonJs(urlOfCopy(file, copy))) noteCommonJs();
+    if (copy === '') imported.set(file, exports);
+    return E.right(exports);
   } catch (error) {
-    return E.left(`${path} cannot be loaded: ${whyOf(error)}`);
+    return E.left(`${file} cannot be loaded: ${whyOf(error)}`);
   }
 };
 
 /** Imports the module at the absolute path `file`. `Left` is an error message. */
 export const importModule = async (file: string): Promise<E.Either<string, Exports>> =>
-  existsSync(file) ? load(pathToFileURL(file).href, file) : E.left(`${file} does not exist`);
+  existsSync(file) ? load(file) : E.left(`${file} does not exist`);
+
+/** `FILE#NAME` of an export that satisfies `is`, among the users' modules that `importModule` has loaded. */
+export const findExport = (is: (value: unknown) => boolean): string | undefined => {
+  for (const [file, exports] of imported)
+    for (const [name, value] of Object.entries(exports)) if (is(value)) return `${file}#${name}`;
+  return undefined;
+};
 
 /**
  * Like `importModule`, but loads the isolated copy named `copy`. CommonJS is rejected, because outside strict mode a
@@ -85,7 +97,7 @@ export const importModule = async (file: string): Promise<E.Either<string, Expor
 export const importApart = async (file: string, copy: string): Promise<E.Either<string, Exports>> => {
   if (!existsSync(file)) return E.left(`${file} does not exist`);
   const known = new Set(Object.keys(cache));
-  const loaded = await load(`${pathToFileURL(file).href}?apart=${copy}`, file);
+  const loaded = await load(file, copy);
   const isCommonJs = Object.hasOwn(cache, file);
   // The CommonJS cache ignores the copy's name. Evict the new entries, so that the next copy reloads them.
   for (const name of Object.keys(cache)) if (!known.has(name)) delete cache[name];

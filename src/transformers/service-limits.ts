@@ -4,6 +4,7 @@
  */
 
 import { withLessStack } from '../protocol/purity/call-stack.js';
+import { screeningWrites } from '../protocol/purity/ignored-writes.js';
 import { bytesOfValue } from '../protocol/values/footprint.js';
 import type { Versions } from '../refinement/definition.js';
 import type { RunningService } from '../refinement/running-service.js';
@@ -52,5 +53,5 @@ export const outOfMemory = refusal('OOM the service has reached its memory quota
 
 const marginSlots = 4096;
 
-/** Calls `run` with less stack than any later execution of the same request has. */
-export const withStackMargin = <A>(run: () => A): A => withLessStack(marginSlots, run);
+/** Calls `run` with less stack than any later execution of the same request has, and notices ignored writes. */
+export const withStackMargin = <A>(run: () => A): A => screeningWrites(() => withLessStack(marginSlots, run));

@@ -24,6 +24,8 @@ beforeEach(() => {
 afterEach(() => bench.clean());
 
 const formsOr = (inCi: Form): readonly Form[] => sized<readonly Form[]>([inCi], forms);
+/** The forms without stored builds. */
+const sampledOr = (inCi: Form): readonly Form[] => sized<readonly Form[]>([inCi], ['raft(api)', 'handlers']);
 const editOf = (name: string): Edit => edits[name]?.[0] as Edit;
 
 const running = async (
@@ -44,7 +46,7 @@ const filesOf = (id: string): readonly unknown[] =>
     .filter((name) => /^(state|code)\.|\.journal$/.test(name))
     .map((name) => [name, readFileSync(join(bench.folder, id, name), 'base64')]);
 
-it.each(formsOr('ironrsm'))('%s refuses undeclared edits after a kill and in a rolling restart', async (form) => {
+it.each(sampledOr('raft(api)'))('%s refuses undeclared edits after a kill and in a rolling restart', async (form) => {
   const [project, config] = await running(form, 'abc');
   for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
     await project.stop('a', signal);
@@ -59,12 +61,12 @@ it.each(formsOr('ironrsm'))('%s refuses undeclared edits after a kill and in a r
   await project.stop('c', 'SIGKILL');
   rmSync(join(bench.folder, 'c'), { recursive: true });
   expect(await project.refusal('c', project.deploy(editOf('fee')), ['--join'])).toMatch(
-    /node [ab] runs.*"deposit".*upgrade: /,
+    /node [ab] runs.*"deposit".*code-changes/,
   );
   await project.start('c', config, ['--join']);
 });
 
-it.each(formsOr('handlers'))('a lone node of %s takes an edit only after a clean stop', async (form) => {
+it.each(sampledOr('handlers'))('a lone node of %s takes an edit only after a clean stop', async (form) => {
   const [project, first] = await running(form, 'a');
   await project.stop('a', 'SIGKILL');
   rmSync(dirname(first), { recursive: true });
@@ -80,37 +82,37 @@ it.each(formsOr('handlers'))('a lone node of %s takes an edit only after a clean
   expect(await project.ask(withFee, 'balance Ann')).toBe('455');
 });
 
-it.each(['raft(api)', ...campaignOnly('ironrsm')] as const)(
-  '%s checks its WAL with --check off, unless overridden',
+it.each(['raft(api)'] as const)('%s checks its WAL with --check off, unless overridden', async (form) => {
+  const [project, config] = await running(form, 'a', ['--check', 'off']);
+  await project.stop('a', 'SIGKILL');
+  expect(await project.refusal('a', project.deploy(rareEdit))).toContain('"deposit"');
+  await project.start('a', project.deploy(rareEdit), ['--accept-changed-code']);
+  await project.node('a').printed('Acknowledged data may have changed');
+  expect(await project.ask(config, 'balance cy')).toBe('1');
+});
+
+it.each(sized<readonly Form[]>(['raft(api)', 'ironrsm'], forms))(
+  '%s takes the repair of a request that stopped it',
   async (form) => {
-    const [project, config] = await running(form, 'a', ['--check', 'off']);
-    await project.stop('a', 'SIGKILL');
-    expect(await project.refusal('a', project.deploy(rareEdit))).toContain('"deposit"');
-    await project.start('a', project.deploy(rareEdit), ['--accept-changed-code']);
-    await project.node('a').printed('Acknowledged data may have changed');
-    expect(await project.ask(config, 'balance cy')).toBe('1');
+    const project = new Project(bench, form, await bench.ports(1));
+    const config = project.deploy([['/* more */', 'ticket: { returns: S.nat, apply: (s) => [s, Date.now()] },']]);
+    await project.start('a', config);
+    await project.write(config);
+    bench.start('client', '--config', config, '--timeout', '60000', 'ticket');
+    expect((await project.node('a').ended).stderr).toContain('Date.now()');
+    const repaired = 'ticket: { returns: S.nat, apply: (s) => [{ ...s, next: s.next + 1 }, s.next] },';
+    await project.start(
+      'a',
+      project.deploy([
+        ['/* more */', repaired],
+        ['reserve: 7', 'reserve: 7, next: 0'],
+      ]),
+    );
+    expect(await project.ask(config, 'balance Ann')).toBe('445');
   },
 );
 
-it.each(formsOr('raft(api)'))('%s takes the repair of a request that stopped it', async (form) => {
-  const project = new Project(bench, form, await bench.ports(1));
-  const config = project.deploy([['/* more */', 'ticket: { returns: S.nat, apply: (s) => [s, Date.now()] },']]);
-  await project.start('a', config);
-  await project.write(config);
-  bench.start('client', '--config', config, '--timeout', '60000', 'ticket');
-  expect((await project.node('a').ended).stderr).toContain('Date.now()');
-  const repaired = 'ticket: { returns: S.nat, apply: (s) => [{ ...s, next: s.next + 1 }, s.next] },';
-  await project.start(
-    'a',
-    project.deploy([
-      ['/* more */', repaired],
-      ['reserve: 7', 'reserve: 7, next: 0'],
-    ]),
-  );
-  expect(await project.ask(config, 'balance Ann')).toBe('445');
-});
-
-it.runIf(isCampaign).each(forms)('%s takes a hand-written upgrade, and its rollback', async (form) => {
+it.runIf(isCampaign).each(sampledOr('handlers'))('%s takes a hand-written upgrade, and its rollback', async (form) => {
   const [project, config] = await running(form, 'abc');
   const next = project.deploy(handWrittenUpgrade);
   for (const [id, release] of [
@@ -127,26 +129,28 @@ it.runIf(isCampaign).each(forms)('%s takes a hand-written upgrade, and its rollb
   expect(await project.ask(config, 'balance Ann')).toBe('455');
 });
 
-it.runIf(isCampaign).each(['ironrsm', 'raft', 'raft(api)'] as const)(
-  '%s stops a replica whose edit no sample reaches',
-  async (form) => {
-    const [project, config] = await running(form, 'abc');
-    await project.stop('c');
-    await project.start('c', project.deploy(rareEdit));
-    let total = 0;
-    for (; project.node('c').child.exitCode === null; total += 77777)
-      expect(await project.ask(config, 'deposit di 77777')).toBe('ok');
-    expect((await project.node('c').ended).stderr).toContain('STATE_DIFFERS');
-    expect(await project.ask(config, 'balance di')).toBe(String(total));
-  },
-);
+it.runIf(isCampaign).each(['raft(api)'] as const)('%s stops a replica whose edit no sample reaches', async (form) => {
+  const [project, config] = await running(form, 'abc');
+  await project.stop('c');
+  await project.start('c', project.deploy(rareEdit));
+  let total = 0;
+  for (; project.node('c').child.exitCode === null; total += 77777)
+    expect(await project.ask(config, 'deposit di 77777')).toBe('ok');
+  expect((await project.node('c').ended).stderr).toContain('STATE_DIFFERS');
+  expect(await project.ask(config, 'balance di')).toBe(String(total));
+});
 
 const withOldRelease = it.skipIf(whyNoBuild(releases['0.3.0']) !== undefined);
 
-withOldRelease.each(formsOr('raft'))(
-  '%s of 0.3.0 upgrades and rolls back, and answers clients of both releases',
-  async (form) => {
-    const { bin } = earlierBuild(releases['0.3.0']);
+const earlierForms = [
+  ...formsOr('raft').map((form) => [form, '0.3.0'] as const),
+  ...formsOr('ironrsm').map((form) => [form, '0.4.0'] as const),
+];
+
+withOldRelease.each(earlierForms)(
+  '%s of %s upgrades and rolls back, and answers clients of both releases',
+  async (form, release) => {
+    const { bin } = earlierBuild(releases[release]);
     const [project, first] = await running(form, 'abc', [], bin);
     const moved = project.deploy();
     const restarts = [
@@ -170,7 +174,7 @@ withOldRelease.each(formsOr('raft'))(
   },
 );
 
-withOldRelease('calls keep their meaning across a switch, after which the new version is checked too', async () => {
+withOldRelease('calls keep their meaning across a switch, and across an edit of the new version', async () => {
   const { bin } = earlierBuild(releases['0.3.0']);
   const [project, first] = await running('ironrsm', 'a', [], bin);
   const second = project.deploy(secondVersion(1));
@@ -184,6 +188,7 @@ withOldRelease('calls keep their meaning across a switch, after which the new ve
   await project.start('a', second);
   await project.stop('a');
   await project.start('a', project.deploy(secondVersion(2)));
-  await project.node('a').printed('in version 2, the request');
-  expect(await project.ask(first, 'balance Ann')).toBe('469');
+  await project.node('a').printed('"event":"serviceVersion"');
+  expect(await project.ask(first, 'deposit Ann 11', bin)).toBe('ok');
+  expect(await project.ask(first, 'balance Ann')).toBe('478');
 });

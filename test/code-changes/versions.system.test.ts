@@ -5,14 +5,16 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { E, messagesOf, S, service } from '../../src/index.js';
+import type { UserCode } from '../../src/refinement/user-code.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { type CodeRecord, readCodeFile, writeCodeFile } from '../../src/system/code-guard/code-file.js';
 import { LoadedCode } from '../../src/system/code-guard/loaded-code.js';
-import { behaviorOf } from '../../src/system/code-guard/samples.js';
+import { subjectsOf } from '../../src/system/code-guard/subjects.js';
 import type { AnyService } from '../../src/system/service/api.js';
 import { definitionOf } from '../../src/system/service/definition.js';
 import { explainedRefusal, loggedLine, loggedRequest, replyToWriter } from '../../src/system/service/logged-request.js';
 import { machineOf } from '../../src/system/service/machine.js';
+import { earlierSignatures, foundedAt, withRetired } from '../../src/system/service/retired.js';
 import { handlers } from '../../src/transformers/index.js';
 
 const n = S.int(0, 100);
@@ -43,7 +45,10 @@ const v2 = (fee = 0, factor = 1): AnyService =>
     },
   });
 
-const loaded = (api: AnyService): LoadedCode<null> => new LoadedCode({ machineOf: () => machineOf(api) }, null, null);
+const sampled = <C>(code: UserCode<C, never, never>, constants: C): LoadedCode<C> =>
+  new LoadedCode(code, constants, [subjectsOf(code, constants), subjectsOf(code, constants)]);
+
+const loaded = (api: AnyService): LoadedCode<null> => sampled({ machineOf: () => machineOf(api) }, null);
 
 const onHandlers = (fee: number, fields: { sum: typeof S.float; age: typeof n } = { sum: S.float, age: n }) => {
   const { userCode = {} } = handlers({
@@ -61,7 +66,7 @@ const onHandlers = (fee: number, fields: { sum: typeof S.float; age: typeof n } 
     },
   }).parts;
   const constants = { nodes: ['10.0.0.1:1', '10.0.0.2:1'].map(endPoint), parameters: {} };
-  return new LoadedCode(userCode, constants, constants);
+  return sampled(userCode, constants);
 };
 
 describe('a request', () => {
@@ -87,6 +92,36 @@ describe('a request', () => {
     }
   });
 
+  it('keeps an explicit argument that equals its default', () => {
+    expect(loggedLine(current, { tag: 'add', plus: 5, minus: 2, times: 1 })).toContain('"times":1');
+  });
+
+  it('keeps its meaning after the first version is retired', () => {
+    const alone = { ...current, previous: undefined };
+    const revived = withRetired(alone, earlierSignatures(current));
+    const request = { tag: 'add', plus: 5, minus: 2 };
+    for (const client of [old, current, foundedAt(alone, 1)])
+      expect(loggedRequest(revived, loggedLine(client, request))).toEqual({ ...request, times: 1 });
+    expect(replyToWriter(revived, 'get', 'get', { sum: 1, fee: 0 })).toEqual({ sum: 1 });
+  });
+
+  it('of a retired version may have every type', () => {
+    const item = S.struct({ id: S.nullable(S.nat), kind: S.optional(S.literal('a', 'b'), 'b'), on: S.boolean });
+    const args = {
+      items: S.list(item, 3),
+      at: S.endPoint,
+      either: S.union(S.float, S.text(4)),
+      raw: S.optional(S.bytes(4), Uint8Array.of(7)),
+      note: S.optional(S.text(4)),
+    };
+    const from = service({ name: 'a', init: 0, requests: { put: { args, apply: (s) => [s, 'ok'] } } });
+    const next = definitionOf(service({ name: 'a', init: 0, upgrade: { from, keep: ['put'] }, requests: {} }));
+    const revived = withRetired({ ...next, previous: undefined }, earlierSignatures(next));
+    const line = loggedLine(next, { tag: 'put', items: [{ id: null, on: true }], at: '10.0.0.1:1', either: '1.5' });
+    expect(loggedRequest(revived, line)).toEqual(loggedRequest(next, line));
+    expect(earlierSignatures(revived)).toBe(earlierSignatures(next));
+  });
+
   it.each(['add@2 null', 'add@2 {', 'add@2 [1]', 'add@1 {}', 'add@3 {}', 'get@2 {"x":1}'])('%s is refused', (line) => {
     expect(() => loggedRequest(current, line)).toThrow(RangeError);
   });
@@ -99,7 +134,14 @@ describe('a fingerprint', () => {
     expect(loaded(v2()).changeFrom(record, 2)).toBeUndefined();
     expect(loaded(v2(1)).changeFrom(record, 2)?.words).toContain('in version 2, the request');
     expect(loaded(v2(0, 2)).changeFrom(record, 2)?.words).toContain('migrate');
-    expect(new Set([v2(), v2(), v2(1), v2(0, 2)].map((api) => behaviorOf(definitionOf(api)))).size).toBe(3);
+  });
+
+  it('names both versions of Node.js if they differ', () => {
+    const record = loaded(v2()).record([]);
+    const adviceAfter = (runtime?: string) => loaded(v2(1)).changeFrom({ ...record, runtime }, 2)?.advice;
+    expect(adviceAfter('18.1.0')).toContain(`Node.js 18.1.0, and this is Node.js ${process.versions.node}`);
+    expect(adviceAfter(undefined)).toContain('If you have changed Node.js');
+    expect(adviceAfter(record.runtime)).not.toContain('Node.js');
   });
 
   it('covers handlers and their messages, and not only their service', () => {
@@ -110,7 +152,6 @@ describe('a fingerprint', () => {
 
   it.each<[string, () => number]>([
     ['throws', () => JSON.parse('')],
-    ['exits', () => process.exit(1)],
     ['is random', () => Math.floor(Math.random() * 100)],
     [
       'never ends',

@@ -144,6 +144,8 @@ describe('a switch', () => {
     expect(() => next(undefined, { version: 1 })).toThrow('higher');
     expect(() => next(undefined, { name: 'other' })).toThrow('same name');
     expect(() => next(undefined, {}, {})).toThrow('needs "from"');
+    expect(() => next(undefined, { upgrade: { from: v1, keep: ['absent'] } })).toThrow('choose from add, drop');
+    expect(() => next(undefined, { upgrade: { from: v1, keep: ['add'] } })).toThrow('both keeps and declares');
     expect(() => next(7)).toThrow('must be a function');
   });
 });

@@ -52,5 +52,5 @@ export const serviceCluster = async (
     eventually(async () =>
       expect((await rows()).map(({ service }) => service?.active)).toEqual([...ids].map(() => version)),
     );
-  return { nodes, config, data, place, start, serve, stop, restart, status, leader, reaches };
+  return { nodes, config, data, place, start, serve, stop, restart, status, rows, leader, reaches };
 };

@@ -24,7 +24,7 @@ export const load: LoadHook = async (url, context, next) => patched(received, ur
 
 /** Applies `patches` to every module that this process loads from now on. */
 export const registerPatches = (patches: readonly Patch[]): void =>
-  registerModuleHooks(
+  void registerModuleHooks(
     { load: (url, context, next) => patched(patches, url, next(url, context)) },
     new URL(import.meta.url),
     patches,

@@ -85,8 +85,10 @@ export const registerServe = (program: Command): void => {
     )
     .option(
       '--accept-changed-code',
-      'start although your service or handlers behave differently under the same version; after a crash, this can change acknowledged data',
+      'run your changed service or handlers at once, without a switch or a refusal; this can make replicas differ, and after a crash it can change acknowledged data',
     )
+    .option('--switch-with-majority', 'switch to this build of the service without the members that are down')
+    .option('--repair', "after STATE_DIFFERS: set this node's data aside, and copy the state of the majority")
     .addOption(maxMemoryOption())
     .option('--run <who>', runHelp)
     .option('--check <level>', 'refinement check of each step before its packets are sent: inline or off', 'inline')

@@ -12,7 +12,7 @@ import { conclude, exitCodes, wholeFlag } from '../../system/tools/outcome.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
 import { groupTable } from './status/group-table.js';
 import { type NodeRow, nodeTable } from './status/node-table.js';
-import { serviceWords } from './status/service-words.js';
+import { divergenceWords, serviceWords } from './status/service-words.js';
 
 /** The default of `--timeout`. */
 export const statusTimeoutMsDefault = 1000;
@@ -151,7 +151,8 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
     const below =
       (text === '' || text.endsWith('\n') ? text : `${text}\n`) +
       rows.map(understudyWords).join('') +
-      serviceWords(cluster.nodes);
+      serviceWords(cluster.nodes) +
+      divergenceWords(loaded, exitCode);
     process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);
   }
   for (const problem of problems) process.stderr.write(`ironkeel: ${problem}.\n`);

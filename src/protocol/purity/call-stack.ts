@@ -91,3 +91,41 @@ export const warmedUp = <A>(run: () => A, isPatient = false): A => {
     }
   }
 };
+
+/** Calls `run` with exactly `slots` words of stack, whatever the depth of the caller. Needs unoptimized code. */
+const withExactStack = <A>(slots: number, run: () => A): A => {
+  const nothing = (): void => undefined;
+  nothing();
+  let free = 0;
+  for (let step = 2 ** Math.floor(Math.log2(stackSlots())); step >= 1; step /= 2) {
+    try {
+      Reflect.apply(nothing, undefined, new Array(free + step).fill(0));
+      free += step;
+    } catch (error) {
+      if (!isStackOverflow(error)) throw error;
+    }
+  }
+  return Reflect.apply(run, undefined, new Array(Math.max(0, free - slots)).fill(0));
+};
+
+/**
+ * The stack of `withFixedStack` is a multiple of this, so that it does not depend on where the stack was measured. Node's
+ * default gives 98,304 words, which leaves room for V8's compiler.
+ */
+const fixedSlotsStep = 32_768;
+
+/**
+ * Calls the pure function `run`, so that it overflows in every process or in none. A result that needs little stack
+ * counts at once. Otherwise `run` is repeated unoptimized, with a stack of a fixed size.
+ */
+export const withFixedStack = <A>(run: () => A, hasOverflowed: (result: A) => boolean): A => {
+  const slots = Math.max(1, Math.floor(stackSlots() / fixedSlotsStep - 0.25)) * fixedSlotsStep;
+  const shallow = withLessStack(Math.max(0, stackSlots() - slots / 4), run);
+  if (!hasOverflowed(shallow)) return shallow;
+  const exact = unoptimized(() => {
+    // A function's first call needs extra stack for the compiler, which only some processes would have to spend.
+    run();
+    return withExactStack(slots, run);
+  });
+  return exact === undefined ? run() : exact.result;
+};

@@ -28,6 +28,7 @@ import {
   type SessionsRecord,
   wireMax,
 } from '../shared/messages.js';
+import { switchesBuild } from '../shared/requests.js';
 import { actions } from './action.js';
 import { ApplicationFailure } from './application-failure.js';
 import type { Cluster } from './cluster.js';
@@ -68,6 +69,8 @@ export class Executor {
   readsAnswered = 0;
   /** Whether the first batch of `log` must stay for the receiver of a state. `Transfer` sets it. */
   isLogPinned?: () => boolean;
+  /** Whether the last batch had a switch of builds, and so emptied `log`. */
+  hasSwitchedBuild?: boolean = false;
   readonly sessions: Sessions;
   readonly members: Members;
   readonly comparison: Comparison;
@@ -192,8 +195,11 @@ export class Executor {
     const needed = this.members.expectNewcomer ? 0 : Math.min(executedByAll, this.opsComplete);
     const requests = this.#applyBatch(decided.batch, isMine);
     this.#isSettled = false;
+    this.hasSwitchedBuild = requests.some(switchesBuild);
     this.#keep(decided.batch, needed);
     this.opsComplete = successor(this.opsComplete);
+    // Not simulated: only a user's service has builds.
+    if (this.hasSwitchedBuild) this.#dropLog();
     this.decided = undefined;
     this.#scope.touch('executor');
     this.comparison.executed(this);
@@ -209,13 +215,17 @@ export class Executor {
     this.decided = undefined;
     this.sessions.limits = sessions.membership.limits;
     this.sessions.replaceBy(sessions);
-    for (const key of this.log.keys()) this.#scope.touch('executor.log', key);
-    this.log.clear();
-    this.logStart = opn;
-    this.logBytes = 0;
+    this.#dropLog();
     this.#scope.touch('executor');
     this.#scope.touch('executor.app');
     this.comparison.installed(this.time);
+  }
+
+  #dropLog(): void {
+    for (const key of this.log.keys()) this.#scope.touch('executor.log', key);
+    this.log.clear();
+    this.logStart = this.opsComplete;
+    this.logBytes = 0;
   }
 
   #applyBatch(batch: Uint8Array, answering: boolean): readonly Request[] {
@@ -322,7 +332,8 @@ export class Executor {
     if (session.ordered && seqno !== Math.max(session.high + 1, session.floor)) return;
     const reply = this.#apply(request);
     sessions.executed(request, session, digest, reply, this.time);
-    this.comparison.replied(reply);
+    // Not simulated: only a user's service has `comparedReply`.
+    this.comparison.replied(this.#application.comparedReply?.(reply, this.members.version) ?? reply);
     if (answering) this.#tell(client, { tag: 'reply', session: id, seqno, time: this.time, value: reply });
   }
 

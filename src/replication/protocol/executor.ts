@@ -1,7 +1,9 @@
 /** Executes decided batches (README.md, "Executing a batch"; IronFleet, SOSP 2015, section 5.1). */
 
+import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { successor } from '../../spec/nat.js';
 import type { Request, View } from '../shared/messages.js';
+import { switchesBuild } from '../shared/requests.js';
 import { logAllowance } from '../shared/streaming.js';
 import { type Answer, batchIn, ran } from './machine.js';
 import { expectsNewcomer } from './members.js';
@@ -93,7 +95,10 @@ export const execute = (s: ServiceReplica, firstNeeded: number): Execution | und
   const { configuration } = s.constants;
   const batch = batchIn(decided.batch);
   const { machine: after, answers } = ran(configuration, machine, opsComplete, batch);
-  const { log, logStart, logBytes } = logged(s, decided.batch, firstNeeded);
+  const { log, logStart, logBytes } = batch.requests.some(switchesBuild)
+    ? // Not simulated: only a user's service has builds.
+      { log: PersistentMap.empty<number, Uint8Array>(), logStart: successor(opsComplete), logBytes: 0 }
+    : logged(s, decided.batch, firstNeeded);
   const mine = decided.ballot !== null && decided.ballot.proposer === indexOf(s);
   return {
     executor: { opsComplete: successor(opsComplete), machine: after, decided: null, log, logStart, logBytes },

@@ -8,7 +8,7 @@ import { E } from '../../spec/prelude.js';
 import { applicationApart, applications, etcdApplication, isBuiltIn } from '../applications.js';
 import { comingBack, isMember } from '../protocol/members.js';
 import { serviceOf } from '../service/application.js';
-import { controlOf, prepareFingerprints } from '../service/control.js';
+import { controlOf } from '../service/control.js';
 import type { AnyApplication } from '../shared/application.js';
 import { type Configuration, defaultServiceParameters, type ServiceParameters } from '../shared/configuration.js';
 import {
@@ -156,7 +156,6 @@ export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>)
     constants: (cluster) => constantsOf(engine, cluster),
     constantsFor: async (cluster, side) => {
       const app = await applicationApart(cluster.application ?? '', side);
-      if (E.isRight(app)) await prepareFingerprints(app.right);
       return E.isLeft(app) ? E.left([app.left]) : configurationOf(engine, cluster, app.right);
     },
     agreed: ({ app }) => ({ application: `${app.name} ${app.version ?? 1}` }),

@@ -98,7 +98,9 @@ const carriedFrom = <S extends ServiceReplica>(
   const elapsed = then.map(({ state }) => savedAfterMs(machine.right, state.executor.machine, clockOf(state)));
   const time = applicationTime(machine.right) + Math.max(0, ...elapsed);
   const revised = time !== Math.max(applicationTime(machine.right), ...then.map(({ state }) => clockOf(state).stamp));
-  return E.right({ state: { app: machine.right.app, time }, ...(!isQuorum && { lacks }), ...(revised && { revised }) });
+  const app = was.app.restoredService?.(machine.right.app) ?? E.right(machine.right.app);
+  if (E.isLeft(app)) return app;
+  return E.right({ state: { app: app.right, time }, ...(!isQuorum && { lacks }), ...(revised && { revised }) });
 };
 
 /** An application reports its size only once it has a quota, so this sets one on a copy of the state. */

@@ -1,31 +1,40 @@
 /** A user's service as an engine's application, with versions, timers, a quota and state transfer in pieces. */
+
 import { applyWords } from '../../protocol/purity/machine.js';
 import { pureStep } from '../../protocol/purity/pure.js';
 import { joinPiece, pieceOf, wholeOrPieceOf } from '../../protocol/values/pieces.js';
+import { buildsVersion } from '../../refinement/service-control.js';
 import type { UserMachine } from '../../refinement/user-code.js';
+import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
+import { unstoredBuild } from '../../system/builds/deployment.js';
+import { type ConfiguredBuild, definitionAt, missingCode, ServiceCode } from '../../system/builds/service-code.js';
 import { type AnyService, isService } from '../../system/service/api.js';
-import { type Definition, definitionOf, isTimed, versionsOf } from '../../system/service/definition.js';
+import { type Definition, definitionOf, isTimed } from '../../system/service/definition.js';
+import { failure, jsonOf } from '../../system/service/language.js';
+import { bytesOf } from '../../system/service/machine.js';
 import type { AnyApplication, Expiry, QuotaAccess } from '../shared/application.js';
 import { heldToContract } from '../shared/contract.js';
-import { managedVersion, wireMax } from '../shared/requests.js';
+import { joined, managedVersion, parted, wireMax } from '../shared/requests.js';
 import { executeCommand } from './commands.js';
-import { activeDefinition, applyOperation, fireTimers } from './execution.js';
+import { applyOperation, fireTimers } from './execution.js';
 import { isManaged, type ManagedState, managed } from './state.js';
+import { timersMistake } from './switch.js';
 import { firstTimer } from './timers.js';
 
 const nextDueMs = (app: unknown): number =>
   isManaged(app) ? (firstTimer(app.timers)?.dueMs ?? Infinity) + 1 : Infinity;
 
-const timersOf = (latest: Definition): Expiry<unknown> => {
+const timersOf = (code: ServiceCode): Expiry<unknown> => {
   const fire = pureStep(applyWords("a timer's request"), (app: ManagedState, nowMs: number) => ({
-    state: fireTimers(latest, app, nowMs),
+    state: fireTimers(code, app, nowMs),
   }));
   return {
     isPending: (app) => isManaged(app) && app.timers.queue.size > 0,
     hasBacklog: (app, nowMs) => nextDueMs(app) <= nowMs,
     nextDueMs,
-    sweep: (app, nowMs) => (isManaged(app) && nextDueMs(app) <= nowMs ? fire(app, nowMs).state : app),
+    sweep: (app, nowMs) =>
+      isManaged(app) && nextDueMs(app) <= nowMs ? code.repairing(app, () => fire(app, nowMs)).state : app,
   };
 };
 
@@ -45,36 +54,69 @@ export const serviceOf = (application: AnyApplication): Definition | undefined =
   return application.command !== undefined && isService(api) ? definitionOf(api) : undefined;
 };
 
+const failureStart = bytesOf(jsonOf(failure('')).slice(0, -'"}'.length));
+
+/** An exception's text has the names of variables and V8's wording, which may differ between equal replicas. */
+const comparedReply = (reply: Uint8Array, protocolVersion: number): Uint8Array => {
+  const isFailure = (part: Uint8Array): boolean => equalBytes(part.subarray(0, failureStart.length), failureStart);
+  const parts = protocolVersion >= buildsVersion ? parted(reply) : [];
+  return parts.some(isFailure) ? joined(parts.map((part) => (isFailure(part) ? failureStart : part))) : reply;
+};
+
+/** A backup holds no code, so a restored state names no build, and the new cluster starts with its configured one. */
+const restored = (code: ServiceCode, app: unknown): E.Either<string, unknown> => {
+  const service = (): Definition => code.definitionFor(code.activeIn(app), code.configured);
+  const missing = code.hasRetired ? missingCode(service) : undefined;
+  if (missing !== undefined) return E.left(missing);
+  if (!isManaged(app) || app.build === undefined) return E.right(app);
+  const { build: _build, switches: _switches, ...rest } = app;
+  const mistake = code.deployment.isLenient ? undefined : (missingCode(service) ?? timersMistake(service(), app));
+  return mistake === undefined ? E.right(rest) : E.left(mistake);
+};
+
 /**
  * Wraps a service as an application. It always starts from the initial state of the service's oldest version, because
  * nodes with old and new code execute the same log and must reach the same state.
  */
-export const serviceApplication = (api: AnyService): AnyApplication & Pick<UserMachine, 'api' | 'activeVersion'> => {
-  const latest = definitionOf(api);
-  const [{ name, version, init }] = versionsOf(latest);
-  const activeVersion = (app: unknown): number => (isManaged(app) ? app.version : version);
+export const serviceApplication = (
+  api: AnyService,
+  configured: ConfiguredBuild = { id: unstoredBuild, latest: definitionOf(api), isSloppy: false },
+): AnyApplication & Pick<UserMachine, 'api' | 'activeVersion'> & { serviceCode(): ServiceCode } => {
+  const code = new ServiceCode(configured, (app) => (isManaged(app) ? app : undefined));
+  const activeVersion = (app: unknown): number => code.activeIn(app).version;
+  const checked = heldToContract<unknown>({
+    name: api.name,
+    initial: code.initial,
+    apply: (app, operation, nowMs) => applyOperation(code, app, operation, nowMs),
+    piece: (app, after, bytesMax) => (isManaged(app) ? pieceOf : compatiblePiece)(app, after, bytesMax),
+    join: (app, bytes) => {
+      const received = joinPiece(app, bytes);
+      // This throws if the node lacks the received state's code. The node then stops before it installs that state.
+      if (E.isRight(received) && isManaged(received.right))
+        definitionAt(code.buildFor(received.right).latest, received.right.version);
+      return received;
+    },
+  });
   return {
-    ...heldToContract<unknown>({
-      name,
-      version,
-      initial: init,
-      apply: (app, operation, nowMs) => applyOperation(latest, app, operation, nowMs),
-      piece: (app, after, bytesMax) => (isManaged(app) ? pieceOf : compatiblePiece)(app, after, bytesMax),
-      join: (app, bytes) => {
-        const joined = joinPiece(app, bytes);
-        // `activeDefinition` throws if this code lacks the received state's service version. The node then stops before
-        // it installs that state.
-        if (E.isRight(joined)) activeDefinition(latest, joined.right);
-        return joined;
-      },
-    }),
+    ...checked,
+    // A node learns both from its data directory, after it has loaded the application.
+    get version() {
+      return code.firstVersion;
+    },
+    get initial() {
+      return code.initial;
+    },
+    apply: (app, operation, nowMs) => code.repairing(app, () => checked.apply(app, operation, nowMs)),
     api,
+    serviceCode: () => code,
     activeVersion,
-    takesTime: isTimed(latest),
-    expiry: timersOf(latest),
+    takesTime: isTimed(configured.latest),
+    expiry: timersOf(code),
     quota,
-    upgraded: (app, protocolVersion) => (protocolVersion >= managedVersion ? managed(app, version) : app),
-    command: (app, command, nowMs) => executeCommand(latest, managed(app, version), command, nowMs),
+    comparedReply,
+    restoredService: (app) => restored(code, app),
+    upgraded: (app, protocolVersion) => (protocolVersion >= managedVersion ? managed(app, code.firstVersion) : app),
+    command: (app, command, nowMs) => executeCommand(code, managed(app, code.firstVersion), command, nowMs),
     healthFigures: (app) => ({
       service_version: [activeVersion(app), 'The active version of the service'],
       service_timers: [isManaged(app) ? app.timers.queue.size : 0, 'Pending timers of the service'],

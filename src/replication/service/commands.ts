@@ -2,26 +2,29 @@
 
 import { isRecursion, isStackOverflow, unoptimized, withLessStack } from '../../protocol/purity/call-stack.js';
 import { E } from '../../spec/prelude.js';
+import type { ServiceCode } from '../../system/builds/service-code.js';
 import { type Definition, execute, overflowFailure } from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
 import type { ServiceCommand } from '../shared/application.js';
 import { commandValuesMax, requestDigest } from '../shared/requests.js';
-import { activeDefinition, definitionAt, requestOf } from './execution.js';
+import { activeDefinition, requestOf } from './execution.js';
 import type { ManagedState } from './state.js';
-import { migratedTo } from './switch.js';
+import { switched } from './switch.js';
+
+const attemptsIn = ({ failedSwitches, switches = 0 }: ManagedState): number => failedSwitches + switches;
 
 /**
- * The command that switches to `version`. It carries the number of failed switches so far, so that a duplicate of the
- * command does not repeat a failed migration.
+ * The command that switches to `version`, and to `build` if that is given. It carries the number of attempts so far, so
+ * that a duplicate of the command neither repeats a failed migration nor undoes a later switch.
  */
-export const switchCommand = (version: number, { failedSwitches }: ManagedState): ServiceCommand => ({
+export const switchCommand = (version: number, build: number | undefined, app: ManagedState): ServiceCommand => ({
   command: 'switch',
-  values: [version, failedSwitches],
+  values: [version, attemptsIn(app), ...(build === undefined ? [] : [build])],
 });
 
-/** Executes a command from the log. Throws a `StopNode` at a switch to a version that this code lacks. */
+/** Executes a command from the log. Throws a `StopNode` at a switch to code that this node lacks. */
 export const executeCommand = (
-  latest: Definition,
+  code: ServiceCode,
   app: ManagedState,
   { command, values }: ServiceCommand,
   nowMs: number,
@@ -30,10 +33,11 @@ export const executeCommand = (
     const others = app.overflows.filter((digest) => !values.includes(digest));
     return { ...app, overflows: command === 'allow' ? others : [...others, ...values].slice(-commandValuesMax) };
   }
-  const [version = 0, failedSwitches] = values;
-  if (version <= app.version || failedSwitches !== app.failedSwitches) return app;
-  const migrated = migratedTo(definitionAt(latest, version), app, nowMs);
-  return E.isRight(migrated) ? migrated.right : { ...app, failedSwitches: failedSwitches + 1 };
+  const [version = 0, attempts, build] = values;
+  const isNew = version > app.version || (version === app.version && build !== undefined);
+  if (!isNew || attempts !== attemptsIn(app)) return app;
+  const next = switched(code, app, { version, build }, nowMs);
+  return E.isRight(next) ? next.right : { ...app, failedSwitches: app.failedSwitches + 1 };
 };
 
 interface Overflow {
@@ -91,13 +95,13 @@ const possibleOverflows = (attempt: () => readonly Overflow[], stackSlots: numbe
  * that must precede them in the log, so that every replica fails exactly the operations that overflowed here.
  */
 export const overflowCommand = (
-  latest: Definition,
+  code: ServiceCode,
   app: ManagedState,
   operations: readonly Uint8Array[],
   nowMs: number,
   stackSlots: number,
 ): ServiceCommand | undefined => {
-  const service = activeDefinition(latest, app);
+  const service = activeDefinition(code, app);
   const found = possibleOverflows(() => overflowsIn(service, app.state, operations, nowMs), stackSlots);
   for (const { tag, thrown } of found) reportFailure(service.name, tag, { reply: overflowFailure(tag), thrown });
   const overflows = new Set(found.map(({ digest }) => digest));

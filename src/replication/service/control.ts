@@ -1,32 +1,37 @@
 /** The interface through which a node inspects and controls the service on its replica. */
-import type { ServiceControl } from '../../refinement/service-control.js';
-import { type Definition, versionsOf } from '../../system/service/definition.js';
+
+import type { ServiceBuilds, ServiceControl } from '../../refinement/service-control.js';
+import { equalValues } from '../../refinement/values/index.js';
+import { buildName } from '../../system/builds/deployment.js';
+import { missingCode, type ServiceCode, serviceCodeOf } from '../../system/builds/service-code.js';
 import type { AnyApplication, ServiceCommand } from '../shared/application.js';
 import type { ServiceMessage } from '../shared/messages.js';
 import { managedVersion, parted } from '../shared/requests.js';
-import { serviceOf } from './application.js';
 import { overflowCommand, switchCommand } from './commands.js';
-import { missingVersion } from './execution.js';
 import { isManaged, managed, ownStateOf } from './state.js';
 import { switchMistake } from './switch.js';
 
 const inputOf = (command: ServiceCommand): ServiceMessage => ({ tag: 'upgrade', version: managedVersion, ...command });
 
-/** The behavior fingerprint of each service version. Empty in a simulation, where all nodes have the same code. */
-const fingerprints = new WeakMap<Definition, () => string>();
+const buildsOf = (code: ServiceCode, app: unknown): ServiceBuilds | undefined => {
+  const { deployment, configured } = code;
+  if (deployment.own === undefined) return undefined;
+  const active = code.activeIn(app);
+  return {
+    active: buildName(deployment.executing(active)),
+    configured: buildName(deployment.own),
+    isLogged: active.build === deployment.own,
+    isAwaited: active.build === undefined && configured.isSloppy,
+    isMajorityEnough: deployment.isMajorityEnough,
+    hasSeveral: () => deployment.hasSeveralBuilds,
+  };
+};
 
-/**
- * Registers lazily computed fingerprints for a service with several versions. Other services need none, and so do not
- * load the request generator.
- */
-export const prepareFingerprints = async (application: AnyApplication): Promise<void> => {
-  const latest = serviceOf(application);
-  if (latest?.previous === undefined) return;
-  const { behaviorOf } = await import('../../system/code-guard/samples.js');
-  for (const service of versionsOf(latest)) {
-    let fingerprint: string | undefined;
-    fingerprints.set(service, () => (fingerprint ??= behaviorOf(service)));
-  }
+const problemIn = (code: ServiceCode, app: unknown): string | undefined => {
+  // A node that has yet to receive the cluster's state does not need the first version.
+  if (code.hasRetired && equalValues(app, code.initial)) return undefined;
+  const active = code.activeIn(app);
+  return missingCode(() => [code.definitionFor(active, code.configured), code.definitionFor(active)]);
 };
 
 const requestIdOf = (m: ServiceMessage): string | undefined => {
@@ -40,28 +45,28 @@ export const controlOf = (
   app: unknown,
   nowMs: number,
 ): ServiceControl<ServiceMessage> | undefined => {
-  const latest = serviceOf(application);
-  if (latest === undefined) return undefined;
-  const [oldest] = versionsOf(latest);
-  const { version: active, failedSwitches } = isManaged(app) ? app : { version: oldest.version, failedSwitches: 0 };
+  const code = serviceCodeOf(application);
+  if (code === undefined) return undefined;
+  const { latest, id } = code.configured;
+  const { version: active, switches } = code.activeIn(app);
   return {
     name: latest.name,
     supported: latest.version,
     active,
-    failedSwitches,
-    isUnused: ownStateOf(app) === oldest.init,
-    problem: () => missingVersion(latest, active),
-    fingerprint: () =>
-      versionsOf(latest)
-        .filter(({ version }) => version > active)
-        .map((service) => fingerprints.get(service)?.())
-        .join(),
+    get builds() {
+      return buildsOf(code, app);
+    },
+    failedSwitches: isManaged(app) ? app.failedSwitches : 0,
+    isUnused: ownStateOf(app) === code.initial,
+    problem: () => problemIn(code, app),
+    // The text of an unstored build matters only if it brings a new version.
+    fingerprint: () => [active < latest.version ? id : code.deployment.own, switches].join(),
     switchMistake: () => switchMistake(latest, managed(app, active), nowMs),
-    switchInput: () => inputOf(switchCommand(latest.version, managed(app, active))),
+    switchInput: () => inputOf(switchCommand(latest.version, code.deployment.own, managed(app, active))),
     requestIdOf,
     overflowInput: (m, stackSlots) => {
       if (!isManaged(app) || (m.tag !== 'request' && m.tag !== 'read')) return undefined;
-      const command = overflowCommand(latest, app, parted(m.value), nowMs, stackSlots);
+      const command = overflowCommand(code, app, parted(m.value), nowMs, stackSlots);
       return command && inputOf(command);
     },
   };

@@ -1,17 +1,13 @@
 /** Executes a service's requests and timers under its active version and its memory quota. */
+
+import { isStackOverflow, withFixedStack } from '../../protocol/purity/call-stack.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import { E } from '../../spec/prelude.js';
-import { StopNode } from '../../spec/stop-node.js';
+import type { ServiceCode } from '../../system/builds/service-code.js';
 import type { Request } from '../../system/service/api.js';
-import {
-  type Definition,
-  type Executed,
-  execute,
-  overflowFailure,
-  versionsOf,
-} from '../../system/service/definition.js';
+import { type Definition, type Executed, execute, overflowFailure } from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
-import { jsonOf, refusal } from '../../system/service/language.js';
+import { failure, jsonOf, refusal } from '../../system/service/language.js';
 import { loggedRequest, replyToWriter } from '../../system/service/logged-request.js';
 import { bytesOf, textOf } from '../../system/service/machine.js';
 import type { Applied } from '../shared/application.js';
@@ -32,22 +28,8 @@ const outOfMemory = refusal(
   'OOM: the request would exceed the memory quota, so nothing was changed; remove data or raise the quota',
 );
 
-/** Why the code `latest` cannot run `version`; `undefined` if it can. */
-export const missingVersion = (latest: Definition, version: number): string | undefined =>
-  versionsOf(latest).some((one) => one.version === version)
-    ? undefined
-    : `the cluster has switched to version ${version} of ${latest.name}, which this code (version ${latest.version}) lacks. A switch cannot be rolled back: start the node with the code of version ${version}, or with a later one that upgrades it`;
-
-/** Throws a `StopNode` if this code lacks the version. */
-export const definitionAt = (latest: Definition, version: number): Definition => {
-  for (let one: Definition | undefined = latest; one !== undefined; one = one.previous)
-    if (one.version === version) return one;
-  throw new StopNode(missingVersion(latest, version));
-};
-
-/** The version that executes requests in the state `app`. */
-export const activeDefinition = (latest: Definition, app: unknown): Definition =>
-  isManaged(app) ? definitionAt(latest, app.version) : versionsOf(latest)[0];
+/** The version that executes requests in the state `app`. Throws a `StopNode` if its code is missing. */
+export const activeDefinition = (code: ServiceCode, app: unknown): Definition => code.definitionFor(code.activeIn(app));
 
 /** `Left` says why the operation is not a request. */
 export const requestOf = (service: Definition, operation: Uint8Array): E.Either<string, Request> =>
@@ -77,19 +59,23 @@ export const withEffects = (
 
 /** The application's `apply`. */
 export const applyOperation = (
-  latest: Definition,
+  code: ServiceCode,
   app: unknown,
   operation: Uint8Array,
   nowMs: number,
 ): Applied<unknown> => {
-  const service = activeDefinition(latest, app);
+  const service = activeDefinition(code, app);
   const request = requestOf(service, operation);
   if (E.isLeft(request)) return { state: app, reply: bytesOf(jsonOf(refusal(request.left))), timeless: true };
   const { tag } = request.right;
   const executed: Executed =
     isManaged(app) && app.overflows.length > 0 && app.overflows.includes(requestDigest(operation))
       ? { state: app.state, reply: overflowFailure(tag) }
-      : execute(service, ownStateOf(app), request.right, { nowMs, isScreened: isManaged(app) });
+      : execute(service, ownStateOf(app), request.right, {
+          nowMs,
+          isScreened: isManaged(app),
+          checksWrites: isManaged(app) && code.checksWrites(app),
+        });
   reportFailure(service.name, tag, executed);
   const isBare = !isManaged(app) && executed.timerChanges === undefined;
   const next = isBare ? executed.state : withEffects(managed(app, service.version), executed, nowMs);
@@ -101,16 +87,26 @@ export const applyOperation = (
   };
 };
 
-/** Fires the timers that are due. A timer that they schedule waits for a later tick, even if its delay is 0. */
-export const fireTimers = (latest: Definition, before: ManagedState, nowMs: number): ManagedState => {
-  const service = activeDefinition(latest, before);
+interface Fired {
+  readonly app: ManagedState;
+  readonly outcomes: readonly (readonly [tag: string, Executed])[];
+}
+
+const dueTimersFired = (code: ServiceCode, before: ManagedState, nowMs: number): Fired => {
+  const service = activeDefinition(code, before);
+  const circumstances = { nowMs, checksWrites: code.checksWrites(before) };
+  const outcomes: (readonly [string, Executed])[] = [];
   let app = before;
   for (let fired = 0; fired < timersPerTickMax; fired++) {
     const timer = firstTimer(app.timers);
     if (timer === undefined || timer.dueMs >= nowMs) break;
     const { key, request } = timer;
-    const executed = execute(service, app.state, request, { nowMs });
-    reportFailure(service.name, request.tag, executed);
+    // A switch checks the pending timers, but code can also change without one.
+    const args = E.tryCatch(() => service.language.argumentsOf(request), E.toError);
+    const executed: Executed = E.isRight(args)
+      ? execute(service, app.state, request, circumstances)
+      : { state: app.state, reply: failure(`the timer ${JSON.stringify(key)} was dropped: ${args.left.message}`) };
+    outcomes.push([request.tag, executed]);
     const timerChanges = [{ key }, ...(executed.timerChanges ?? [])];
     // If the quota refuses the effects, postpone the timer. Unlike a request, it has no client that would retry it.
     app = withEffects(app, { state: executed.state, timerChanges }, nowMs, true) ?? {
@@ -118,5 +114,15 @@ export const fireTimers = (latest: Definition, before: ManagedState, nowMs: numb
       timers: changedTimers(app.timers, [{ key, timer: { afterMs: postponedMs, request } }], nowMs),
     };
   }
+  return { app, outcomes };
+};
+
+/** Fires the timers that are due. A timer that they schedule waits for a later tick, even if its delay is 0. */
+export const fireTimers = (code: ServiceCode, before: ManagedState, nowMs: number): ManagedState => {
+  const fire = (): Fired => dueTimersFired(code, before, nowMs);
+  const overflows = ({ outcomes }: Fired): boolean => outcomes.some(([, { thrown }]) => isStackOverflow(thrown));
+  // No leader tries a timer first, so all replicas must reach the same verdict on its depth by themselves.
+  const { app, outcomes } = before.build === undefined ? fire() : withFixedStack(fire, overflows);
+  for (const [tag, executed] of outcomes) reportFailure(code.configured.latest.name, tag, executed);
   return app;
 };

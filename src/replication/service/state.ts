@@ -1,5 +1,7 @@
 /** The replicated state of a service: its own state, and the bookkeeping around it. */
+
 import { bytesOfValue } from '../../protocol/values/footprint.js';
+import type { ActiveCode } from '../../system/builds/deployment.js';
 import { noTimers, type Timers } from './timers.js';
 
 const marker = 'ironkeel.service';
@@ -9,10 +11,8 @@ const marker = 'ironkeel.service';
  * service's own state, which earlier releases can read. Those releases cannot run a service with timers, so scheduling
  * a timer converts the state to this form at any protocol version.
  */
-export interface ManagedState {
+export interface ManagedState extends ActiveCode {
   readonly [marker]: 1;
-  /** The active version of the service. */
-  readonly version: number;
   readonly state: unknown;
   readonly timers: Timers;
   /** The footprint of `state` and `timers`. */

@@ -1,17 +1,30 @@
-/** The log entry at which a service switches to a later version. */
+/** The log entry at which a service switches to another build or a later version. */
+
+import { screeningWrites } from '../../protocol/purity/ignored-writes.js';
 import { applyWords } from '../../protocol/purity/machine.js';
 import { ImpureStep, pureStep } from '../../protocol/purity/pure.js';
 import { E } from '../../spec/prelude.js';
+import { definitionAt, missingCode, type ServiceCode } from '../../system/builds/service-code.js';
 import { pendingTimerMistake } from '../../system/service/context.js';
 import { type Definition, type Executed, versionsOf } from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
 import { isFailure } from '../../system/service/language.js';
 import { executeMigration } from '../../system/service/migration.js';
+import { earlierSignatures, withRetired } from '../../system/service/retired.js';
 import { withEffects } from './execution.js';
 import type { ManagedState } from './state.js';
 
+/** Why `service` cannot take over the pending timers of `app`; `undefined` if it can. */
+export const timersMistake = (service: Definition, { timers }: ManagedState): string | undefined => {
+  for (const timer of timers.queue.values()) {
+    const mistake = pendingTimerMistake(service, timer);
+    if (mistake !== undefined) return mistake;
+  }
+  return undefined;
+};
+
 /** Migrates `app` through each later version up to `target`. Returns a `Left` with the reason if a migration fails. */
-export const migratedTo = (
+const migratedTo = (
   target: Definition,
   app: ManagedState,
   nowMs: number,
@@ -27,20 +40,39 @@ export const migratedTo = (
       return E.left(
         `the state of version ${service.version} would exceed the memory quota: remove data or raise the quota`,
       );
-    for (const timer of next.timers.queue.values()) {
-      const mistake = pendingTimerMistake(service, timer);
-      if (mistake !== undefined) return E.left(mistake);
-    }
+    const mistake = timersMistake(service, next);
+    if (mistake !== undefined) return E.left(mistake);
     result = { ...next, version: service.version, overflows: [] };
   }
   return E.right(result);
 };
 
+/** The state after a switch, or the reason why it fails. Throws a `StopNode` if the node lacks the code. */
+export const switched = (
+  code: ServiceCode,
+  app: ManagedState,
+  { version, build }: Pick<ManagedState, 'version' | 'build'>,
+  nowMs: number,
+): E.Either<string, ManagedState> => {
+  // This also notes that the WAL reaches back to the outgoing build, whose initial state it may start from.
+  code.deployment.executing(app);
+  const next = build === undefined ? app : { ...app, build, switches: (app.switches ?? 0) + 1, overflows: [] };
+  const target = definitionAt(code.buildFor({ ...next, version }).latest, version);
+  const mistake = version === app.version ? timersMistake(target, app) : undefined;
+  if (mistake !== undefined) return E.left(mistake);
+  const earlier = build === undefined ? undefined : earlierSignatures(withRetired(target, app.earlier));
+  return migratedTo(target, earlier === undefined ? next : { ...next, earlier }, nowMs);
+};
+
 const checkedMigration = (service: Definition, state: unknown, nowMs: number): Executed =>
-  pureStep(applyWords('migrate'), (old: unknown) => executeMigration(service, old, nowMs))(state);
+  pureStep(applyWords('migrate'), (old: unknown) => screeningWrites(() => executeMigration(service, old, nowMs)))(
+    state,
+  );
 
 /** Why a switch to `target` would fail now; `undefined` if it would succeed. It also checks that `migrate` is pure. */
 export const switchMistake = (target: Definition, app: ManagedState, nowMs: number): string | undefined => {
+  const missing = missingCode(() => definitionAt(target, app.version));
+  if (missing !== undefined || target.version === app.version) return missing ?? timersMistake(target, app);
   try {
     const migrated = migratedTo(target, app, nowMs, checkedMigration);
     return E.isLeft(migrated) ? migrated.left : undefined;

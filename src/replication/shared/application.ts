@@ -146,6 +146,10 @@ export interface AnyApplication extends Application<unknown> {
    * comparison, so the selection can rotate. Without this hook, the digest samples the whole state.
    */
   comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
+  /** Services only: the form in which replicas compare the joined replies to a request. */
+  comparedReply?(reply: Uint8Array, protocolVersion: number): Uint8Array;
+  /** Services only: a backup's state for a new cluster. `Left` says why the configured code cannot take it over. */
+  restoredService?(state: unknown): E.Either<string, unknown>;
   /** Built-in applications and services only: further metrics, each with its description. */
   healthFigures?(state: unknown): Readonly<Record<string, readonly [number, string]>>;
 }

@@ -153,6 +153,13 @@ export const managedVersion = 4;
 /** Whether an `upgrade` is a command for the application. */
 export const isCommand = <R extends Partial<ServiceCommand>>(r: R): r is R & ServiceCommand => r.command !== undefined;
 
+/**
+ * Whether a request switches a service to a build. A replica that joins later lacks the earlier builds, so no replica
+ * keeps the log up to this request for it. It gets a state transfer instead.
+ */
+export const switchesBuild = (r: Request): boolean =>
+  r.tag === 'upgrade' && r.command === 'switch' && r.values?.length === 3;
+
 /** The protocol version under which the next request executes. */
 export const versionOf = ({ version }: Pick<Membership, 'version'>): number => version ?? 1;
 

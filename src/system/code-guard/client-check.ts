@@ -1,6 +1,7 @@
 /**
  * A client compares its declaration with the cluster's before it sends a request, whose arguments travel by position.
  */
+
 import { bootstrapCodec } from '../../bootstrap/messages.js';
 import { badArgument, closedError, timedOut } from '../../client/failure.js';
 import { openClientSocket } from '../../client/session-port.js';
@@ -10,15 +11,16 @@ import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { askedOf } from '../clients/ask-words.js';
-import { clientSocketFor } from '../cluster-file/cluster-file.js';
+import { type ClusterConfig, clientSocketFor } from '../cluster-file/cluster-file.js';
 import type { System, TypedSystem } from '../define-system.js';
 import type { AnyService } from '../service/api.js';
-import { definitionOf } from '../service/definition.js';
+import { type Definition, definitionOf } from '../service/definition.js';
+import { foundedAt } from '../service/retired.js';
 import { type RequestFailure, toolResultOf } from '../tools/answer.js';
 import type { ClientOperation, ClientOperations, OperationContext } from '../tools/operations.js';
 import { withSharedClient } from '../tools/shared-clients.js';
 import { CodeQuery } from './exchange.js';
-import { type Layout, type Misreading, misreadings, requestLayout } from './layout.js';
+import { firstVersionIn, type Layout, type Misreading, misreadings, requestLayout } from './layout.js';
 
 /** Shorter than a restart, because a new cluster with other code may take over the addresses. */
 const validMs = 250;
@@ -28,16 +30,24 @@ const validWithoutLayoutMs = 10_000;
 
 type Socket = Pick<Transport<unknown>, 'sendAside' | 'onAside' | 'close'>;
 
+/** The version with which each cluster was founded, by the list of nodes that all copies of a configuration share. */
+const firstVersions = new WeakMap<ClusterConfig['nodes'], number>();
+
+/** `service` as a client of this cluster must encode its calls. It is known once a call has passed the check. */
+export const serviceFor = ({ nodes }: Pick<ClusterConfig, 'nodes'>, service: Definition): Definition =>
+  foundedAt(service, firstVersions.get(nodes) ?? Infinity);
+
 class LayoutCheck {
   readonly #socket: Socket;
   readonly #nodes: readonly EndPoint[];
-  readonly #own: Layout;
+  /** The client's layout, given the cluster's. */
+  readonly #own: (theirs: Layout) => Layout;
   readonly #waiting = new Set<(failure?: RequestFailure) => void>();
   #query: CodeQuery<Layout> | undefined;
   #misreadings: readonly Misreading[] = [];
   #validUntilMs = -Infinity;
 
-  constructor(socket: Socket, nodes: readonly EndPoint[], own: Layout) {
+  constructor(socket: Socket, nodes: readonly EndPoint[], own: (theirs: Layout) => Layout) {
     this.#socket = socket;
     this.#nodes = nodes;
     this.#own = own;
@@ -60,7 +70,7 @@ class LayoutCheck {
   #refresh(timeoutMs: number): Promise<RequestFailure | undefined> {
     if (this.#waiting.size === 0)
       this.#query = new CodeQuery<Layout>(this.#socket, this.#nodes, 'layout', (layout) => {
-        this.#misreadings = misreadings(this.#own, layout ?? {});
+        this.#misreadings = misreadings(this.#own(layout ?? {}), layout ?? {});
         this.#validUntilMs = performance.now() + (layout === null ? validWithoutLayoutMs : validMs);
         for (const settle of this.#waiting) settle();
       });
@@ -86,10 +96,13 @@ export const withLayoutCheck = (operations: ClientOperations, api: AnyService, s
   const code = (system as Partial<TypedSystem<ActionTypes & SystemTypes>>).parts?.userCode;
   if (code === undefined) return operations;
   const service = definitionOf(api);
-  const layout = requestLayout(service, code.requestSchema);
   const open = async ({ config }: OperationContext): Promise<E.Either<string, LayoutCheck>> => {
     const opened = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, clientSocketFor(config));
     const nodes = config.nodes.map(({ address }) => address);
+    const layout = (theirs: Layout): Layout => {
+      firstVersions.set(config.nodes, firstVersionIn(theirs));
+      return requestLayout(serviceFor(config, service), code.requestSchema);
+    };
     return E.isLeft(opened) ? opened : E.right(new LayoutCheck(opened.right, nodes, layout));
   };
   const checked = (name: string, operation: ClientOperation): ClientOperation => ({

@@ -1,4 +1,5 @@
 /** The file `code.json`, which describes the code that wrote a data directory. */
+
 import { hash } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,10 +7,16 @@ import { refusalWords } from '../../host/directories.js';
 import { systemDisk } from '../../host/disk.js';
 import { E } from '../../spec/prelude.js';
 import { otherVersion } from '../../storage/identity.js';
+import type { DeploymentRecord } from '../builds/deployment.js';
 import type { Layout } from './layout.js';
 import type { Fingerprint } from './samples.js';
 
 export interface CodeRecord {
+  /** The version of Node.js. Release 0.4.0 did not store it. */
+  readonly runtime?: string;
+  /** For a service on an engine. Release 0.4.0 drops these fields, and so forgets builds that it does not maintain. */
+  readonly deployment?: DeploymentRecord;
+  readonly firstVersion?: number;
   readonly requests: Layout;
   readonly messages: Layout;
   /** By the version of the service. */

@@ -1,26 +1,51 @@
-/** Keeps a node from starting with code that behaves differently from its cluster's (docs/code-changes.md). */
+/**
+ * Decides at a node's start what becomes of changed code (docs/code-changes.md). A stored build lets it wait for a
+ * switch. Otherwise it would run at once, and is refused if it behaves differently from the cluster's.
+ */
+
 import type { ControlTransport } from '../../bootstrap/control-channel.js';
+import type { Term } from '../../bootstrap/messages.js';
 import { systemDisk } from '../../host/disk.js';
 import type { JournalHeader } from '../../host/journal/index.js';
 import type { CodeCheck } from '../../node/environment.js';
 import { type ClusterDescription, clusterIn, type SystemDefinition } from '../../refinement/definition.js';
+import { buildsVersion } from '../../refinement/service-control.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { equalValues } from '../../refinement/values/index.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { divergenceIn } from '../../storage/divergence.js';
 import { hasIdentity } from '../../storage/identity.js';
 import { editAdvice } from '../../storage/state-digests.js';
+import { removeOtherBuilds, writeBuild } from '../builds/build-files.js';
+import { type ActiveCode, unstoredBuild } from '../builds/deployment.js';
+import { whyNotStorable } from '../builds/load-builds.js';
+import { missingCode, type ServiceCode, serviceCodeOf } from '../builds/service-code.js';
 import type { ServeOptions } from '../serve/serve-options.js';
 import { type CodeRecord, readCodeFile, writeCodeFile } from './code-file.js';
 import { answerQuery, CodeQuery, packed, type Topic } from './exchange.js';
+import { requestLayout, withFirstVersion } from './layout.js';
 import { LoadedCode } from './loaded-code.js';
+import { isOtherMajor, runtimeAdvice } from './runtime.js';
+import { type SampledCode, sampledCode } from './sampled-code.js';
 
 interface GuardParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly config: ClusterDescription;
-  readonly options: Pick<ServeOptions, 'me' | 'dataDir' | 'join' | 'acceptChangedCode' | 'onCodeChanged'>;
+  readonly options: Pick<
+    ServeOptions,
+    | 'me'
+    | 'dataDir'
+    | 'join'
+    | 'acceptChangedCode'
+    | 'onCodeChanged'
+    | 'onCodeUnchecked'
+    | 'holdVersion'
+    | 'switchWithMajority'
+  >;
   readonly transport: Pick<ControlTransport, 'sendAside'>;
-  readonly constants: readonly [judge: T['constants'], host: T['constants']];
+  /** The judge's copy. */
+  readonly constants: T['constants'];
   /** The user's part of the node's current state. */
   readonly userState: () => unknown;
   /** Stops the node, after a peer that was silent at the start has turned out to run other code. */
@@ -31,6 +56,8 @@ interface GuardParts<T extends HostTypes> {
 interface Description {
   readonly record: CodeRecord;
   readonly activeVersion: number;
+  /** For a node that stores builds. */
+  readonly active?: ActiveCode | undefined;
 }
 
 /** Code to compare with. `origin` completes "the code that". */
@@ -40,9 +67,12 @@ interface Reference extends Description {
 
 const peersWaitMs = 1500;
 
+const unsampled: SampledCode = [[], []];
+
 export class CodeGuard<T extends HostTypes> implements CodeCheck {
   readonly #parts: GuardParts<T>;
-  readonly #code: LoadedCode<T['constants']>;
+  readonly #service: ServiceCode | undefined;
+  #code: LoadedCode<T['constants']>;
   #stored: CodeRecord | undefined;
   /** Computed from the module that an earlier release ran, because that release stored no record. */
   #inherited: CodeRecord | undefined;
@@ -52,13 +82,13 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   #record: CodeRecord | undefined;
   /** Set once the node runs. */
   #layout: Uint8Array | undefined;
-  #description: readonly [activeVersion: number, bytes: Uint8Array] | undefined;
+  #description: readonly [active: string, bytes: Uint8Array] | undefined;
 
   constructor(parts: GuardParts<T>) {
     this.#parts = parts;
-    // In memory, only an application must be pure. Other code may keep data in its module, which samples would change.
-    const isPure = parts.options.dataDir !== undefined || parts.config.application !== undefined;
-    this.#code = new LoadedCode(parts.definition.userCode ?? {}, ...parts.constants, isPure);
+    const { userCode = {} } = parts.definition;
+    this.#service = serviceCodeOf(userCode.machineOf?.(parts.constants));
+    this.#code = new LoadedCode(userCode, parts.constants, unsampled);
   }
 
   /** Reads the stored record, and asks the peers if that is not enough. `Left`: why the node cannot start. */
@@ -66,11 +96,21 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const { dataDir } = this.#parts.options;
     const stored = dataDir === undefined ? E.right(undefined) : readCodeFile(dataDir);
     if (E.isLeft(stored)) return stored;
-    this.#stored = stored.right;
+    // The samples of a replica that diverged show the cause, which its operator has now removed. Its peers' count.
+    const hasDiverged = dataDir !== undefined && divergenceIn(systemDisk, dataDir, true) !== undefined;
+    this.#stored = hasDiverged ? undefined : stored.right;
+    await this.#loadSamples();
+    await this.#chooseBuild();
     const mayHaveRunningPeers = mayRejoin || (dataDir !== undefined && hasIdentity(systemDisk, dataDir));
     // The cluster may have switched to a version while this node was down.
-    if (mayHaveRunningPeers && (!stored.right || this.#code.hasNewVersion(stored.right))) await this.#askPeers();
+    if (mayHaveRunningPeers && (!this.#stored || this.#code.hasNewVersion(this.#stored))) await this.#askPeers();
     return E.right(undefined);
+  }
+
+  /** `terms` after `prepare`, in which a peer may have named a first version that this code has retired. */
+  settledTerms(terms: readonly Term[]): readonly Term[] {
+    const agreed = this.#parts.definition.agreed(this.#parts.constants);
+    return terms.map((term) => ({ ...term, value: agreed[term.name] ?? term.value }));
   }
 
   /**
@@ -83,22 +123,26 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     this.#header = header;
     if (header.hasStateDigests === true || header.application === configured.application) return configured;
     const judge = await definition.constantsFor(clusterIn(header), 'judge');
-    if (E.isLeft(judge) || !equalValues(definition.agreed(judge.right), definition.agreed(constants[0])))
+    if (E.isLeft(judge) || !equalValues(definition.agreed(judge.right), definition.agreed(constants)))
       return configured;
-    const host = await definition.constantsFor(clusterIn(header), 'host');
-    if (this.#stored === undefined && E.isRight(host))
-      this.#inherited = new LoadedCode(definition.userCode ?? {}, judge.right, host.right).record([]);
+    const { userCode = {} } = definition;
+    const sampled = this.#stored ? undefined : await sampledCode(userCode, judge.right, header.application ?? '');
+    if (sampled !== undefined && E.isRight(sampled))
+      this.#inherited = new LoadedCode(userCode, judge.right, sampled.right).record([]);
     return header;
   }
 
   admit(isAlone: boolean, lastStep: number): E.Either<string, void> {
     const record = this.#stored ?? this.#inherited;
-    const own = record && { record, activeVersion: this.#activeVersion, origin: 'wrote its data directory' };
+    const [service, active] = [this.#service, this.#active];
+    const own = record && { record, activeVersion: this.#activeVersion, active, origin: 'wrote its data directory' };
+    if (service?.hasRetired)
+      this.#code.requests = active?.earlier ? requestLayout(service.definitionFor(active), undefined) : {};
+    if (active !== undefined) service?.deployment.start(active, this.#parts.options.acceptChangedCode === true);
     const { hasStateDigests = false, firstStep = Infinity } = this.#header ?? {};
     // A lone node has no peer to diverge from, and its data is intact if no step was replayed unchecked.
     const mayChange = isAlone && (hasStateDigests || lastStep < firstStep || this.#inherited !== undefined);
-    const objection =
-      (own && this.#objectionTo(own, mayChange)) ?? (this.#peer && this.#objectionTo(this.#peer, false));
+    const objection = (own && this.#objectionTo(own, mayChange)) ?? (this.#peer && this.#objectionToPeer(this.#peer));
     if (objection !== undefined) return E.left(objection);
     this.#record = this.#code.record([record, this.#peer?.record].filter((one) => one !== undefined));
     return E.right(undefined);
@@ -107,16 +151,23 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   /** Adds what the samples show to the refusal of a WAL, which cannot name a request that no longer parses. */
   explain(why: string): string {
     const change = this.#stored && why.includes(editAdvice) ? this.#code.changeFrom(this.#stored, 0) : undefined;
-    return change === undefined
-      ? why
-      : why.replace(editAdvice, () => `Compared with the earlier code, ${change.words}. ${editAdvice}`);
+    const found = change === undefined ? '' : `Compared with the earlier code, ${change.words}. `;
+    return why.replace(editAdvice, () => found + (this.#stored ? runtimeAdvice(this.#stored) : '') + editAdvice);
   }
 
   commit(): E.Either<string, void> {
-    const [{ dataDir }, record] = [this.#parts.options, this.#record];
-    this.#layout = packed(this.#code.requests);
-    const isNew = dataDir !== undefined && record !== undefined && !equalValues(record, this.#stored);
-    return isNew ? writeCodeFile(dataDir, record) : E.right(undefined);
+    const [{ dataDir }, service] = [this.#parts.options, this.#service];
+    const requests = service?.hasRetired ? this.#record?.requests : this.#code.requests;
+    this.#layout = packed(withFirstVersion(requests ?? {}, service?.firstVersion));
+    if (this.#record !== undefined && service?.deployment.own !== undefined)
+      this.#record = { ...this.#record, deployment: service.deployment.record, firstVersion: service.firstVersion };
+    if (dataDir === undefined || this.#record === undefined) return E.right(undefined);
+    // In this order, a crash leaves no record that names a missing build.
+    const source = service?.deployment.own ? service.configured.source : undefined;
+    const kept = source === undefined ? E.right(undefined) : writeBuild(dataDir, source);
+    const written =
+      E.isLeft(kept) || equalValues(this.#record, this.#stored) ? kept : writeCodeFile(dataDir, this.#record);
+    return E.isLeft(written) || service === undefined ? written : removeOtherBuilds(dataDir, service.deployment.needed);
   }
 
   /** Takes a message of the bootstrap's channel; `false` if it is not about code. */
@@ -129,24 +180,83 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     this.#query?.stop();
   }
 
+  get #active(): ActiveCode | undefined {
+    if (this.#service === undefined) return undefined;
+    const { version, build, switches, earlier } = this.#service.activeIn(this.#parts.userState());
+    return { version, build, switches, earlier };
+  }
+
   get #activeVersion(): number {
     const { definition, constants, userState } = this.#parts;
-    return definition.userCode?.machineOf?.(constants[0])?.activeVersion?.(userState()) ?? 0;
+    return definition.userCode?.machineOf?.(constants)?.activeVersion?.(userState()) ?? 0;
+  }
+
+  async #loadSamples(): Promise<void> {
+    const { definition, config, options, constants } = this.#parts;
+    // In memory, only an application must be pure.
+    if (options.dataDir === undefined && config.application === undefined) return;
+    const { userCode = {} } = definition;
+    const sampled = await sampledCode(userCode, constants, config.application);
+    if (E.isRight(sampled)) this.#code = new LoadedCode(userCode, constants, sampled.right);
+    else
+      options.onCodeUnchecked?.(
+        `The node runs no sample requests on your code, because ${sampled.left}. It cannot tell at its start whether the code gives other results than before.`,
+      );
+  }
+
+  async #chooseBuild(): Promise<void> {
+    const {
+      dataDir,
+      holdVersion = Infinity,
+      acceptChangedCode,
+      switchWithMajority,
+      onCodeUnchecked,
+    } = this.#parts.options;
+    if (this.#service === undefined || (holdVersion < buildsVersion && !this.#stored?.deployment)) return;
+    const { deployment, configured } = this.#service;
+    const gap = dataDir === undefined ? undefined : await whyNotStorable(configured);
+    if (gap !== undefined)
+      onCodeUnchecked?.(
+        `The node cannot store this build of ${configured.latest.name}, because ${gap}. Once it is active, an edit takes effect on each node as it restarts, so declare a new version for every change.`,
+      );
+    deployment.own = dataDir === undefined || gap !== undefined ? unstoredBuild : configured.id;
+    deployment.isLenient = acceptChangedCode === true;
+    deployment.isMajorityEnough = acceptChangedCode === true || switchWithMajority === true;
   }
 
   #describe(topic: Topic): Uint8Array | undefined {
     if (topic === 'layout') return this.#layout;
     if (this.#layout === undefined) return packed(null);
-    const activeVersion = this.#activeVersion;
-    if (this.#description?.[0] !== activeVersion)
-      this.#description = [activeVersion, packed({ record: this.#record, activeVersion })];
+    const now = { activeVersion: this.#activeVersion, active: this.#active };
+    const key = JSON.stringify(now);
+    if (this.#description?.[0] !== key) this.#description = [key, packed({ record: this.#record, ...now })];
     return this.#description[1];
   }
 
-  #objectionTo({ record, activeVersion, origin }: Reference, mayChange: boolean): string | undefined {
+  /** Whether a difference from the reference's samples is an edit that takes effect only at a switch. */
+  #awaitsSwitch({ record, active }: Reference): boolean {
+    const [service, last] = [this.#service, record.deployment?.recent.at(-1)];
+    if (service === undefined || last === undefined || this.#parts.options.acceptChangedCode === true) return false;
+    const { configured, stored } = service;
+    const executing = active?.build ?? record.deployment?.standIns[0] ?? last;
+    // Another Node.js, like another time zone under the same build, changes the stored build's results too.
+    return (executing === configured.id || stored.has(executing)) && last !== configured.id && !isOtherMajor(record);
+  }
+
+  #objectionToPeer(peer: Reference): string | undefined {
+    const [service, { active, record }] = [this.#service, peer];
+    if (service === undefined || active?.build === undefined) return this.#objectionTo(peer, false);
+    if ((record.firstVersion ?? Infinity) < service.firstVersion)
+      return `its code lacks version ${record.firstVersion}, and no member answered in time to confirm that it is retired. Run ironkeel member add first, and then start the node with an empty data directory`;
+    if (this.#parts.options.acceptChangedCode === true) service.deployment.force(active);
+    return missingCode(() => service.definitionFor(active)) ?? this.#objectionTo(peer, false);
+  }
+
+  #objectionTo(reference: Reference, mayChange: boolean): string | undefined {
+    const { record, activeVersion, origin } = reference;
     const { acceptChangedCode, onCodeChanged } = this.#parts.options;
     const change = this.#code.changeFrom(record, activeVersion);
-    if (change === undefined) return undefined;
+    if (change === undefined || (!change.misleadsClients && this.#awaitsSwitch(reference))) return undefined;
     const finding = `code differs from the code that ${origin}, under the same version: ${change.words}`;
     if (acceptChangedCode !== true && (change.misleadsClients || !mayChange))
       return `its ${finding}. ${change.advice}. To override this check, use --accept-changed-code`;
@@ -159,18 +269,21 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const peers = new Map(config.nodes.map(({ address, id }) => [address, id]));
     peers.delete(options.me);
     if (peers.size === 0) return;
+    let isWaiting = true;
     await new Promise<void>((resolve) => {
       setTimeout(resolve, peersWaitMs).unref();
       this.#query = new CodeQuery<Description>(transport, [...peers.keys()], 'record', (answer, source) => {
         if (answer?.record?.fingerprints !== undefined) {
           this.close();
           this.#peer = { ...answer, origin: `node ${peers.get(source)} runs` };
-          const objection = this.#record && this.#objectionTo(this.#peer, false);
+          if (isWaiting && this.#service) this.#service.deployment.firstVersion ??= answer.record.firstVersion;
+          const objection = this.#record && this.#objectionToPeer(this.#peer);
           if (objection !== undefined) onLateObjection(objection);
         }
         if (this.#query?.isOver) resolve();
       });
     });
+    isWaiting = false;
     // With keys, the members answer a joining node only after `member add`.
     if (options.join !== true) this.close();
   }

@@ -90,3 +90,13 @@ export const misreadings = (sender: Layout, receiver: Layout): readonly Misreadi
     const isMoved = hasSibling(receiver, path, name) || hasSibling(sender, path, readName);
     return [{ owner, change: isMoved ? 'moved' : 'renamed', words: `${what} would be read as "${readName}"` }];
   });
+
+/** No request has this path, so clients of earlier releases ignore it. */
+const firstVersionPath = '@';
+
+/** `layout`, with the version of the service that it describes. */
+export const withFirstVersion = (layout: Layout, version: number | undefined): Layout =>
+  version === undefined ? layout : { ...layout, [firstVersionPath]: [String(version), ''] };
+
+/** The inverse of `withFirstVersion`; `Infinity` if the layout does not say. */
+export const firstVersionIn = (layout: Layout): number => Number(layout[firstVersionPath]?.[0] ?? Infinity);

@@ -1,9 +1,12 @@
 /** Compares the code that a node has loaded with records of other code. */
+
 import { declareVersionAdvice, type UserCode } from '../../refinement/user-code.js';
 import type { CodeRecord } from './code-file.js';
 import { type Layout, messageLayout, misreadings, requestLayout } from './layout.js';
+import { runtimeAdvice } from './runtime.js';
+import type { SampledCode } from './sampled-code.js';
 import { differenceFrom, type Fingerprint, fingerprintOf } from './samples.js';
-import { type Subject, serviceIn, subjectsOf } from './subjects.js';
+import { type Subject, serviceIn } from './subjects.js';
 
 /** A way in which the loaded code differs from a record. */
 export interface CodeChange {
@@ -16,19 +19,18 @@ export interface CodeChange {
 const orderAdvice = 'Restore the order and the names, and add new requests, messages and fields at the end';
 
 export class LoadedCode<C> {
-  readonly requests: Layout;
+  requests: Layout;
   readonly #messages: Layout;
   readonly #subjects: readonly Subject[];
   readonly #copies: readonly Subject[];
   readonly #differences = new WeakMap<Fingerprint, string | undefined>();
 
-  /** `otherConstants` hold a second copy of the user's module, if the system loads one. */
-  constructor(code: UserCode<C, never, never>, constants: C, otherConstants: C, isSampled = true) {
+  constructor(code: UserCode<C, never, never>, constants: C, [subjects, copies]: SampledCode) {
     const service = serviceIn(code, constants);
     this.requests = service === undefined ? {} : requestLayout(service, code.requestSchema);
     this.#messages = code.peerSchema === undefined ? {} : messageLayout(code.peerSchema);
-    this.#subjects = isSampled ? subjectsOf(code, constants) : [];
-    this.#copies = subjectsOf(code, otherConstants);
+    this.#subjects = subjects;
+    this.#copies = copies;
   }
 
   /** Whether it has a later version that `record` lacks, or that was edited since. */
@@ -48,7 +50,8 @@ export class LoadedCode<C> {
       misreadings(was, is).find(({ change }) => change === 'moved' || (change === 'renamed' && behavior))?.words;
     const request = misread(record.requests, this.requests);
     if (request) return { misleadsClients: true, words: `in an old client's call, ${request}`, advice: orderAdvice };
-    if (behavior) return { misleadsClients: false, words: behavior, advice: declareVersionAdvice };
+    if (behavior)
+      return { misleadsClients: false, words: behavior, advice: runtimeAdvice(record) + declareVersionAdvice };
     const message = misread(record.messages, this.#messages);
     return message ? { misleadsClients: false, words: `in a message, ${message}`, advice: orderAdvice } : undefined;
   }
@@ -63,6 +66,7 @@ export class LoadedCode<C> {
       fingerprintOf(subject, this.#copies[i] as Subject, this.#matching(subject, earlier)),
     ]);
     return {
+      runtime: process.versions.node,
       requests: { ...earlier[0]?.requests, ...this.requests },
       messages: this.#messages,
       fingerprints: Object.fromEntries(fingerprints),

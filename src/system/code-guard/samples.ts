@@ -2,14 +2,16 @@
  * A fingerprint of behavior: generated requests, with digests of their replies and effects. A hash of the source would
  * miss imports, and object to comments. The requests themselves are stored, so their generator may change.
  */
+
 import { getHeapStatistics } from 'node:v8';
 import { endsWithin, stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
 import { Random } from '../../checks/simulator/random.js';
 import { Probe, underProbe } from '../../protocol/purity/ambient.js';
+import { E } from '../../spec/prelude.js';
 import { changeDigest } from '../../storage/change-digest.js';
 import { printable } from '../../text/printable.js';
-import type { Definition } from '../service/definition.js';
-import { type Subject, serviceSubject } from './subjects.js';
+import { takeOutsideUse } from './sealed-copy.js';
+import { migration, type Run, type Subject } from './subjects.js';
 
 type Sequence = readonly (readonly [line: string, digest: number])[];
 
@@ -34,30 +36,27 @@ const cpuMsMax = 1000;
 const sequenceMsMax = 100;
 const heapBytesMax = 32 * 1024 * 1024;
 
-const endless = 'endless';
+const outside = 'it used something outside its module';
 
 const cpuMs = (): number => process.cpuUsage().user / 1000;
 const heapBytes = (): number => getHeapStatistics().used_heap_size;
 
-/**
- * Runs user code with fixed clocks, and returns what stopped it, if anything. No client sent these requests, so they
- * must neither print nor end the process.
- */
-const contained = (msMax: number, level: number, work: () => void): string | undefined => {
-  const { stdout, stderr, exit } = process;
-  const writes = [stdout.write, stderr.write] as const;
-  stdout.write = stderr.write = () => true;
-  process.exit = () => {
-    throw new Error('it called process.exit');
-  };
+/** Runs user code with fixed clocks, and returns what stopped it, if anything. */
+export const contained = (msMax: number, level: number, work: () => void): string | undefined => {
+  takeOutsideUse();
   try {
-    return underProbe(new Probe(level), endsWithin, [msMax, work]) ? undefined : endless;
+    return underProbe(new Probe(level), endsWithin, [msMax, work]) ? undefined : 'it does not end';
   } catch (error) {
     return error instanceof Error ? error.message : 'it threw';
-  } finally {
-    [stdout.write, stderr.write] = writes;
-    process.exit = exit;
   }
+};
+
+/** The result of a request that called a stub says nothing about the real code, so such a request fails. */
+const send = (run: Run, line: string): ReturnType<Run['send']> => {
+  const sent = E.tryCatch(() => run.send(line), E.toError);
+  if (takeOutsideUse() !== undefined) throw new Error(outside);
+  if (E.isLeft(sent)) throw sent.left;
+  return sent.right;
 };
 
 const initialOf = (subject: Subject, level = 0): number | null => {
@@ -74,7 +73,7 @@ const reproduced = (subject: Subject, sequence: Sequence, isStrict: boolean): re
   const failure = contained(stepMsMaxDefault, Number(isStrict), () => {
     const run = subject.start(isStrict);
     for (const [line, digest] of sequence) {
-      if (run.send(line).digest !== digest) return;
+      if (send(run, line).digest !== digest) return;
       count++;
     }
   });
@@ -93,7 +92,7 @@ const newSequence = (subject: Subject, random: Random, names: readonly string[])
       let last: unknown;
       for (const name of names) {
         const line = lineFor(name, last);
-        const { reply, digest } = run.send(line);
+        const { reply, digest } = send(run, line);
         if (heapBytes() > heapLimit) return;
         sequence.push([line, digest]);
         last = reply;
@@ -126,9 +125,12 @@ const newSet = (subject: Subject, copy: Subject): SampleSet => {
   return { names, sequences };
 };
 
-/** A later set does not apply to code that lacks its requests: a deployment that added them can be rolled back. */
+/**
+ * A later set does not apply to code that lacks its requests: a deployment that added them can be rolled back. Nor does
+ * a migration, once the version before it is retired.
+ */
 const setsFor = ({ names }: Subject, { sets }: Fingerprint): readonly SampleSet[] =>
-  sets.filter((set, i) => i === 0 || set.names.every((name) => names.includes(name)));
+  sets.filter((set, i) => set.names.every((name) => names.includes(name) || (i === 0 && name !== migration)));
 
 /** The fingerprint of `subject`, which matches `known` if that is given. `copy` is a second copy of the same code. */
 export const fingerprintOf = (subject: Subject, copy: Subject, known?: Fingerprint): Fingerprint => {
@@ -154,35 +156,13 @@ export const differenceFrom = (subject: Subject, known: Fingerprint): string | u
   for (const sequence of setsFor(subject, known).flatMap(({ sequences }) => sequences)) {
     const tried = sequence.slice(0, shortest && shortest.length - 1);
     const [count, failure = ''] = reproduced(subject, tried, false);
-    // The depth of the stack differs between runs of the same code.
-    if (count < tried.length && !/\bstack\b/.test(failure)) shortest = sequence.slice(0, count + 1);
+    // The depth of the stack differs between runs of the same code. Release 0.4.0 also sampled outside effects.
+    if (count < tried.length && failure !== outside && !/\bstack\b/.test(failure))
+      shortest = sequence.slice(0, count + 1);
   }
   if (shortest === undefined) return undefined;
   const name = subject.nameOf(shortest.at(-1)?.[0] ?? '');
   return subject.isDeclared && !subject.names.includes(name)
     ? `the request "${name}" is missing`
     : `the request "${printable(name)}" has another result or effect (sample: ${shown(shortest)})`;
-};
-
-/**
- * A short fingerprint of one version of a service and its migration, which nodes of one release can compare. Unlike the
- * stored samples, these have no budget, because the result must not depend on a machine's speed.
- */
-export const behaviorOf = (service: Definition): string => {
-  const subject = serviceSubject(service);
-  const digests: number[] = [];
-  for (let seed = 1; seed <= 24; seed++) {
-    const random = new Random(seed);
-    const failure = contained(stepMsMaxDefault, 0, () => {
-      const [run, lineFor] = [subject.start(false), subject.generator(random)];
-      let last: unknown;
-      for (let i = 0; i < 20; i++) {
-        const { reply, digest } = run.send(lineFor(random.pick(subject.names.toSorted()), last));
-        digests.push(digest);
-        last = reply;
-      }
-    });
-    if (failure === endless) return endless;
-  }
-  return changeDigest(undefined, digests).toString(16);
 };

@@ -21,7 +21,7 @@ import { fromJson, isFailure } from '../service/language.js';
 import type { Shape } from '../service/shape.js';
 
 /** One sequence of requests, from the initial state. `send` throws if the code fails. */
-interface Run {
+export interface Run {
   readonly initial: unknown;
   send(line: string): { readonly reply: unknown; readonly digest: number };
 }
@@ -103,7 +103,7 @@ const instanceRun = (instance: CodeInstance, decode = (reply: unknown): unknown 
 });
 
 /** A sample with this name lists requests of the previous version, and continues from the migration of their result. */
-const migration = '(migrate)';
+export const migration = '(migrate)';
 
 const migrated = (service: Definition, previous: Definition, line: string, nowMs: number): Executed => {
   const old = wordsOf(line)
@@ -142,7 +142,7 @@ const serviceRun = (service: Definition, checked: CodeInstance | undefined): Run
 };
 
 /** One version of a service. `machine` executes its oldest version, with the checks of a node. */
-export const serviceSubject = (service: Definition, machine?: UserMachine): Subject => {
+const serviceSubject = (service: Definition, machine?: UserMachine): Subject => {
   const own = { ...generated(service), version: service.version };
   if (service.previous === undefined)
     return {

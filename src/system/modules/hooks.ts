@@ -1,8 +1,10 @@
 /**
  * Node customization hooks for user modules. They load TypeScript directly, resolve `ironkeel` to the running package,
  * and propagate an isolated copy's URL mark to its imports. The same rules exist as asynchronous hooks (`resolve`,
- * `load`) and as synchronous ones (`inThreadHooks`).
+ * `load`) and as synchronous ones (`inThreadHooks`). They also report each import to graph.ts, and serve the modules
+ * of stored builds.
  */
+
 import {
   createRequire,
   type LoadFnOutput,
@@ -12,16 +14,18 @@ import {
   type ResolveHookContext,
 } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { codeUrl } from '../../spec/bundled.js';
 import type { InThreadHooks } from './in-thread.js';
 
 const mark = /[?&](apart=[^&#]+)/;
 const typescript = /\.m?ts(?=$|[?#])/;
 
 /** Always resolves to the running package. The user may have none installed, or another with distinct classes. */
-const ownPackage = /^ironkeel(\/|$)/;
+export const ownPackage = /^ironkeel(\/|$)/;
 
 /** The root of Ironkeel's own modules. They do not inherit a copy's mark, so all copies share their classes. */
-export const ownDirectory = new URL('../../../', import.meta.url).href;
+export const ownDirectory = new URL('../../', codeUrl).href;
 
 /** As TypeScript does, tries `./host.ts` if `./host.js` was not found. Throws `error` in every other case. */
 const sourceSpecifier = (specifier: string, context: ResolveHookContext, error: unknown): string => {
@@ -51,8 +55,65 @@ const withoutTypes = (url: string, loaded: LoadFnOutput): LoadFnOutput => {
   return { ...loaded, format: 'module', source: code };
 };
 
-/** The resolve hook for `module.register`. */
-export const resolve: ResolveHook = async (specifier, context, next) => {
+/** A module was loaded, or one of its imports was resolved. */
+export type GraphEvent =
+  | { readonly url: string; readonly format: string }
+  | { readonly url: string; readonly parent: string; readonly specifier: string };
+
+/** An ES module without a file. `imports` gives the URLs of the other such modules that it imports. */
+export interface VirtualModule {
+  readonly source: string;
+  readonly imports: ReadonlyMap<string, string>;
+}
+
+let port: MessagePort | undefined;
+const reported = new Set<string>();
+const virtualModules = new Map<string, VirtualModule>();
+
+/** Connects the hooks to graph.ts, which may run on another thread. */
+export const initialize = (given: MessagePort | undefined): void => {
+  port = given;
+};
+
+const report = (event: GraphEvent): void => {
+  if (('parent' in event ? event.parent : event.url).startsWith(ownDirectory)) return;
+  // A program may call `import()` for every request, and nothing reads the port after the start.
+  const key = JSON.stringify(event);
+  if (!reported.has(key)) port?.postMessage(event);
+  reported.add(key);
+};
+
+const reportImport = (
+  specifier: string,
+  { parentURL = '' }: ResolveHookContext,
+  resolved: ResolveFnOutput,
+): ResolveFnOutput => {
+  report({ parent: parentURL, specifier, url: resolved.url });
+  return resolved;
+};
+
+const virtualImport = (specifier: string, { parentURL = '' }: ResolveHookContext): ResolveFnOutput | undefined => {
+  for (let next = port && receiveMessageOnPort(port); next; next = port && receiveMessageOnPort(port))
+    for (const [url, module] of next.message as typeof virtualModules) virtualModules.set(url, module);
+  const url = virtualModules.has(specifier) ? specifier : virtualModules.get(parentURL)?.imports.get(specifier);
+  return url === undefined ? undefined : { url, importAttributes: {}, shortCircuit: true };
+};
+
+const virtualSource = (url: string): LoadFnOutput | undefined => {
+  const module = virtualModules.get(url);
+  return module && { format: 'module', source: module.source, shortCircuit: true };
+};
+
+const withFormat = <C>(url: string, context: C): C =>
+  typescript.test(url) ? { ...context, format: 'module' } : context;
+
+const finishLoad = (url: string, loaded: LoadFnOutput): LoadFnOutput => {
+  const result = typescript.test(url) ? withoutTypes(url, loaded) : loaded;
+  report({ url, format: String(result.format) });
+  return result;
+};
+
+const resolveFile: ResolveHook = async (specifier, context, next) => {
   if (ownPackage.test(specifier)) return next(specifier, { ...context, parentURL: import.meta.url });
   try {
     return marked(await next(specifier, context), context);
@@ -65,31 +126,44 @@ export const resolve: ResolveHook = async (specifier, context, next) => {
   }
 };
 
+/** The resolve hook for `module.register`. */
+export const resolve: ResolveHook = async (specifier, context, next) =>
+  // `next` overwrites the fields of `context`.
+  virtualImport(specifier, context) ??
+  reportImport(specifier, { ...context }, await resolveFile(specifier, context, next));
+
 /** The load hook for `module.register`. */
 export const load: LoadHook = async (url, context, next) =>
-  typescript.test(url) ? withoutTypes(url, await next(url, { ...context, format: 'module' })) : next(url, context);
+  finishLoad(url, virtualSource(url) ?? (await next(url, withFormat(url, context))));
 
 /** Asynchronous hooks never see `require`, and a marked URL would mean nothing to its cache. */
 const isRequire = ({ conditions }: { readonly conditions?: Iterable<string> }): boolean =>
   [...(conditions ?? [])].includes('require');
 
+const resolveFileInThread: Required<InThreadHooks>['resolve'] = (specifier, context, next) => {
+  if (ownPackage.test(specifier)) return next(specifier, { ...context, parentURL: import.meta.url });
+  try {
+    return marked(next(specifier, context), context);
+  } catch (error) {
+    try {
+      return marked(next(sourceSpecifier(specifier, context, error), context), context);
+    } catch {
+      throw error;
+    }
+  }
+};
+
 /** The hooks for `module.registerHooks`. */
 export const inThreadHooks: Required<InThreadHooks> = {
   resolve: (specifier, context, next) => {
     if (isRequire(context)) return next(specifier, context);
-    if (ownPackage.test(specifier)) return next(specifier, { ...context, parentURL: import.meta.url });
-    try {
-      return marked(next(specifier, context), context);
-    } catch (error) {
-      try {
-        return marked(next(sourceSpecifier(specifier, context, error), context), context);
-      } catch {
-        throw error;
-      }
-    }
+    return (
+      virtualImport(specifier, context) ??
+      reportImport(specifier, { ...context }, resolveFileInThread(specifier, context, next))
+    );
   },
   load: (url, context, next) =>
-    typescript.test(url) && !isRequire(context)
-      ? withoutTypes(url, next(url, { ...context, format: 'module' }))
-      : next(url, context),
+    isRequire(context)
+      ? next(url, context)
+      : finishLoad(url, virtualSource(url) ?? next(url, withFormat(url, context))),
 };

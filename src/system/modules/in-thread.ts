@@ -1,10 +1,12 @@
 /** Chooses between Node's two interfaces for module hooks. */
+
 import module, {
   type LoadFnOutput,
   type LoadHookContext,
   type ResolveFnOutput,
   type ResolveHookContext,
 } from 'node:module';
+import type { MessagePort } from 'node:worker_threads';
 
 /**
  * The hooks of `module.registerHooks`. They run synchronously in the main thread, for `require` as well as `import`.
@@ -25,10 +27,19 @@ export interface InThreadHooks {
 /** From this version on, `module.register` prints a deprecation warning. Node 20 has no other interface. */
 const inThreadSinceNode = 26;
 
-/** Registers `hooks`, or on older versions of Node the equivalent asynchronous hooks in `file`, which get `data`. */
-export const registerModuleHooks = (hooks: InThreadHooks, file: URL, data?: unknown): void => {
+/**
+ * Registers `hooks`, and returns true. On older versions of Node, it registers the equivalent asynchronous hooks in
+ * `file` instead, which get `data`.
+ */
+export const registerModuleHooks = (
+  hooks: InThreadHooks,
+  file: URL,
+  data?: unknown,
+  transferList: MessagePort[] = [],
+): boolean => {
   const { registerHooks } = module as { registerHooks?: (hooks: InThreadHooks) => unknown };
-  if (registerHooks !== undefined && Number.parseInt(process.versions.node, 10) >= inThreadSinceNode)
-    registerHooks(hooks);
-  else module.register(file, { data });
+  const isInThread = registerHooks !== undefined && Number.parseInt(process.versions.node, 10) >= inThreadSinceNode;
+  if (isInThread) registerHooks(hooks);
+  else module.register(file, { data, transferList });
+  return isInThread;
 };

@@ -2,12 +2,14 @@
  * Outside strict mode, JavaScript ignores a write to a frozen object. A handler in a CommonJS file could then modify
  * its frozen state, acknowledge the request, and keep nothing of it.
  */
+
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { isModuleNamespaceObject } from 'node:util/types';
 import { stopFreezing } from '../../protocol/purity/storable.js';
+import { codeUrl } from '../../spec/bundled.js';
 
-const { cache } = createRequire(import.meta.url);
+const { cache } = createRequire(codeUrl);
 
 const isSloppy = (file: string): boolean =>
   /\.c?js$/.test(file) &&

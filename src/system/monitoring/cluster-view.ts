@@ -83,6 +83,9 @@ export interface NodeView {
     readonly name: string;
     readonly active: number;
     readonly supported: number;
+    /** The build that executes requests, and the one with which the node was started, if that is another. */
+    readonly build?: string | undefined;
+    readonly pendingBuild?: string | undefined;
     readonly waitingFor: readonly string[];
     /** Whether this node cannot switch, for example because `migrate` fails. */
     readonly isBlocked: boolean;

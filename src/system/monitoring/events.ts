@@ -65,13 +65,14 @@ export interface EventFields {
   returning: Described;
   runtimeWarning: Described & { name: string; code: string | undefined };
   serviceBlocked: Described & { active: number; supported: number };
-  serviceVersion: { service: string; version: number };
+  serviceVersion: { service: string; version: number; build?: string | undefined };
   serviceWaiting: Described & { active: number; supported: number; for: readonly string[] };
   sessionExpired: Described & { requests: number };
   noRestore: Described;
   specWarning: Described;
   stateNotWritten: Described;
   codeChanged: Described;
+  codeUnchecked: Described;
   stopped: Partial<NodeStats> & { exitCode: number };
   stopping: { why: string };
   storageRolledBack: Described;

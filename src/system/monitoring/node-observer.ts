@@ -202,6 +202,8 @@ export class NodeObserver {
         name: service.name,
         active: service.active,
         supported: service.supported,
+        build: service.build,
+        pendingBuild: service.pendingBuild,
         waitingFor: service.waitingFor.map((address) => this.nameOf(address)),
         // The reason may quote users' data, which not every reader of a report may see.
         isBlocked: service.obstacle !== undefined,

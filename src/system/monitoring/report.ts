@@ -53,6 +53,8 @@ const state = t.type({
       name: t.string,
       active: t.number,
       supported: t.number,
+      build: optional(t.string),
+      pendingBuild: optional(t.string),
       waitingFor: t.readonlyArray(t.string),
       isBlocked: t.boolean,
     }),

@@ -9,17 +9,18 @@ const stableLooksMin = 3;
 /** Returns the function to call with each new status. */
 export const watchService = (log: Log, nameOf: (address: EndPoint) => string): ((now: ServiceStatus) => void) => {
   let [last, looks] = ['', 0];
-  return ({ name, active, supported, waitingFor, obstacle }) => {
-    const key = `${active} ${waitingFor} ${obstacle}`;
+  return ({ name, active, supported, build, pendingBuild, waitingFor, obstacle }) => {
+    const key = `${active} ${build} ${waitingFor} ${obstacle}`;
     [last, looks] = [key, key === last ? looks + 1 : 1];
     if (looks !== stableLooksMin) return;
     const names = waitingFor.map(nameOf);
-    const stays = `${name} stays at version ${active}`;
-    if (active === supported) log('info', 'serviceVersion', { service: name, version: active });
+    const stays = `${name} stays at version ${active}${build === undefined ? '' : `, build ${build}`}`;
+    if (active === supported && pendingBuild === undefined)
+      log('info', 'serviceVersion', { service: name, version: active, build });
     else if (obstacle !== undefined)
       log('error', 'serviceBlocked', { active, supported, message: `${stays}: ${obstacle}` });
     else if (names.length > 0) {
-      const message = `${stays} until these members run the same code of version ${supported}: ${names.join(', ')}`;
+      const message = `${stays} until these members run the same code of version ${supported}${pendingBuild === undefined ? '' : `, build ${pendingBuild}`}: ${names.join(', ')}`;
       log('info', 'serviceWaiting', { active, supported, for: names, message });
     }
   };

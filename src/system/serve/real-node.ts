@@ -34,6 +34,7 @@ import { DirectoryWatch } from '../../storage/directory-watch.js';
 import { hasIdentity } from '../../storage/identity.js';
 import { replayFor } from '../../storage/replay.js';
 import { NodeAccess } from '../access/node-access.js';
+import { withBuilds } from '../builds/with-builds.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import type { CodeGuard } from '../code-guard/code-guard.js';
 import { ReportServer } from '../monitoring/report-server.js';
@@ -207,7 +208,7 @@ const guardFor = async <T extends HostTypes>(
   const { userCode } = request.definition;
   if (userCode === undefined || (userCode.machineOf && !userCode.machineOf(judge.constants))) return undefined;
   const { CodeGuard } = await import('../code-guard/code-guard.js');
-  const constants = [judge.constants, request.constants] as const;
+  const { constants } = judge;
   return new CodeGuard({ ...request, constants, transport, userState: () => judge.userState, onLateObjection });
 };
 
@@ -243,6 +244,7 @@ const storageIn = <T extends HostTypes>(
       onStateChanged: options.acceptChangedCode === true ? (message) => options.onCodeChanged?.(message) : undefined,
     },
     mayRejoin: letsForgottenIn(definition) && canReturn(definition, config, { ...options, join: true }),
+    repairs: options.repair,
     overwrite: overwriteFile,
     hasPast: hasIdentity(disk, directory),
     loadReplay: (header, done) => void replayOf(header).then(done).catch(reject),
@@ -345,7 +347,11 @@ export const startRealNode = async <T extends HostTypes>(
 ): Promise<E.Either<string, RealNode<T>>> => {
   const { dataDir, times, holdVersion, versionMin, join: joins = false } = options;
   const access = new NodeAccess<T>(withKeys, shape, options.me);
-  const given = { definition, config: withinBudget(withServedDefaults(withKeys, shape, options), shape), options };
+  const given = {
+    definition: withBuilds(definition, { directory: dataDir }),
+    config: withinBudget(withServedDefaults(withKeys, shape, options), shape),
+    options,
+  };
   let node: Node<T> | undefined;
   let guard: CodeGuard<T> | undefined;
   let watch: DirectoryWatch | undefined;
@@ -378,7 +384,7 @@ export const startRealNode = async <T extends HostTypes>(
     const prepared = await prepare(given, shape, access, hasLostState);
     if (E.isLeft(prepared)) return prepared;
     const { constants, ...request } = prepared.right;
-    const { config, terms } = request;
+    const { config } = request;
     const judge = await judgeFor(request, constants);
     if (dataDir !== undefined && !lock.take(dataDir))
       return E.left(
@@ -387,6 +393,7 @@ export const startRealNode = async <T extends HostTypes>(
     guard = await guardFor(prepared.right, judge, transport, (why) => node?.refuseStart(why));
     const checked = await guard?.prepare(mayRejoin);
     if (checked !== undefined && E.isLeft(checked)) return checked;
+    const terms = guard?.settledTerms(request.terms) ?? request.terms;
     if (dataDir !== undefined) access.store(dataDir);
     return new Promise((resolve, reject) => {
       const started = () => E.right({ node: made, constants, transport, access, servers, close });
@@ -401,7 +408,7 @@ export const startRealNode = async <T extends HostTypes>(
         watch = new DirectoryWatch(times ? timedDisk(times.sync) : systemDisk, dataDir, (error) =>
           made.diskFailed(error),
         );
-        storage = storageIn(watch.disk, dataDir, request, judge, guard, outcome);
+        storage = storageIn(watch.disk, dataDir, { ...request, terms }, judge, guard, outcome);
       }
       made.start({ storage, joins, hasLostState, mayRejoin, holdVersion, versionMin });
     });

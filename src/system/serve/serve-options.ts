@@ -53,6 +53,12 @@ export interface ServeOptions extends NodeEvents {
   readonly acceptChangedCode?: boolean | undefined;
   /** The node starts with such code, because of `acceptChangedCode` or because it is the only member. */
   readonly onCodeChanged?: (message: string) => void;
+  /** The node cannot store its build, or cannot run sample requests without effects. */
+  readonly onCodeUnchecked?: (message: string) => void;
+  /** Lets a service switch to this node's build without the members that do not answer, if a majority does. */
+  readonly switchWithMajority?: boolean | undefined;
+  /** Replaces a state that differed from the other replicas' with theirs. */
+  readonly repair?: boolean | undefined;
   /** A version that every member is known to support, so that it needs no agreement. */
   readonly versionMin?: number | undefined;
   /** How much a key-value store may hold on this node (docs/memory.md). By default it follows the heap limit. */

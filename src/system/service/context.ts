@@ -48,7 +48,7 @@ export const pendingTimerMistake = (
   const lost = Object.keys(request).find((name) => E.isLeft(kept) || !Object.hasOwn(kept.right, name));
   if (lost === undefined) return undefined;
   const why = E.isLeft(kept) ? kept.left : `${request.tag} has no argument "${lost}"`;
-  return `version ${service.version} cannot execute the pending timer ${JSON.stringify(key)} (${why}): keep its request, or cancel it in migrate`;
+  return `version ${service.version} cannot execute the pending timer ${JSON.stringify(key)} (${why}): keep its request until it has fired, or cancel it in migrate`;
 };
 
 /** A context that validates each call and appends it to `changes`. The caller applies them if the request succeeds. */

@@ -1,6 +1,7 @@
 /** A service as the framework sees it: without its types, and with every execution checked. */
 
 import { isStackOverflow, warmedUp } from '../../protocol/purity/call-stack.js';
+import { isScreeningWrites, writesTo } from '../../protocol/purity/ignored-writes.js';
 import { isWriteRefused } from '../../protocol/purity/pure.js';
 import { freeze, storageMistake } from '../../protocol/purity/storable.js';
 import { noteRequest } from '../../refinement/user-code.js';
@@ -67,6 +68,8 @@ interface Circumstances {
   readonly nowMs?: number;
   /** Whether a leader has found that the request fits the stack, so that an overflow is worth more attempts. */
   readonly isScreened?: boolean;
+  /** Whether a write that JavaScript ignores fails the request. In earlier releases' logs, such requests succeeded. */
+  readonly checksWrites?: boolean;
 }
 
 export interface Executed {
@@ -88,6 +91,12 @@ export const dismissPromise = (value: unknown): boolean => {
 export const overflowFailure = (tag: string): Refusal =>
   failure(
     `${tag} overflowed the call stack: use a loop in place of recursion, or of spreading a long list into a call`,
+  );
+
+/** The reply to a request whose write to its frozen state was ignored. */
+export const ignoredWriteFailure = (tag: string): Refusal =>
+  failure(
+    `${tag} changed its state or an argument in place, in code that ignores the error, such as lodash's set or merge: give that code a deep copy`,
   );
 
 /** `String` itself throws for an object without a prototype. */
@@ -113,7 +122,7 @@ export const execute = (
   service: Definition,
   state: unknown,
   request: Request,
-  { nowMs = 0, isScreened = false }: Circumstances = {},
+  { nowMs = 0, isScreened = false, checksWrites = isScreeningWrites() }: Circumstances = {},
 ): Executed => {
   const { requests, language } = service;
   const { tag } = request;
@@ -131,6 +140,9 @@ export const execute = (
     if (isRefusal(returned)) return { state, reply: refusal(returned.error) };
     const mistake = returnMistake(language, tag, returned);
     if (mistake !== undefined) return { state, reply: failure(mistake) };
+    const again = (view: unknown, given: Arguments): unknown =>
+      isTimed ? apply(view, given, recordingContext(service, nowMs, [])) : apply(view, given);
+    if (checksWrites && writesTo([state, args], again)) return { state, reply: ignoredWriteFailure(tag) };
     const [next, reply] = returned as readonly [unknown, unknown];
     const unstorable = storageMistake(state, next);
     if (unstorable !== undefined) return { state, reply: failure(`after ${tag}, ${unstorable}`) };

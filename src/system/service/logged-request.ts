@@ -53,6 +53,10 @@ export const loggedLine = (service: Definition, request: Request): string => {
   const meant = matchedByName(service, request);
   const resultOf = ({ requests }: Definition): Shape | undefined => requests.get(request.tag)?.returns.shape;
   const fits = (older: Definition): boolean => {
+    // An argument that the older version lacks would take the active version's default, which may differ from ours.
+    const isDropped = (name: string): boolean =>
+      name !== 'tag' && request[name] !== undefined && !older.requests.get(request.tag)?.args.has(name);
+    if (Object.keys(request).some(isDropped)) return false;
     const read = E.tryCatch(() => loggedRequest(service, lineUnder(older, request)), String);
     return E.isRight(read) && equalValues(read.right, meant) && equalValues(resultOf(older), resultOf(service));
   };

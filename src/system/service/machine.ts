@@ -30,8 +30,7 @@ interface ServiceMachine<A> {
 }
 
 /** A request is a line in UTF-8, and a reply is JSON. */
-export const machineOf = <A>(api: AnyService): ServiceMachine<A> => {
-  const service = definitionOf(api);
+export const machineOf = <A>(api: AnyService, service = definitionOf(api)): ServiceMachine<A> => {
   const invariants = Object.entries(service.invariants).map(([rule, predicate]) => [
     rule,
     (state: A) => evidenceOf(predicate(state), () => ({ state: showValue(state) })),

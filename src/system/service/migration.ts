@@ -1,4 +1,5 @@
 /** Runs a version's `migrate`, with the checks that a request gets. */
+import { isScreeningWrites, writesTo } from '../../protocol/purity/ignored-writes.js';
 import { isWriteRefused } from '../../protocol/purity/pure.js';
 import { freeze, storageMistake } from '../../protocol/purity/storable.js';
 import { recordingContext, type TimerChange } from './context.js';
@@ -14,6 +15,11 @@ export const executeMigration = (service: Definition, state: unknown, nowMs: num
     const next = service.migrate?.(state, recordingContext(service, nowMs, timerChanges));
     if (dismissPromise(next)) return failed('returned a promise: it must not be asynchronous');
     if (next === undefined) return failed('returned nothing: return the new state');
+    if (
+      isScreeningWrites() &&
+      writesTo([state], (view) => service.migrate?.(view, recordingContext(service, nowMs, [])))
+    )
+      return failed('changed its state in place: return a changed copy');
     const unstorable = storageMistake(state, next);
     return unstorable === undefined ? { state: next, reply: 'ok', timerChanges } : failed(`failed: ${unstorable}`);
   } catch (thrown) {

@@ -2,6 +2,7 @@
  * What versions and timers mean for a service that runs alone. The checkers test a service's logic on it, and compare
  * the engines with it, so it shares none of their bookkeeping.
  */
+import { screeningWrites } from '../../protocol/purity/ignored-writes.js';
 import { applyWords } from '../../protocol/purity/machine.js';
 import { pureStep } from '../../protocol/purity/pure.js';
 import type { Request } from './api.js';
@@ -48,7 +49,7 @@ export class ReferenceService {
   }
 
   #run(name: string, nowMs: number, step: (state: unknown) => Executed): Executed {
-    const executed = pureStep(applyWords(name), step)(this.state);
+    const executed = screeningWrites(() => pureStep(applyWords(name), step)(this.state));
     this.state = executed.state;
     for (const { key, timer } of executed.timerChanges ?? []) {
       const others = this.timers.filter((other) => other.key !== key);

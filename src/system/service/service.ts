@@ -21,6 +21,7 @@ import {
   type Refusal,
   type Request,
   type ServiceApi,
+  type ServiceCalls,
   type ServiceContext,
   type ServiceOver,
 } from './api.js';
@@ -61,7 +62,7 @@ interface Meaning<State, Args, Result, Context = never, Input = Args> {
 }
 
 /** The argument of `service`. TypeScript infers one type per mapped type, so `requests` is an intersection of three. */
-interface ServiceDeclaration<State, Args, Returns, Timed, Old> {
+interface ServiceDeclaration<State, Args, Returns, Timed, Old, OldCalls = unknown, Kept = never> {
   readonly name: string;
   readonly init: State;
   readonly requests: {
@@ -90,8 +91,10 @@ interface ServiceDeclaration<State, Args, Returns, Timed, Old> {
   readonly version?: number;
   /** Makes this the next version of a service. A cluster switches to it once all its members have this code. */
   readonly upgrade?: {
-    /** The previous version, unchanged. */
-    readonly from: ServiceOver<Old>;
+    /** The previous version. */
+    readonly from: ServiceOver<Old> & { readonly calls?: OldCalls };
+    /** Requests of that version that this one has too. They get the new state, and must preserve its new fields. */
+    readonly keep?: readonly (Kept & NoInfer<[State] extends [Old] ? keyof OldCalls : never>)[];
     /** Converts the state at the switch. It must be pure. Without it, the state stays as it is. */
     readonly migrate?: (state: Old, context: ServiceContext) => NoInfer<State>;
   };
@@ -148,7 +151,7 @@ const lineageOf = ({
   if (upgrade === undefined) return { version: version ?? 1 };
   if (!isService(upgrade?.from))
     throw new ModuleFault(`"upgrade" of ${name} needs "from": the previous version's result of service({ ... })`);
-  assertFields(`"upgrade" of ${name}`, upgrade, ['from', 'migrate']);
+  assertFields(`"upgrade" of ${name}`, upgrade, ['from', 'migrate', 'keep']);
   const { from, migrate = (state) => state } = upgrade;
   const previous = definitionOf(from);
   if (typeof migrate !== 'function')
@@ -160,6 +163,34 @@ const lineageOf = ({
     throw new ModuleFault(`${name} upgrades version ${previous.version}: give it a higher whole "version", or none`);
   return { version: next, previous, migrate };
 };
+
+/** A registered symbol, like `definitionKey`. */
+const declaredKey = Symbol.for('ironkeel.service.requests');
+
+type DeclaredRequests = Readonly<Record<string, Declared>>;
+
+/** The requests that the version keeps, and then its own. */
+const requestsIn = ({
+  name,
+  requests,
+  upgrade,
+}: ServiceDeclaration<unknown, unknown, unknown, unknown, unknown>): DeclaredRequests => {
+  const own = (requests ?? {}) as DeclaredRequests;
+  if (!isService(upgrade?.from) || upgrade.keep === undefined) return own;
+  const earlier: DeclaredRequests = Reflect.get(upgrade.from, declaredKey) ?? {};
+  const keep: readonly string[] = upgrade.keep;
+  if (!Array.isArray(keep) || !keep.every((tag) => Object.hasOwn(earlier, tag)))
+    throw new ModuleFault(
+      `"upgrade.keep" of ${name} must list requests of the previous version: choose from ${Object.keys(earlier).join(', ')}`,
+    );
+  const twice = keep.find((tag) => Object.hasOwn(own, tag));
+  if (twice !== undefined) throw new ModuleFault(`${name} both keeps and declares "${twice}": remove one of the two`);
+  return { ...Object.fromEntries(keep.map((tag) => [tag, earlier[tag]])), ...own };
+};
+
+type WithKept<Calls, OldCalls, Kept> = [Kept] extends [never]
+  ? Calls
+  : Calls & Extract<Pick<OldCalls, Kept & keyof OldCalls>, ServiceCalls>;
 
 /** New requests come last, so that adding one does not renumber the other messages. */
 const clientMessages = (declared: readonly (readonly [string, Declared])[]): Schema<unknown> =>
@@ -179,11 +210,23 @@ const clientMessages = (declared: readonly (readonly [string, Declared])[]): Sch
  * `ironkeel client`, the simulated clients and the linearizability model are derived from it. Throws if the declaration
  * is invalid.
  */
-export const service = <State, Args, Returns, Timed = unknown, Old = unknown>(
-  declaration: ServiceDeclaration<State, Args, Returns, Timed, Old>,
+export const service = <
+  State,
+  Args,
+  Returns,
+  Timed = unknown,
+  Old = unknown,
+  OldCalls = unknown,
+  Kept extends string = never,
+>(
+  declaration: ServiceDeclaration<State, Args, Returns, Timed, Old, OldCalls, Kept>,
 ): ServiceApi<
   State,
-  { [K in keyof Args]: { args: Merged<ValuesOf<Args[K]>>; input?: InputsOf<Args[K]>; result: ResultAt<Returns, K> } }
+  WithKept<
+    { [K in keyof Args]: { args: Merged<ValuesOf<Args[K]>>; input?: InputsOf<Args[K]>; result: ResultAt<Returns, K> } },
+    OldCalls,
+    Kept
+  >
 > => {
   const { name, init, invariants = {}, linearizable = true } = declaration;
   assertFields('a service', declaration, [
@@ -195,7 +238,7 @@ export const service = <State, Args, Returns, Timed = unknown, Old = unknown>(
     'version',
     'upgrade',
   ]);
-  const declared = Object.entries((declaration.requests ?? {}) as Readonly<Record<string, Declared>>);
+  const declared = Object.entries(requestsIn(declaration as never));
   if (typeof name !== 'string' || name === '' || init === undefined || declared.length === 0)
     throw new ModuleFault('a service needs "name", "init" and at least one entry in "requests"');
   const unstorable = storageMistake(undefined, init);
@@ -232,5 +275,6 @@ export const service = <State, Args, Returns, Timed = unknown, Old = unknown>(
       return [executed.state, executed.reply];
     },
     [definitionKey]: definition,
+    [declaredKey]: Object.fromEntries(declared),
   } as never;
 };

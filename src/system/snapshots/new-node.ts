@@ -227,12 +227,13 @@ export const tryRestore = async <T extends HostTypes>(
 
 /** How other systems of the same service read the snapshots of this one. */
 export const sourceOf = <T extends HostTypes>(
-  definition: SystemDefinition<T>,
+  definitionFor: (node: NewNode) => SystemDefinition<T>,
   { service, agreed, exported }: PortableSnapshots<T['state']>,
 ): SnapshotSource => ({
   service,
   agreed,
   exported: async ({ application }, node) => {
+    const definition = definitionFor(node);
     // The new cluster's parameters are those of another system. Its application is the same, perhaps at another path.
     const was = { ...clusterIn(clusterOf(node.snapshots)), application };
     const constants = await definition.constantsFor(was, 'judge');

@@ -1,10 +1,12 @@
 /** Snapshots of a system's nodes, and new clusters that begin from them (docs/guides/backup-and-restore.md). */
+
 import { systemDisk } from '../../host/disk.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
 import { readIdentity } from '../../storage/identity.js';
 import type { SnapshotParts } from '../../storage/snapshot-parts.js';
+import { withBuilds } from '../builds/with-builds.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import { type Backup, type BackupRequest, backUp } from './cluster-backup.js';
 import { makeNode, type NewNode, type RestoreReport, type SnapshotSource, sourceOf, tryRestore } from './new-node.js';
@@ -28,23 +30,30 @@ export interface Snapshots {
   readonly source?: SnapshotSource;
 }
 
+/** A restore may execute the last entries of the old log, which only their own build can do. */
+const forRestore = <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  { snapshots }: NewNode,
+): SystemDefinition<T> => withBuilds(definition, { terms: snapshots[0]?.facts.terms ?? [], isStrict: true });
+
 /** Builds the snapshot operations of a system. */
 export const snapshotsOf = <T extends HostTypes>(
   definition: SystemDefinition<T>,
   shape: SystemShape,
   parts: SnapshotParts<T['state']>,
 ): Snapshots => ({
-  save: (directory, path) => saveNode(definition, parts, directory, path),
-  restore: (config, node) => makeNode(definition, shape, parts, config, node),
+  save: (directory, path) => saveNode(withBuilds(definition, { directory }), parts, directory, path),
+  restore: (config, node) => makeNode(forRestore(definition, node), shape, parts, config, node),
   backUp: (request) => {
     const { config, lost } = request;
     const application = config.application ?? null;
     return backUp(request, {
-      save: (directory, path, machine) => saveNode(definition, parts, directory, path, { machine, application }),
+      save: (directory, path, machine) =>
+        saveNode(withBuilds(definition, { directory, isCopy: true }), parts, directory, path, { machine, application }),
       tryRestore: (snapshots) => tryRestore(definition, parts, config, { snapshots, lost }),
     });
   },
-  ...(parts.portable && { source: sourceOf(definition, parts.portable) }),
+  ...(parts.portable && { source: sourceOf((node) => forRestore(definition, node), parts.portable) }),
 });
 
 /** The name of the system that wrote a data directory. `Left` is an error message. */

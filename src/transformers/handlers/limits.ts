@@ -17,6 +17,7 @@ import {
   type Definition,
   dismissPromise,
   execute,
+  ignoredWriteFailure,
   overflowFailure,
   thrownText,
 } from '../../system/service/definition.js';
@@ -102,7 +103,8 @@ const screened = (tryInput: TryInput, s: Node, packet: Packet<Message>): Packet<
   // Any exception recurs in the step itself, which reports it.
   const tried = E.tryCatch(() => withStackMargin(() => tryInput(s, packet)), String);
   const output = E.isRight(tried) ? tried.right?.state.requests.get(source)?.reply?.output : undefined;
-  if (output !== jsonOf(overflowFailure(message.input.tag))) return undefined;
+  // The input has no room for a reason, so the client is told of an overflow in both cases. The log has the true one.
+  if (![overflowFailure, ignoredWriteFailure].some((of) => output === jsonOf(of(message.input.tag)))) return undefined;
   return { source: versionSource, target, message: { tag: 'redirect', seqno: message.seqno, leader: source } };
 };
 

@@ -6,9 +6,10 @@ import { joinPiece, pieceOf } from '../../protocol/values/pieces.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { Versions } from '../../refinement/definition.js';
 import type { RunningService } from '../../refinement/running-service.js';
+import { equalValues } from '../../refinement/values/index.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
-import { type Definition, execute, overflowFailure } from '../../system/service/definition.js';
+import { type Definition, execute, ignoredWriteFailure, overflowFailure } from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
 import { jsonOf } from '../../system/service/language.js';
 import { bytesOf, requestIn, textOf } from '../../system/service/machine.js';
@@ -53,6 +54,9 @@ export interface MachineLimits<A> {
 /** Precedes the name of a request that failed its screening. No valid request starts with it. */
 const overflowMark = '!';
 
+/** The same for an ignored write. Release 0.4.0 refuses it as an unknown request, which changes nothing either. */
+const writeMark = '!in-place:';
+
 const passedMax = 4096;
 
 const screenOf = (service: Definition): MachineLimits<unknown>['screen'] => {
@@ -66,13 +70,15 @@ const screenOf = (service: Definition): MachineLimits<unknown>['screen'] => {
     if (E.isLeft(request)) return undefined;
     // Any other exception recurs in the step itself, which reports it.
     const tried = E.tryCatch(() => withStackMargin(() => execute(service, state, request.right)), String);
-    if (E.isLeft(tried) || !isStackOverflow(tried.right.thrown)) {
+    const hasWritten = E.isRight(tried) && equalValues(tried.right.reply, ignoredWriteFailure(request.right.tag));
+    if (E.isLeft(tried) || !(hasWritten || isStackOverflow(tried.right.thrown))) {
       if (passed.size === passedMax) passed.clear();
       passed.set(packet.source, seqno);
       return undefined;
     }
     reportFailure(service.name, request.right.tag, tried.right);
-    return { ...packet, message: { ...packet.message, body: bytesOf(overflowMark + request.right.tag) } };
+    const marked = bytesOf((hasWritten ? writeMark : overflowMark) + request.right.tag);
+    return { ...packet, message: { ...packet.message, body: marked } };
   };
 };
 
@@ -83,6 +89,8 @@ export const machineLimits = <A>(service: Definition, machine: StateMachine<A>):
     const refused = (reply: unknown): Limited<A> => ({ state: before, reply: bytesOf(jsonOf(reply)), usage });
     const marked = request[0] === overflowMark.charCodeAt(0) ? textOf(request).slice(1) : '';
     if (service.requests.has(marked)) return refused(overflowFailure(marked));
+    if (marked !== '' && textOf(request).startsWith(writeMark))
+      return refused(ignoredWriteFailure(textOf(request).slice(writeMark.length)));
     const { state, reply } = machine.apply(before, request, timeMs);
     const { limitBytes, usedBytes = 0 } = usage;
     if (limitBytes === undefined || state === before) return { state, reply, usage };

@@ -105,6 +105,12 @@ export class Consensus {
     return this.#isStopping;
   }
 
+  // Not simulated: only a user's service has builds.
+  /** Drops every applied entry, so that a server that lacks one gets a snapshot. */
+  dropApplied(): void {
+    this.#snapshots.compact(this.server.applied);
+  }
+
   /** Sends what the step has produced, and compacts the log. */
   flush(): void {
     const s = this.server;

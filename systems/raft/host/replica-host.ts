@@ -207,6 +207,8 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
     const requests = executor.execute(Infinity, consensus.isSettled) as readonly Request[];
     consensus.applied();
     if (this.members.version >= measuredVersion) consensus.server.startMeasuring();
+    // Not simulated: only a user's service has builds.
+    if (executor.hasSwitchedBuild) consensus.dropApplied();
     this.#ticker.executed(requests);
     this.requests.executed(requests);
     return true;

@@ -24,15 +24,15 @@ export class Snapshots {
     this.#replication = replication;
   }
 
-  /** Action `compact`. */
-  compact(): void {
+  /** Action `compact`. It drops at least the entries up to `baseMin`, which must be applied. */
+  compact(baseMin = 0): void {
     const s = this.#server;
     const { log, parameters } = s;
     if (s.lead !== null) for (const peer of s.lead.peers) this.#follow(peer);
     const enough = Math.min(compactionEntries, parameters.retainOpsMax);
-    if (s.applied - this.#lookedAt < enough && log.bytes <= parameters.retainBytesMax) return;
+    if (baseMin <= log.base && s.applied - this.#lookedAt < enough && log.bytes <= parameters.retainBytesMax) return;
     this.#lookedAt = s.applied;
-    const base = this.#compactionTarget();
+    const base = Math.max(baseMin, this.#compactionTarget());
     if (base === log.base) return;
     s.record({ action: 'compact', witness: base });
     log.compactTo(base);

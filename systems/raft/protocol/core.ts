@@ -63,6 +63,8 @@ export interface Front<S extends WithRaft> {
   readonly capture: (s: S) => Image;
   /** `s` with the state after `index` entries; `undefined` if the image is malformed. */
   readonly install: (s: S, index: number, image: Image) => S | undefined;
+  /** The applied entries up to this index must not be sent to another server, which could not execute them. */
+  readonly baseMin?: (s: S) => number;
   /** Drops what does not survive a restart. */
   readonly reboot?: (s: S) => S;
 }
@@ -181,7 +183,7 @@ export const coreActions = <S extends WithRaft, M>(front: Front<S>): CoreActions
         isLeader(s.raft) ? lifted(s, quorumChecked(contextOf(s), s.raft, nowMs, awaited)) : undefined,
     ),
     heartbeat: at((s) => (isLeader(s.raft) ? s.raft.beatMs : Infinity), ofLeader(heartbeatSent)),
-    compact: choosing((s) => compactionTargets(contextOf(s), s.raft)).when((s, base) =>
+    compact: choosing((s) => compactionTargets(contextOf(s), s.raft, front.baseMin?.(s))).when((s, base) =>
       lifted(s, compacted(s.raft, base)),
     ),
     takeSnapshot: when((s) =>

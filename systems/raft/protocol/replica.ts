@@ -1,6 +1,8 @@
 /** The state of a replica of the system `raft`: the replicated service, and the core that orders its log. */
+
 import { E, type EndPoint, type Packet, PersistentMap, type Successor } from '../../../src/protocol/index.js';
 import {
+  batchIn,
   decodeSessions,
   dropped,
   encodeSessionParts,
@@ -105,6 +107,14 @@ export const serviceFront: Front<Replica> = {
         logBytes: 0,
       },
     });
+  },
+  // Not simulated: only a user's service has builds. The executor's own log starts right after a switch to one.
+  baseMin: ({ constants, executor: { logStart }, raft }) => {
+    const entry = constants.configuration.app.command && raft.log.entries.get(logStart);
+    return entry &&
+      batchIn(entry.data).requests.some((r) => r.tag === 'upgrade' && r.command === 'switch' && r.values?.length === 3)
+      ? logStart
+      : 0;
   },
   reboot: (s) => withParts(s, { requests: emptied(s.requests), reads: emptied(s.reads) }),
 };

@@ -29,8 +29,10 @@ const unneededIndex = (r: Raft): number => {
 };
 
 /** The index to which a server without host code compacts, if that is worth a step. */
-export const compactionTargets = ({ parameters: p }: Context, r: Raft): readonly number[] => {
+export const compactionTargets = ({ parameters: p }: Context, r: Raft, baseMin = 0): readonly number[] => {
   const { log, applied } = r;
+  // Not simulated: only a user's service has builds.
+  if (baseMin > log.base) return [baseMin];
   const stable = isLeader(r) ? stableIndex(r) : r.stable;
   const unneeded = unneededIndex(r);
   const enough = Math.min(compactionEntries, p.retainOpsMax);

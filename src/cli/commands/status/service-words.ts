@@ -1,21 +1,46 @@
-/** The lines of `status` about the versions of a user's service. */
+/** The lines of `status` about the builds and versions of a user's service. */
+import type { LoadedCluster } from '../../../registry/cluster-config.js';
+import { isModulePath } from '../../../system/modules.js';
 import type { NodeView } from '../../../system/monitoring/cluster-view.js';
+import { exitCodes } from '../../../system/tools/outcome.js';
 import { printable } from '../../../text/printable.js';
 
-/** Empty unless some node has a version after the first. */
-export const serviceWords = (nodes: readonly NodeView[]): string => {
-  const known = nodes.flatMap(({ id, service }) => (service === undefined ? [] : [{ id, ...service }]));
+type Known = NonNullable<NodeView['service']> & { readonly id: string };
+
+const buildWords = (known: readonly Known[]): string => {
+  const lines = (field: 'build' | 'pendingBuild', what: string): readonly string[] =>
+    [...new Set(known.flatMap((node) => node[field] ?? []))].map((build) => {
+      const ids = known.filter((node) => node[field] === build).map(({ id }) => id);
+      return `Build ${printable(build)} is ${what} on ${ids.join(', ')}.\n`;
+    });
+  return [...lines('build', 'active'), ...lines('pendingBuild', 'pending')].join('');
+};
+
+const switchWords = (known: readonly Known[]): string => {
   const active = Math.max(...known.map((node) => node.active));
   const supported = Math.max(...known.map((node) => node.supported));
-  const ahead = known.filter((node) => node.supported === supported);
-  // If the members have different code for that version, the largest group names the others.
+  const isNewVersion = supported > active;
+  const ahead = known.filter((node) => (isNewVersion ? node.supported === supported : node.pendingBuild !== undefined));
+  // If the members have different code, the largest group names the others.
   const [first] = ahead.toSorted((a, b) => a.waitingFor.length - b.waitingFor.length);
-  if (first === undefined || supported <= 1) return '';
-  const now = `The service ${printable(first.name)} is at version ${active}.`;
-  if (active >= supported) return `${now}\n`;
+  const now = `The service ${printable(known[0]?.name ?? '')} is at version ${active}.`;
+  if (first === undefined) return supported > 1 ? `${now}\n` : '';
+  const next = isNewVersion ? `Version ${supported}` : `Build ${printable(first.pendingBuild ?? '')}`;
   if (first.waitingFor.length > 0)
-    return `${now} Version ${supported} waits for ${first.waitingFor.join(', ')} to run the same code.\n`;
+    return `${now} ${next} waits for ${first.waitingFor.join(', ')} to run the same code.\n`;
   const blocked = ahead.filter(({ isBlocked }) => isBlocked).map(({ id }) => id);
-  if (blocked.length === 0) return `${now} The switch to version ${supported} is in progress.\n`;
-  return `${now} It cannot migrate to version ${supported} on ${blocked.join(', ')}: see serviceBlocked in the log.\n`;
+  if (blocked.length === 0) return `${now} The switch to ${next.toLowerCase()} is in progress.\n`;
+  return `${now} It cannot ${isNewVersion ? 'migrate' : 'switch'} to ${next.toLowerCase()} on ${blocked.join(', ')}: see serviceBlocked in the log.\n`;
 };
+
+/** Empty unless the cluster runs a service on an engine. */
+export const serviceWords = (nodes: readonly NodeView[]): string => {
+  const known = nodes.flatMap(({ id, service }) => (service === undefined ? [] : [{ id, ...service }]));
+  return buildWords(known) + switchWords(known);
+};
+
+/** A replica that differs has stopped, so it cannot report that itself. */
+export const divergenceWords = ({ config, system }: LoadedCluster, exitCode: number): string =>
+  exitCode === exitCodes.inconclusive && (system.api !== undefined || isModulePath(config.application ?? ''))
+    ? "If a majority has stopped with STATE_DIFFERS, do not use --repair: restore a new cluster from one node's data (docs/guides/handle-a-violation.md).\n"
+    : '';

@@ -16,6 +16,7 @@ import { Random } from '../../../checks/simulator/random.js';
 import { underOtherClock } from '../../../refinement/host/other-clock.js';
 import { equalValues, showValue, toPlain } from '../../../refinement/values/index.js';
 import { E, O } from '../../../spec/prelude.js';
+import { definitionAt } from '../../../system/builds/service-code.js';
 import { brokenRuleMessage } from '../../../system/monitoring/violation-words.js';
 import { isService } from '../../../system/service/api.js';
 import { type Definition, definitionOf, versionsOf } from '../../../system/service/definition.js';
@@ -25,8 +26,7 @@ import { assertExercised, trialOf, violationUnder } from '../../../system/servic
 import { RequestSource } from '../../../system/service/workload.js';
 import { applicationApart } from '../../applications.js';
 import { serviceOf } from '../../service/application.js';
-import { activeDefinition } from '../../service/execution.js';
-import { ownStateOf } from '../../service/state.js';
+import { isManaged, ownStateOf } from '../../service/state.js';
 import type { AnyApplication } from '../../shared/application.js';
 import { BrokenContract } from '../../shared/contract.js';
 
@@ -151,7 +151,11 @@ const withServiceChecks = (application: AnyApplication, service: Definition): An
       const executed = { state: ownStateOf(applied.state), reply: fromJson(Buffer.from(applied.reply).toString()) };
       const violation = E.isLeft(verdict)
         ? verdict.left
-        : violationUnder(service, activeDefinition(service, state), executed);
+        : violationUnder(
+            service,
+            definitionAt(service, isManaged(state) ? state.version : versionsOf(service)[0].version),
+            executed,
+          );
       if (violation === undefined) return applied;
       throw new BrokenContract(brokenRuleMessage(violation));
     },

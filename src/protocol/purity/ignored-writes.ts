@@ -1,0 +1,102 @@
+/**
+ * Outside strict mode, JavaScript ignores a write to a frozen object. A library such as lodash then returns as if it had
+ * changed the state. Running the code once more, on views that notice writes, reveals that.
+ */
+
+import { MapValue } from '../maps/map-value.js';
+import { isPlainObject } from '../values/kind.js';
+import { Copies } from './copies.js';
+import { runsDiffer } from './runs-differ.js';
+
+type Callable = (...args: unknown[]) => unknown;
+
+/** Views are made on access, so their cost depends on what the code reads, and not on the size of the state. */
+class Views {
+  hasWrite = false;
+  readonly #views = new Map<object, object>();
+
+  readonly of = (value: unknown): unknown => {
+    if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
+    const hasFields = Array.isArray(value) || isPlainObject(value);
+    if (hasFields && !Object.isFrozen(value)) return value;
+    const view = this.#views.get(value) ?? (hasFields ? this.#ofFrozen(value) : this.#ofContainer(value));
+    this.#views.set(value, view).set(view, view);
+    return view;
+  };
+
+  #ofFrozen(value: object): object {
+    const refuse = (isChange: boolean): boolean => {
+      this.hasWrite ||= isChange;
+      return !isChange;
+    };
+    // A proxy of the frozen object itself would have to return its fields as they are.
+    return new Proxy(Array.isArray(value) ? [...value] : { ...value }, {
+      get: (_, key) => this.of(Reflect.get(value, key)),
+      set: (_, key, given) => refuse(!Object.is(given, this.of(Reflect.get(value, key)))),
+      deleteProperty: (_, key) => refuse(Object.hasOwn(value, key)),
+      // These throw in any mode. Code that freezes its own input is judged by a copy.
+      defineProperty: () => false,
+      preventExtensions: () => false,
+    });
+  }
+
+  /** A map, a draft or an iterator. Values leave it as results, and as the arguments of callbacks. */
+  #ofContainer(container: object): object {
+    const outgoing = (value: unknown): unknown =>
+      Array.isArray(value) && !Object.isFrozen(value) && !this.#views.has(value) ? value.map(outgoing) : this.of(value);
+    const incoming = (arg: unknown): unknown =>
+      typeof arg === 'function' ? (...values: unknown[]) => (arg as Callable)(...values.map(outgoing)) : arg;
+    return new Proxy(container, {
+      get: (_, key) => {
+        const member: unknown = Reflect.get(container, key);
+        if (typeof member !== 'function' || key === 'constructor') return member;
+        return (...args: unknown[]) => {
+          const result = member.apply(container, args.map(incoming));
+          if (key === 'next' && !(container instanceof MapValue)) return { ...result, value: outgoing(result.value) };
+          return key === 'get' ? this.of(result) : outgoing(result);
+        };
+      },
+    });
+  }
+}
+
+/** Whether `run`, which has succeeded on the frozen `args`, tries to change them. */
+export const writesTo = <A extends readonly unknown[]>(args: A, run: (...args: A) => unknown): boolean => {
+  const views = new Views();
+  const clone = structuredClone;
+  // It refuses a proxy, and is the usual way to make the copy that such a library needs.
+  globalThis.structuredClone = (value, options) => clone(new Copies(false).of(value) as typeof value, options);
+  try {
+    run(...(args.map(views.of) as unknown as A));
+    return views.hasWrite;
+  } catch {
+    if (views.hasWrite) return true;
+    // The code cannot work on proxies. This copies the whole state.
+    const copies = new Copies(true).of(args) as A;
+    run(...copies);
+    return runsDiffer(args, copies) !== undefined;
+  } finally {
+    globalThis.structuredClone = clone;
+  }
+};
+
+let hasCommonJs = false;
+let isScreening = false;
+
+/** Notes that a user's module imports CommonJS, which may be outside strict mode. */
+export const noteCommonJs = (): void => {
+  hasCommonJs = true;
+};
+
+/** Runs a trial of a request, whose outcome no WAL has recorded yet. */
+export const screeningWrites = <A>(trial: () => A): A => {
+  isScreening = true;
+  try {
+    return trial();
+  } finally {
+    isScreening = false;
+  }
+};
+
+/** Whether such a trial is running, of code whose writes may be ignored. */
+export const isScreeningWrites = (): boolean => isScreening && hasCommonJs;

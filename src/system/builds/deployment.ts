@@ -1,0 +1,88 @@
+/** Which build a node executes, and which builds it must keep (docs/adr/0060-stored-builds.md). It does no I/O. */
+
+/** The ID for code that cannot be stored. Under it, each node runs the code that it is configured with. */
+export const unstoredBuild = 0;
+
+/** A build's ID as operators see it. */
+export const buildName = (id: number): string =>
+  id === unstoredBuild ? 'unstored' : id.toString(16).padStart(12, '0');
+
+/** What a replicated state says about its code. */
+export interface ActiveCode {
+  /** The active version of the service. */
+  readonly version: number;
+  /** Absent before the first switch of builds, as in the states of earlier releases. */
+  readonly build?: number | undefined;
+  /** The number of switches of builds. It tells apart two periods of one build, before and after a rollback. */
+  readonly switches?: number | undefined;
+  /** The signatures of the versions before `version`, whose code may be gone. */
+  readonly earlier?: string | undefined;
+}
+
+/** What a data directory remembers of its deployments. */
+export interface DeploymentRecord {
+  /** The builds with which the node was last started, oldest first. The log may still switch to one of them. */
+  readonly recent: readonly number[];
+  /** By `switches`: the build that runs although the state names none, or because an operator has forced it. */
+  readonly standIns: Readonly<Record<number, number>>;
+}
+
+const recentMax = 4;
+
+/** One process's view. Its host, its judge and its WAL replay share it. */
+export class Deployment {
+  /** The build to which this node wants to switch. It is `undefined` in tools, and below protocol version 5. */
+  own: number | undefined;
+  /** Whether the configured code runs in place of a missing build. That is safe where the WAL's digests check it. */
+  isLenient = true;
+  /** Whether a switch leaves out the members that do not answer. */
+  isMajorityEnough = false;
+  /** The version with which the cluster was founded, if the configured code has retired it. */
+  firstVersion: number | undefined;
+  record: DeploymentRecord = { recent: [], standIns: {} };
+  /** The builds that recovery has needed, by `switches`. The next recovery may replay the same WAL. */
+  readonly #used = new Map<number, number>();
+
+  /** The build that executes requests in a state. */
+  executing({ build = unstoredBuild, switches = 0 }: ActiveCode): number {
+    const id = this.record.standIns[switches] ?? build;
+    this.#used.set(switches, id);
+    return id;
+  }
+
+  /** Whether the WAL may hold entries of another build than the active one. */
+  get hasSeveralBuilds(): boolean {
+    return this.needed.size > 1;
+  }
+
+  /** Call it after recovery. With `isForced`, the configured code replaces the active build at once. */
+  start(active: ActiveCode, isForced: boolean): void {
+    const { own } = this;
+    if (own === undefined) return;
+    const { build, switches = 0 } = active;
+    const executing = this.executing(active);
+    const standIns = Object.fromEntries(
+      Object.entries(this.record.standIns).filter(([at]) => Number(at) >= switches || this.#used.has(Number(at))),
+    );
+    if (build === own || build === unstoredBuild) delete standIns[switches];
+    else if (isForced || (build === undefined && executing === unstoredBuild)) standIns[switches] = own;
+    const recent = [...this.record.recent, own].filter((id, i, all) => id !== all[i - 1]).slice(-recentMax);
+    // After [X, Y, X] with X active, Y stays: the others may have switched to it while this node restarted.
+    this.record = { recent: recent.slice(Math.max(0, recent.indexOf(executing))), standIns };
+    this.isLenient = false;
+  }
+
+  /** Lets the configured code replace the build of a state that this node has yet to receive. */
+  force({ switches = 0 }: ActiveCode): void {
+    const { own, record } = this;
+    if (own !== undefined) this.record = { ...record, standIns: { ...record.standIns, [switches]: own } };
+  }
+
+  /** The builds that the data directory must hold. */
+  get needed(): ReadonlySet<number> {
+    const { recent, standIns } = this.record;
+    return new Set(
+      [...recent, ...Object.values(standIns), ...this.#used.values()].filter((id) => id !== unstoredBuild),
+    );
+  }
+}

@@ -1,0 +1,15 @@
+/** `**`, `Intl` and the texts of built-in errors differ between versions of Node.js, which then looks like an edit. */
+import type { CodeRecord } from './code-file.js';
+
+const procedure = 'follow "Change Node.js" in docs/guides/upgrade.md';
+
+/** Whether `record` was written under another major version of Node.js. */
+export const isOtherMajor = ({ runtime = process.versions.node }: CodeRecord): boolean =>
+  Number.parseInt(runtime, 10) !== Number.parseInt(process.versions.node, 10);
+
+/** The sentences to put before the advice on a difference from `record`. */
+export const runtimeAdvice = ({ runtime }: CodeRecord): string => {
+  if (runtime === undefined) return `If you have changed Node.js, which can compute other results, ${procedure}. `;
+  if (runtime === process.versions.node) return '';
+  return `That code ran on Node.js ${runtime}, and this is Node.js ${process.versions.node}, which can compute other results. Change the code and Node.js in separate deployments, and ${procedure}. `;
+};

@@ -1,0 +1,55 @@
+/** Finds the module that holds a node's user code, and loads the copies on which samples run. */
+import { stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
+import { pureApply } from '../../protocol/purity/machine.js';
+import type { UserCode, UserMachine } from '../../refinement/user-code.js';
+import { E } from '../../spec/prelude.js';
+import { captureApart, captureShared } from '../builds/capture.js';
+import { findExport, isModulePath } from '../modules.js';
+import { isService } from '../service/api.js';
+import { definitionOf, versionsOf } from '../service/definition.js';
+import { machineOf } from '../service/machine.js';
+import { contained } from './samples.js';
+import { sealedLoader, takeOutsideUse } from './sealed-copy.js';
+import { type Subject, subjectsOf } from './subjects.js';
+
+type Code<C> = UserCode<C, never, never>;
+
+/** Two copies of each version of the code. Only results on which both agree are kept as samples. */
+export type SampledCode = readonly [readonly Subject[], readonly Subject[]];
+
+const codeOfSystem = <C>(exported: unknown): Code<C> | undefined =>
+  (exported as { readonly parts?: { readonly userCode?: Code<C> } } | null | undefined)?.parts?.userCode;
+
+const codeOfApplication = <C>(exported: unknown): Code<C> => {
+  const machine = isService(exported)
+    ? machineOf(exported, versionsOf(definitionOf(exported))[0])
+    : (exported as UserMachine);
+  const checked = { ...machine, apply: pureApply(machine) };
+  return { machineOf: () => checked };
+};
+
+/** `Left` says why the code cannot be sampled without effects. */
+export const sampledCode = async <C>(
+  code: Code<C>,
+  constants: C,
+  application = '',
+): Promise<E.Either<string, SampledCode>> => {
+  if (code.machineOf === undefined && code.instanceOf === undefined) return E.right([[], []]);
+  const isApplication = isModulePath(application);
+  const place = isApplication ? application : findExport((value) => codeOfSystem(value) === code);
+  if (place === undefined) return E.left('the cluster configuration does not name its module');
+  const [file = '', exported = 'default'] = place.split('#');
+  const { modules, gap } = await (isApplication ? captureApart(file, 'judge') : captureShared(file));
+  if (gap !== undefined) return E.left(gap);
+  const load = await sealedLoader({ modules, exported });
+  const copies: [readonly Subject[], readonly Subject[]] = [[], []];
+  for (const level of [0, 1]) {
+    const failure = contained(stepMsMaxDefault, level, () => {
+      copies[level] = subjectsOf((isApplication ? codeOfApplication : codeOfSystem)<C>(load()) ?? {}, constants);
+    });
+    const used = takeOutsideUse();
+    if (used !== undefined) return E.left(`it uses ${used} while it loads`);
+    if (failure !== undefined) return E.left(`an isolated copy of it does not load (${failure})`);
+  }
+  return E.right(copies);
+};

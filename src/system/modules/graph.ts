@@ -1,0 +1,48 @@
+/** The main thread's side of the module hooks: it learns how users' modules import each other. */
+import { realpathSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { type GraphEvent, initialize, inThreadHooks, type VirtualModule } from './hooks.js';
+import { registerModuleHooks } from './in-thread.js';
+
+let port: MessagePort | undefined;
+const formats = new Map<string, string>();
+const imports = new Map<string, Map<string, string>>();
+
+/** Registers the hooks, unless that has been done. */
+export const startHooks = (): MessagePort => {
+  if (port !== undefined) return port;
+  const { port1, port2 } = new MessageChannel();
+  if (registerModuleHooks(inThreadHooks, new URL('./hooks.js', import.meta.url), port2, [port2])) initialize(port2);
+  port = port1;
+  return port;
+};
+
+/** A hook posts its event before it returns, so the events of a finished import have all arrived. */
+const receiveEvents = (): void => {
+  for (let next = port && receiveMessageOnPort(port); next; next = port && receiveMessageOnPort(port)) {
+    const event = next.message as GraphEvent;
+    if ('format' in event) formats.set(event.url, event.format);
+    else imports.set(event.parent, (imports.get(event.parent) ?? new Map()).set(event.specifier, event.url));
+  }
+};
+
+/** The module's format, and the URL of each of its imports. It has no format if it loaded without the hooks. */
+export const loadedModule = (url: string): { format: string | undefined; imports: ReadonlyMap<string, string> } => {
+  receiveEvents();
+  return { format: formats.get(url), imports: imports.get(url) ?? new Map() };
+};
+
+/** Whether the module imports CommonJS, directly or through other modules than Ironkeel's. */
+export const importsCommonJs = (url: string): boolean => {
+  const reached = new Set([url]);
+  for (const one of reached) for (const next of loadedModule(one).imports.values()) reached.add(next);
+  return [...reached].some((one) => formats.get(one) === 'commonjs');
+};
+
+/** Makes modules that have no file importable, by their URLs. */
+export const defineModules = (modules: ReadonlyMap<string, VirtualModule>): void => startHooks().postMessage(modules);
+
+/** The URL under which Node knows the copy `copy` of a file, or the shared one if that is empty. */
+export const urlOfCopy = (file: string, copy: string): string =>
+  `${pathToFileURL(realpathSync(file)).href}${copy && `?apart=${copy}`}`;

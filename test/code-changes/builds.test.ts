@@ -1,0 +1,173 @@
+/** Switches between builds on one replica, without nodes. */
+import { compileFunction } from 'node:vm';
+import { describe, expect, it } from 'vitest';
+import { E, OrderedMap, PersistentMap, S, service } from '../../src/index.js';
+import { withLessStack } from '../../src/protocol/purity/call-stack.js';
+import { writesTo } from '../../src/protocol/purity/ignored-writes.js';
+import { freeze } from '../../src/protocol/purity/storable.js';
+import { serviceApplication } from '../../src/replication/service/application.js';
+import { controlOf } from '../../src/replication/service/control.js';
+import { joined } from '../../src/replication/shared/requests.js';
+import { Deployment } from '../../src/system/builds/deployment.js';
+import { definitionOf } from '../../src/system/service/definition.js';
+
+/** Outside strict mode, like lodash's `set`. */
+const sloppySet = compileFunction('object.n = n; return object', ['object', 'n']);
+
+const depth = (n: number): number => (n === 0 ? 0 : 1 + depth(n - 1));
+
+const counter = (step: number, more = {}) =>
+  service({
+    name: 'counter',
+    init: { n: 0 },
+    requests: { add: { returns: S.nat, apply: ({ n }) => [{ n: n + step }, n + step] }, ...more },
+  });
+
+const timed = {
+  later: {
+    args: { n: S.nat },
+    timed: true,
+    apply: (s, { n }, { schedule }) => [s, schedule('t', 0, { tag: 'deep', n }) ?? 'ok'],
+  },
+  deep: { args: { n: S.nat }, apply: (_, { n }) => [{ n: depth(n) }, 'ok'] },
+};
+
+/** A replica whose builds have the IDs 1, 2 and so on. */
+const replica = (...apis) => {
+  const builds = apis.map((api, i) => ({ id: i + 1, latest: definitionOf(api), isSloppy: true }));
+  const self = {
+    app: serviceApplication(apis[0]),
+    value: undefined,
+    start: (id: number, isForced = false) => {
+      const { record, needed } = self.app.serviceCode().deployment;
+      self.app = serviceApplication(apis[id - 1], builds[id - 1]);
+      self.value ??= self.app.upgraded(self.app.initial, 5);
+      const code = self.app.serviceCode();
+      code.stored = new Map([...needed].map((one) => [one, E.right(builds[one - 1])]));
+      Object.assign(code.deployment, { record, own: id }).start(self.value, isForced);
+      return self;
+    },
+    send: (line: string) => {
+      const { state, reply } = self.app.apply(self.value, Buffer.from(line), 0);
+      self.value = state;
+      return JSON.parse(Buffer.from(reply).toString());
+    },
+    control: () => controlOf(self.app, self.value, 0),
+    switch: (input = self.control().switchInput()) => {
+      self.value = self.app.command(self.value, input, 0);
+      return self;
+    },
+  };
+  return self.start(1);
+};
+
+describe('a build', () => {
+  it('runs until the switch, also if the log has not named it yet', () => {
+    const node = replica(counter(1), counter(10)).start(2);
+    const stale = node.control().switchInput();
+    expect([node.send('add'), node.switch().send('add'), node.start(1).send('add')]).toEqual([1, 11, 21]);
+    expect(node.switch().switch(stale).send('add')).toBe(22);
+  });
+
+  it('that is missing stops the replica', () => {
+    expect(() => replica(counter(1)).switch({ command: 'switch', values: [1, 0, 2] })).toThrow(
+      'needs build 000000000002',
+    );
+  });
+
+  it('that was forced stays in place across a restart, but not across a rollback', () => {
+    const node = replica(counter(1), counter(10)).switch();
+    expect([node.start(2, true).send('add'), node.start(2).send('add')]).toEqual([10, 20]);
+    expect(node.switch().start(1).switch().send('add')).toBe(21);
+  });
+
+  it('that is pending executes only a request that would stop the node', () => {
+    const ticket = (draw) => ({ ticket: { returns: S.nat, apply: (s) => [s, draw()] } });
+    const node = replica(
+      counter(
+        1,
+        ticket(() => Date.now()),
+      ),
+      counter(
+        10,
+        ticket(() => 7),
+      ),
+    ).switch();
+    expect(() => node.send('ticket')).toThrow('Date.now()');
+    expect([node.start(2).send('ticket'), node.send('add')]).toEqual([7, 1]);
+  });
+
+  it('is kept while the log may switch to it', () => {
+    const neededAfter = (recent: number[], build: number, own: number) => {
+      const deployment = Object.assign(new Deployment(), { own, record: { recent, standIns: {} } });
+      deployment.start({ version: 1, build, switches: 3 }, false);
+      return [...deployment.needed].sort().join('');
+    };
+    expect([neededAfter([1, 2], 1, 1), neededAfter([1, 2], 2, 2), neededAfter([2, 3, 4, 5], 1, 6)]).toEqual([
+      '12',
+      '2',
+      '13456',
+    ]);
+  });
+});
+
+describe('a pending timer', () => {
+  it('holds back a switch or a restore to code without its request, and fails alone under forced code', () => {
+    const node = replica(counter(1, timed), counter(1)).switch();
+    node.send('later 5');
+    expect(node.start(2).control().switchMistake()).toContain('pending timer "t"');
+    expect(node.app.restoredService(node.value)).toEqual(E.left(expect.stringContaining('pending timer "t"')));
+    expect(node.switch().value).toMatchObject({ build: 1, failedSwitches: 1 });
+    const swept = node.start(2, true).app.expiry.sweep(node.value, 9);
+    expect([swept.state, swept.timers.queue.size]).toEqual([{ n: 0 }, 0]);
+  });
+
+  it('overflows the stack at the same depth under every caller', () => {
+    const fits = (n: number, callerSlots: number): boolean => {
+      const node = replica(counter(1, timed)).switch();
+      node.send(`later ${n}`);
+      return withLessStack(callerSlots, () => node.app.expiry.sweep(node.value, 9)).state.n === n;
+    };
+    let deepest = 0;
+    for (let step = 2 ** 16; step >= 1; step /= 2) if (fits(deepest + step, 0)) deepest += step;
+    expect(deepest).toBeGreaterThan(5000);
+    expect([fits(deepest, 3001), fits(deepest + 1, 3001)]).toEqual([true, false]);
+  });
+});
+
+it('replicas compare only the fact of an exception, from protocol version 5 on', () => {
+  const { comparedReply } = serviceApplication(counter(1));
+  const compared = (error: string, version: number) =>
+    comparedReply(joined([Buffer.from(JSON.stringify({ error }))]), version);
+  expect(compared('internal error: t is null', 5)).toEqual(compared('internal error: items is null', 5));
+  expect(compared('internal error: t is null', 4)).not.toEqual(compared('internal error: n is null', 4));
+  expect(compared('too low', 5)).not.toEqual(compared('too high', 5));
+});
+
+describe('an ignored write', () => {
+  it('fails its request, except in a log from before the first build', () => {
+    const node = replica(counter(1, { set: { apply: (s) => [sloppySet(s, 5), 'ok'] } }));
+    expect([node.send('set'), node.switch().send('set').error]).toEqual(['ok', expect.stringContaining('in place')]);
+  });
+
+  const state = {
+    list: [{ n: 0 }],
+    map: PersistentMap.of([['a', { n: 0 }]]),
+    sorted: OrderedMap.of([['a', { n: 0 }]]),
+  };
+  freeze(state);
+
+  it.each([
+    ['an array', (s, use) => s.list.map(use)],
+    ['a shallow copy', (s, use) => use({ ...s }.list[0])],
+    ['a derived map', (s, use) => use(s.map.set('b', 1).get('a'))],
+    ['an iterator', (s, use) => use([...s.sorted][0][1])],
+    ['a callback', (s, use) => s.sorted.update('a', use)],
+    ['a draft', (s, use) => s.map.withMutations((draft) => use(draft.get('a')))],
+    ['code that clones', (s, use) => sloppySet(structuredClone(s.list)[0], 9) && use(s.list[0])],
+    ['code that refuses proxies', (s, use) => Object.freeze(s.list) && use(s.map.get('a'))],
+  ])('is noticed through %s', (_, reach) => {
+    const uses = [(item) => sloppySet(item, 1), (item) => sloppySet(item, 0), (item) => sloppySet({ ...item }, 1)];
+    expect(uses.map((use) => writesTo([state], (s) => reach(s, use)))).toEqual([true, false, false]);
+  });
+});
