@@ -70,7 +70,8 @@ it.for([
     const last = await (nodes[2] as StoreNode).serving();
     await expectAllKeys(last);
     expect(await last.ask('INCR', 'later')).toBe(':42');
-    expect(await last.ask('SENTINEL', 'get-master-addr-by-name', 'old')).toBe('*2');
+    // Earlier releases did not record the old cluster's name.
+    if (release === '0.4.0') expect(await last.ask('SENTINEL', 'get-master-addr-by-name', 'old')).toBe('*2');
   },
 );
 

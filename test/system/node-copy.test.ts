@@ -5,6 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { endPoint } from '../../src/spec/endpoint.js';
+import type { Readers } from '../../src/system/monitoring/report-server.js';
+import {
+  type CopyMessage,
+  copyMessageIn,
+  encodeCopyMessage,
+  paddingBytes,
+} from '../../src/system/snapshots/copy-messages.js';
 import { CopyServer } from '../../src/system/snapshots/copy-server.js';
 import { NodeCopy } from '../../src/system/snapshots/node-copy.js';
 
@@ -46,4 +53,40 @@ it('fails if the node stops halfway', async () => {
 
 it('is refused to a machine that the configuration does not list', async () => {
   expect((await connected('192.0.2.1:9', () => false).copy.open())?.why).toContain('"administrators"');
+});
+
+it("opens the origin only for a member's key or a listed machine, and a member's key opens no backup", () => {
+  const { directory } = connected('127.0.0.1:9', () => false);
+  const source = endPoint('192.0.2.1:9');
+  const administrators = { keys: new Set<string>(), from: new Set<typeof source>() };
+  const keys = { members: new Map([[source, 'member']]), administrators } as unknown as NonNullable<Readers['keys']>;
+  const answerTo = (tag: 'open' | 'openOrigin', readers: Partial<Readers>, key?: string): string | undefined => {
+    let answer: string | undefined;
+    const sendAside = (_: unknown, bytes: Uint8Array): void => {
+      answer = copyMessageIn(bytes)?.tag;
+    };
+    const server = new CopyServer({ sendAside, keyHeardFrom: () => key }, () => ({ nodes: [], ...readers }), directory);
+    server.receive(source, encodeCopyMessage({ tag, nonce: 1, padding: new Uint8Array(paddingBytes) }));
+    server.close();
+    return answer;
+  };
+  expect(answerTo('openOrigin', { keys }, 'member')).toBe('opened');
+  expect(answerTo('openOrigin', { keys }, 'client')).toBeUndefined();
+  expect(answerTo('open', { keys }, 'member')).toBe('refused');
+  expect(answerTo('openOrigin', { members: () => [source] })).toBe('opened');
+  expect(answerTo('openOrigin', {})).toBeUndefined();
+});
+
+it('keeps the encoding of the messages about an origin, which different releases exchange', () => {
+  const bytes = Uint8Array.of(7);
+  const messages: readonly CopyMessage[] = [
+    { tag: 'askOrigin', nonce: 1, padding: bytes },
+    { tag: 'origin', nonce: 1, snapshots: 'ab', settings: bytes, formerNames: ['old'] },
+    { tag: 'openOrigin', nonce: 1, padding: bytes },
+  ];
+  expect(messages.map((message) => Buffer.from(encodeCopyMessage(message)).toString('hex'))).toEqual([
+    '92c4066261636b7570930601c40107',
+    '92c4066261636b7570950701c4026162c4010791c4036f6c64',
+    '92c4066261636b7570930801c40107',
+  ]);
 });

@@ -98,7 +98,7 @@ const assertCanJoin = async (office: AdminClient, address: EndPoint, remove: End
     );
   if (survey.right.conditions[config.nodes.findIndex((node) => node.address === address)] === undefined)
     throw new UsageError(
-      `${word} does not answer at ${address}, so nothing was changed. Start it first, with ironkeel serve --join or --in-memory.`,
+      `${word} does not answer at ${address}, so nothing was changed. Start it first, with ironkeel serve --join or --in-memory. If it is still loading its data, try again.`,
     );
 };
 
