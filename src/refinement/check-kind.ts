@@ -45,6 +45,7 @@ const kinds: Readonly<Record<string, CheckKind>> = {
   NOT_RECOVERED: 'DUR',
   NOT_LINEARIZABLE: 'LIN',
   NO_PROGRESS: 'LIVE',
+  LINK_COST: 'LIVE',
   POLICY_BROKEN: 'LIVE',
   REACTION_MISSING: 'LIVE',
   MODE_OVERDUE: 'LIVE',

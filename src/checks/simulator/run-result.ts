@@ -1,4 +1,5 @@
 /** The options and the result of a simulated run. */
+
 import type { LinkedSteps } from '../../refinement/cluster/proved-module.js';
 import type { CheckKind, Violation } from '../../spec/check.js';
 import type { ExpensiveCheck } from './drawn-checks.js';
@@ -6,6 +7,7 @@ import type { FaultSelection, FaultsFired, PerFault } from './faults/faults.js';
 import type { Trigger } from './faults/triggers.js';
 import type { Coverage } from './guidance/coverage.js';
 import type { Mutation } from './guidance/mutation.js';
+import type { Link, LinkCosts } from './links/link.js';
 import type { ShownStep } from './shown-step.js';
 import type { WithSystemOptions } from './system-options.js';
 import type { Patience } from './watchdog.js';
@@ -46,6 +48,8 @@ export interface RunOptions extends FaultSelection, Patience, WithSystemOptions 
   readonly workloadVersion?: number | undefined;
   /** The simulator's own version for a stored run. By default the current one, or 1 if `workloadVersion` is set. */
   readonly simulatorVersion?: number | undefined;
+  /** For a full run: the link between any two machines. By default, links take 1 ms and have no rate or queue. */
+  readonly link?: Link | undefined;
   /** Total client requests per simulated second. By default, the system chooses. */
   readonly rate?: number | undefined;
   /**
@@ -102,6 +106,8 @@ export interface RunResult {
   readonly completed?: Readonly<Record<string, number>>;
   /** How often each action of the protocol was taken. */
   readonly actions?: Readonly<Record<string, number>>;
+  /** Present if the run had a `link`. */
+  readonly linkCosts?: LinkCosts;
   readonly coverage?: Coverage | undefined;
   /** A SHA-256 hash of every step, in order. A light run hashes only a 32-bit checksum of its steps. */
   readonly traceHash: string;

@@ -10,6 +10,7 @@ import type { PerFault } from './faults/faults.js';
 import { drawStrengths, selectedFaults, steerStrengths, storageFaults } from './faults/faults.js';
 import { needDisks, type Trigger, triggersOf } from './faults/triggers.js';
 import { drawLightCluster, drawLightStrengths } from './light/light-run.js';
+import type { BulkWorkload } from './links/bulk-workload.js';
 import { drawNodeSettings, type NodeSettings } from './node-settings.js';
 import type { Random } from './random.js';
 import type { RunOptions } from './run-result.js';
@@ -49,6 +50,7 @@ export const drawSetup = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   options: RunOptions,
   random: Random,
+  bulk?: BulkWorkload,
 ): RunSetup<T> => {
   const { definition, steering = {} } = system;
   const isLight = options.tier === 'light';
@@ -65,6 +67,7 @@ export const drawSetup = <T extends SystemTypes>(
     ? drawLightCluster(system, ofCluster, options)
     : system.draw(ofCluster, {
         ...options,
+        ...(bulk && system.drawsBulk && { bulk }),
         forgets: wanted.forget > 0,
         wrongDates: wanted.date > 0 || wanted.reboot > 0,
       });

@@ -24,6 +24,7 @@ import type { Detours } from './differential/detours.js';
 import type { CheckExceptions } from './exceptions.js';
 import type { FaultName } from './faults/faults.js';
 import type { Trigger } from './faults/triggers.js';
+import type { BulkWorkload } from './links/bulk-workload.js';
 import type { Random } from './random.js';
 import type { ParameterChoices, Steering } from './steering.js';
 import type { WithSystemOptions } from './system-options.js';
@@ -181,6 +182,8 @@ export interface DrawOptions extends WithSystemOptions {
   readonly tier?: 'light' | 'full' | undefined;
   /** The run's seed, in either tier. */
   readonly seed?: number | undefined;
+  /** Set in a run on links, if the system declares `drawsBulk`. */
+  readonly bulk?: BulkWorkload | undefined;
   /** Whether nodes lose their memory in this run. */
   readonly forgets?: boolean | undefined;
   /** Whether the `date` or the `reboot` fault is on in this run. */
@@ -239,6 +242,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly detours?: Detours<T> | undefined;
   /** The default checks that do not apply to this system, each with its reason. */
   readonly exceptions?: CheckExceptions | undefined;
+  /** Whether `draw` supports `options.bulk`. Default campaigns then include runs on links. */
+  readonly drawsBulk?: boolean | undefined;
   /** How a plant steers the simulator itself; set by `steered`. */
   readonly steering?: Steering | undefined;
   /** Generates the unauthorized sender's messages. */

@@ -35,6 +35,7 @@ import { GuidedRun } from './guidance/guided-run.js';
 import { LightNetwork } from './light/light-network.js';
 import { withLightFaults } from './light/light-run.js';
 import { LightScheduler } from './light/scheduler.js';
+import { LinkRun } from './links/link-run.js';
 import { networkForVersion } from './machine/legacy-network.js';
 import { type RunNetwork, type SimulatedDatagram, SimulatedNetwork } from './machine/simulated-network.js';
 import { SimulatedNode } from './machine/simulated-node.js';
@@ -87,6 +88,7 @@ class Run<T extends SystemTypes> {
   readonly #random: Random;
   readonly #time = new VirtualTime();
   readonly #network: RunNetwork;
+  readonly #linkRun: LinkRun | undefined;
   readonly #faults: RunFaults;
   /** The same as `#faults` in a light run, and otherwise absent. */
   readonly #scheduler: LightScheduler | undefined;
@@ -116,7 +118,8 @@ class Run<T extends SystemTypes> {
   constructor(system: SimulatedSystem<T>, options: RunOptions) {
     this.#watchdog = new Watchdog(options);
     this.#random = new Random(options.seed);
-    const setup = drawSetup(system, options, this.#random);
+    this.#linkRun = this.#linksOfRun(options);
+    const setup = drawSetup(system, options, this.#random, this.#linkRun?.workload);
     const { strengths, cluster } = setup;
     const { codec } = system.definition.refinement;
     const nodes = this.#nodes;
@@ -130,6 +133,7 @@ class Run<T extends SystemTypes> {
       time: this.#time,
       onSend: (packet) => {
         if (packet.source === stranger) cluster.history?.strangerSent(packet);
+        else this.#linkRun?.onRequest(packet.source, codec.encode(packet.message));
         this.checks.admits(packet, packet.source);
       },
       openDoor: (beside, client, listener) => {
@@ -157,7 +161,8 @@ class Run<T extends SystemTypes> {
       time: this.#time,
       hosts: cluster.hosts,
       control: this.#lifecycle.control,
-      deliver: (datagram) => this.#deliver(datagram),
+      deliver: (datagram) => (this.#linkRun ? this.#linkRun.links.send(datagram) : this.#deliver(datagram)),
+      ...(this.#linkRun && { baseDelayMs: 0 }),
     };
     this.#scheduler = setup.isLight
       ? new LightScheduler(faultParts, setup.participants, codec, cluster.isolatesLeader)
@@ -169,6 +174,13 @@ class Run<T extends SystemTypes> {
     this.#declareGoals(faultsBeside(options.faults, setup.hasMembershipChanges));
   }
 
+  #linksOfRun(options: RunOptions): LinkRun | undefined {
+    if (options.link === undefined) return undefined;
+    if (options.tier === 'light') throw new RangeError('a light run has no transport, so it cannot have a link');
+    const deliver = (datagram: SimulatedDatagram): void => this.#deliver(datagram);
+    return new LinkRun(options.link, { options, time: this.#time, nodes: this.#nodes, deliver });
+  }
+
   #networkOfRun(mayDrop: boolean): RunNetwork {
     const send = (datagram: SimulatedDatagram): void => {
       if (this.#triggers?.takes(datagram) !== true && this.#guided?.takes(datagram) !== true)
@@ -176,12 +188,15 @@ class Run<T extends SystemTypes> {
     };
     const { isLight, hasKeys, participants, cluster } = this.#setup;
     if (isLight) return new LightNetwork(send, mayDrop);
-    const network = networkForVersion(new SimulatedNetwork(send), this.#setup.options);
+    const plain = networkForVersion(new SimulatedNetwork(send), this.#setup.options);
+    const network = this.#linkRun?.withRealLimits(plain) ?? plain;
     const listeners = [...participants, ...cluster.clients.flatMap(({ bind }) => bind ?? [])];
     return hasKeys ? encrypted(network, listeners, this.#random.fork()) : network;
   }
 
   #declareGoals(possibleFaults: readonly FaultName[]): void {
+    // Runs on links measure costs. Most goals need faults or small limits.
+    if (this.#linkRun !== undefined) return;
     const system = this.#setup.system;
     for (const goal of this.#versions?.goals ?? []) this.#reached[goal] = 0;
     for (const goal of system.goals) {
@@ -374,6 +389,7 @@ class Run<T extends SystemTypes> {
       ...this.checks.activity.result(),
       actions: Object.fromEntries(this.#actions),
       ...(this.#setup.options.recordCoverage === true && { coverage: this.#guided?.coverage() }),
+      ...(this.#linkRun && { linkCosts: this.#linkRun.costs() }),
       traceHash: this.#hash.digest(),
       understudies: [...this.#nodes.values()].filter((node) => node.protocolActs).length,
       ...(this.#endless ? { endless: true } : {}),
@@ -471,6 +487,7 @@ class Run<T extends SystemTypes> {
       this.#scheduler.stepped(me);
       return;
     }
+    this.#linkRun?.onStep(me);
     this.#hash.add(me, record, this.#time.nowMs);
     for (const event of record.events)
       if (event.tag === 'send' && event.target !== me && this.#nodes.has(event.target)) this.#overheard.push(event);

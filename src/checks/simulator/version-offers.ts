@@ -55,13 +55,16 @@ export class VersionOffers<T extends HostTypes> {
    */
   static of<T extends HostTypes>(
     { versions }: SystemDefinition<T>,
-    options: Pick<RunOptions, 'holdVersion'>,
+    options: Pick<RunOptions, 'holdVersion' | 'link'>,
     random: Random,
     offer: (packet: Packet<T['message']>) => void,
   ): VersionOffers<T> | undefined {
     const current = highestVersion({ versions }, options);
     if (versions?.switchover === undefined || current === baseVersion) return undefined;
-    return new VersionOffers({ current, switchover: versions.switchover }, random.fork(), offer);
+    const offers = new VersionOffers<T>({ current, switchover: versions.switchover }, random.fork(), offer);
+    // A run on links measures the costs of the highest version.
+    if (options.link !== undefined) offers.#agreed = current;
+    return offers;
   }
 
   readonly agreedVersion = (): number => this.#agreed;

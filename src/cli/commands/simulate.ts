@@ -33,6 +33,7 @@ import { checksLine, coverageLines, scopeLines } from './simulate/coverage-lines
 import { type CoverageScope, coverageScope } from './simulate/coverage-scope.js';
 import { faultOptionsFor } from './simulate/fault-flags.js';
 import {
+  addsLinkRuns,
   type CampaignFlags,
   faultsFor,
   isGuided,
@@ -41,6 +42,7 @@ import {
   stepsFor,
   withCampaignFlags,
 } from './simulate/flags.js';
+import { linkLine } from './simulate/link-flag.js';
 import { runCampaign } from './simulate/run-campaign.js';
 import { withServiceSearch } from './simulate/service-search.js';
 import { parseSystemOptions } from './simulate/system-options.js';
@@ -133,6 +135,7 @@ export const tell = (
     say(`tiers: ${result.lightRuns} light runs, ${runs - result.lightRuns} full runs`);
   say(`faults: ${counts(result.faultsFired)}`);
   for (const line of checksLine(result)) say(line);
+  if (result.linkCosts !== undefined) say(linkLine(result.linkCosts));
   if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}${found ? '' : ', all recoverable'}`);
   say(`reached: ${counts(result.reached, goalLabel)}`);
   for (const line of coverageLines(result)) say(line);
@@ -195,6 +198,7 @@ const campaignOf = (
     twice,
     ...selectFaults(faults),
     everyCrashPoint,
+    link: flags.link,
     holdVersion: flags.holdVersion,
     simulatorVersion: flags.simulatorVersion,
     drawChecks: flags.thorough !== true,
@@ -236,7 +240,10 @@ export const planSimulation = async (system: string, flags: SimulateFlags) => {
   const directory = flags.thorough === true || flags.coverage === true ? undefined : cacheDirectory('self-tests');
   const selfTestCache = directory === undefined ? undefined : { directory, subject: named };
   const shared = { ...campaignOf(flags, seed, faults), ...ofFaults, systemOptions, selfTestCache };
-  const options = { ...shared, ...tiersFor(flags, shared, steering !== undefined && steering.mixed !== true) };
+  const tiers = tiersFor(flags, shared, steering !== undefined && steering.mixed !== true);
+  const someLinks =
+    tiers.mixed && flags.plant === undefined && runner !== 'protocol' && addsLinkRuns(flags, shared, simulation);
+  const options = { ...shared, ...tiers, someLinks };
   if (flags.shard !== undefined && flags.shard.index >= options.runs)
     throw new UsageError(`This --shard contains none of the ${options.runs} seeds. Raise --runs, or use fewer shards.`);
   return { named, simulation, seed, options };

@@ -13,7 +13,7 @@ import { ClientCore } from './core.js';
 import type { ClientCoreOptions } from './options.js';
 import type { Outcome } from './outcome.js';
 import type { Asked } from './pending.js';
-import { type ClientOptions, membersMs, naming, openClientTransport } from './port.js';
+import { type ClientOptions, defaultRetries, naming, openClientTransport } from './port.js';
 
 /** The dependencies of `openRsmGateway`. */
 export interface GatewayParts extends GatewayPlace<ServiceMessage> {
@@ -23,7 +23,7 @@ export interface GatewayParts extends GatewayPlace<ServiceMessage> {
   readonly ordered?: boolean;
 }
 
-const retries = { retryMs: 150, retryMsMax: 1000, paced: true, random: Math.random, membersMs };
+const retries = { ...defaultRetries, random: Math.random };
 
 type Sessions = GatewaySessions<ServiceMessage, Asked, Outcome>;
 

@@ -31,6 +31,9 @@ export interface ClientOptions extends SessionClientOptions {
 /** How often a client refreshes the member list while it gets replies. */
 export const membersMs = 2000;
 
+/** The retry settings of libraries and gateways. */
+export const defaultRetries = { retryMs: 150, retryMsMax: 1000, paced: true, membersMs };
+
 /** Opens a socket for requests or status queries. Returns `Left` with the reason on failure. */
 export const openClientTransport = (options: ClientOptions): Promise<E.Either<string, Transport<ServiceMessage>>> =>
   openClientSocket(serviceWireName, serviceCodec, options);
@@ -68,7 +71,13 @@ export class ClientPort extends SessionPort<ServiceMessage, Asked, Outcome, Clie
   /** Takes ownership of a transport, or attaches to a shared socket. */
   constructor(on: Transport<ServiceMessage> | SharedSocket<ServiceMessage>, options: ClientOptions) {
     const socket = on instanceof SharedSocket ? on : new SharedSocket(on, naming);
-    const { replicas, ordered = false, requestBytesMax, retryMs = 150, retryMsMax = 1000 } = options;
+    const {
+      replicas,
+      ordered = false,
+      requestBytesMax,
+      retryMs = defaultRetries.retryMs,
+      retryMsMax = defaultRetries.retryMsMax,
+    } = options;
     const { window = defaultServiceParameters.sessionWindow } = options;
     const retries = {
       retryMs,

@@ -16,7 +16,7 @@ import { HostDirectory } from './directory.js';
 import { HostTimes } from './host-times.js';
 import type { ClientCoreOptions } from './options.js';
 import type { Settlement } from './outcome.js';
-import { type ClientOptions, naming, openClientTransport, renewMsDefault } from './port.js';
+import { type ClientOptions, defaultRetries, naming, openClientTransport } from './port.js';
 import { RangeCache } from './range-cache.js';
 import { Repeats } from './repeats.js';
 import { askStatus } from './status.js';
@@ -27,7 +27,7 @@ export interface GatewayParts extends GatewayPlace<KvMessage> {
   readonly configuration: Configuration;
 }
 
-const retries = { retryMs: 100, retryMsMax: 1000, renewMs: renewMsDefault, random: Math.random };
+const retries = { ...defaultRetries, random: Math.random };
 
 /** Whether `host` owns `key`. Skips decoding the key if the map has a single entry. */
 export const isOwnedBy = ({ map, index }: Pick<KvHost, 'map' | 'index'>, key: Uint8Array): boolean =>
@@ -58,7 +58,6 @@ const sessionsOn = (
     survivesExpiry: true,
     nonce: drawToken,
     ...retries,
-    paced: true,
     ...shared,
     ...chosen,
   };

@@ -49,6 +49,9 @@ export const naming: Naming<KvMessage> = {
   newsOf: (m) => (m.tag === 'status' ? m.tag : undefined),
 };
 
+/** The retry settings of libraries and gateways. */
+export const defaultRetries = { retryMs: 100, retryMsMax: 1000, paced: true, renewMs: renewMsDefault };
+
 /** One client and its socket. */
 export class ClientPort extends SessionPort<KvMessage, Command, Settlement, ClientCore> {
   readonly #options: ClientOptions;
@@ -57,7 +60,7 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
   constructor(on: Transport<KvMessage> | SharedSocket<KvMessage>, options: ClientOptions) {
     const socket = on instanceof SharedSocket ? on : new SharedSocket(on, naming);
     const { hosts, ordered = false, window = defaultParameters.sessionWindowMax } = options;
-    const { retryMs = 100, retryMsMax = 1000 } = options;
+    const { retryMs = defaultRetries.retryMs, retryMsMax = defaultRetries.retryMsMax } = options;
     const retries = {
       retryMs,
       retryMsMax,

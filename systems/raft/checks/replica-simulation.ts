@@ -33,6 +33,8 @@ const sharedSimulation = serviceSimulation<ReplicaTypes>({
   schema: raftSchemaOf(1),
   defaultParameters,
   hasExactTtls: true,
+  drawsBulk: true,
+  receivedState: ({ raft }) => raft.inbound?.index,
   drawParameters: (random) => ({
     ...drawServiceParameters(random),
     ...withinCapacity(drawCoreParameters(random)),
@@ -89,7 +91,8 @@ export const replicaSimulation: typeof sharedSimulation = async (application) =>
     ...simulation,
     draw: (random, options) => {
       const cluster = simulation.draw(random, options);
-      const mayTransfer = hasProductionSettings(options) && cluster.isolatesLeader !== true;
+      const mayTransfer =
+        hasProductionSettings(options) && cluster.isolatesLeader !== true && options.bulk === undefined;
       const [share, pauseMsMax] = options.tier === 'light' ? [0.4, 40] : [0.2, 400];
       return mayTransfer && random.chance(share) ? withTransfers(cluster, pauseMsMax) : cluster;
     },

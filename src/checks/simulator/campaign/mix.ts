@@ -2,7 +2,9 @@
  * Decides which runs of a campaign are light (without transport and disk) and which are full. The choice depends on a
  * run's index and the number of runs, and never on timing or threads.
  */
+
 import { lightStepsOf } from '../light/light-run.js';
+import { campaignLinks } from '../links/link.js';
 import type { RunOptions } from '../run-result.js';
 
 /** How a campaign chooses the tier and the length of its runs. */
@@ -13,6 +15,8 @@ export interface Mix {
   readonly drawLightSteps?: boolean | undefined;
   /** Further full runs, which are made only while some goal is unreached. */
   readonly spareRuns?: number | undefined;
+  /** Whether a few runs have links with a delay and a rate, in place of faults. */
+  readonly someLinks?: boolean | undefined;
 }
 
 /** Only full runs reach the goals of storage and transport, so a campaign of up to this many runs has no light runs. */
@@ -20,6 +24,9 @@ export const fullRunsMin = 30;
 
 /** At this ratio, the two tiers take similar CPU time. */
 export const runsPerFullRun = 8;
+
+/** With `someLinks`, one run in this many is on links. A default campaign thus uses each of `campaignLinks`. */
+const runsPerLinkRun = 75;
 
 /** The campaign is cut into equal blocks with one full run each, so any part of it has both tiers. */
 const isFull = (index: number, runs: number): boolean => {
@@ -47,6 +54,10 @@ const forStorageGoals = ({ faults, strengths }: RunOptions): Pick<RunOptions, 's
 /** The run at `index` of a campaign, from 0. `first` has the first seed, and the options that all runs share. */
 export const runAt = (first: RunOptions, index: number, mix: Mix & { readonly runs: number }): RunOptions => {
   const seed = first.seed + index;
+  if (mix.someLinks === true && index < mix.runs && (index + 1) % runsPerLinkRun === 0) {
+    const link = campaignLinks[Math.floor(index / runsPerLinkRun) % campaignLinks.length];
+    return { ...first, seed, link, faults: [], reboots: false };
+  }
   const isLight = mix.mixed === true ? !isFull(index, mix.runs) : first.tier === 'light';
   if (index >= mix.runs && index % 2 === 0) return { ...first, seed, ...forStorageGoals(first) };
   if (!isLight) return { ...first, seed };

@@ -69,5 +69,6 @@ export const sharedOptionsOf = (options: RunOptions): RunOptions => {
     ...(reboots === true && { reboots }),
     ...(drawChecks === true && { drawChecks }),
     ...(mutations && { mutations }),
+    ...(options.link && { link: options.link }),
   };
 };

@@ -14,6 +14,8 @@ export interface Simulation {
   /** Runs the checker self-tests. */
   readonly tryCanaries: (patience?: Patience) => Promise<CanaryReport>;
   readonly claims: Claims;
+  /** As in `SimulatedSystem`. */
+  readonly drawsBulk?: boolean | undefined;
   /** The events that can trigger a fault. */
   readonly events?: readonly string[];
   /** The system's current protocol version; 1 if absent. */
@@ -27,6 +29,7 @@ export const simulationOf = <T extends SystemTypes>(system: SimulatedSystem<T>):
   run: (options) => sureOfTheEnd(() => simulate(system, options)),
   tryCanaries: (patience) => tryCanaries(system, simulate, patience),
   claims: system.claims,
+  drawsBulk: system.drawsBulk,
   events: eventsOf(system),
   workloadVersion: system.workloadVersion,
   protocolVersion: system.definition.versions?.current,

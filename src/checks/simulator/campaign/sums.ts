@@ -1,6 +1,8 @@
 /** Adds up a campaign's results in seed order, so that the totals do not depend on which run finished first. */
+
 import type { LinkedSteps } from '../../../refinement/cluster/proved-module.js';
 import type { GuidanceResult } from '../guidance/guide.js';
+import { type LinkCosts, worstCosts } from '../links/link.js';
 import type { Found, RunOptions, RunResult } from '../run-result.js';
 
 /** The result of a campaign. */
@@ -42,6 +44,8 @@ export interface CampaignResult {
   readonly completed?: Readonly<Record<string, number>>;
   /** Why the campaign proves nothing, although it found no violation. */
   readonly inconclusive?: string;
+  /** The highest costs of the runs on links; absent without such runs. */
+  readonly linkCosts?: LinkCosts;
   /** Absent unless the campaign was guided. */
   readonly guidance?: GuidanceResult;
   /** Set only if the campaign made exactly one run. */
@@ -100,6 +104,7 @@ export class CampaignSums {
   readonly #selfTestsCached: boolean;
   #violating: CampaignRun | undefined;
   #traceHash: string | undefined;
+  #linkCosts: LinkCosts | undefined;
   #runs = 0;
   #lightRuns = 0;
 
@@ -165,6 +170,7 @@ export class CampaignSums {
       ...(this.#lightRuns > 0 && { lightRuns: this.#lightRuns }),
       ...this.#sums,
       ...this.#max,
+      ...(this.#linkCosts && { linkCosts: this.#linkCosts }),
       faultsFired: this.#faultsFired,
       checkedRuns: this.#checkedRuns,
       linkedSteps: this.#linkedSteps,
@@ -209,6 +215,7 @@ export class CampaignSums {
       this.#completed ??= {};
       addTo(this.#completed, result.completed);
     }
+    if (result.linkCosts !== undefined) this.#linkCosts = worstCosts(this.#linkCosts, result.linkCosts);
     this.#traceHash = result.traceHash;
     if (result.found !== undefined) this.#violating = run;
     if (result.inconclusive !== undefined) this.#undecided.push({ seed: result.seed, why: result.inconclusive });

@@ -159,6 +159,8 @@ export const steerStrengths = (
 };
 
 export interface FaultParts {
+  /** The delay of a datagram that no fault hits; 1 by default. */
+  readonly baseDelayMs?: number;
   readonly alwaysCorruptsDisks?: boolean | undefined;
   readonly strengths: PerFault;
   readonly random: Random;
@@ -188,8 +190,6 @@ const disruptive: readonly AnyFaultName[] = [
   'reboot',
 ];
 
-const baseDelayMs = 1;
-
 const present = <T>(value: T | undefined): value is T => value !== undefined;
 
 /** Injects a run's faults into its network and hosts, and decides what happens to each datagram. */
@@ -197,6 +197,7 @@ export class Faults {
   readonly fired: PerFault = noFaults();
   readonly strengths: PerFault;
   readonly #time: VirtualTime;
+  readonly #baseDelayMs: number;
   readonly #deliver: (datagram: SimulatedDatagram) => void;
   #active: readonly ActiveFault[] = [];
   readonly #disruptive = new Set<ActiveFault>();
@@ -205,7 +206,8 @@ export class Faults {
   #alters: readonly NonNullable<ActiveFault['alters']>[] = [];
   #healed = false;
 
-  constructor({ strengths, random, time, hosts, control, deliver, alwaysCorruptsDisks }: FaultParts) {
+  constructor({ strengths, random, time, hosts, control, deliver, alwaysCorruptsDisks, baseDelayMs = 1 }: FaultParts) {
+    this.#baseDelayMs = baseDelayMs;
     this.strengths = strengths;
     this.#time = time;
     this.#deliver = deliver;
@@ -279,7 +281,7 @@ export class Faults {
   }
 
   #schedule(datagram: SimulatedDatagram): void {
-    const flight: Flight = { datagram, delayMs: baseDelayMs };
+    const flight: Flight = { datagram, delayMs: this.#baseDelayMs };
     for (const alters of this.#alters) alters(flight);
     this.#time.after(flight.delayMs, () => this.#deliver(flight.datagram));
   }

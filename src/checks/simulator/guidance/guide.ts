@@ -67,7 +67,7 @@ export class Guide {
    * end first. Places must be planned in order, each once.
    */
   plan(place: number, plain: RunOptions): RunOptions | undefined {
-    if (plain.tier === 'light') return plain;
+    if (plain.tier === 'light' || plain.link !== undefined) return plain;
     const recorded = { ...plain, recordCoverage: true };
     const fullRuns = this.#fullPlaces.length;
     const isPlain = fullRuns < plainRunsFirst || fullRuns % plainPeriod === 0;

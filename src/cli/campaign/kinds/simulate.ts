@@ -56,7 +56,7 @@ export const planSeeds = async (system: string, flags: SimulateFlags): Promise<P
   if (plant !== undefined && (await plantNamed(`${system}/${plant}`)) === undefined)
     throw new UsageError(`The system ${system} has no plant "${plant}".`);
   const first = sharedOptionsOf(options);
-  const { runs, mixed, drawLightSteps } = options;
+  const { runs, mixed, drawLightSteps, someLinks } = options;
   const modules = digestsOf([system, application]);
   const settings: Settings = {
     system,
@@ -65,6 +65,7 @@ export const planSeeds = async (system: string, flags: SimulateFlags): Promise<P
     runs,
     mixed,
     drawLightSteps,
+    someLinks,
     first,
     firstReplay: replayCommand(system, flags, first, simulation),
     twice: options.twice === true,

@@ -1,4 +1,5 @@
 /** The flags shared by all commands that run a simulation campaign. */
+
 import type { Command } from 'commander';
 import type { Shard } from '../../../checks/simulator/campaign/campaign.js';
 import { fullRunsMin } from '../../../checks/simulator/campaign/mix.js';
@@ -13,6 +14,7 @@ import { stepMsMaxDefault } from '../../../checks/simulator/watchdog.js';
 import { networkNames, networks } from '../../../protocol/network.js';
 import { UsageError, wholeFlag } from '../../../system/tools/outcome.js';
 import { type FaultFlags, faultFlagsOf } from './fault-flags.js';
+import { linkFlag, linkHelp, linkText } from './link-flag.js';
 import { mutationFlagOf, mutationsIn } from './mutation-flag.js';
 import { type SystemOptionFlags, systemOptionFlags } from './system-options.js';
 import { runsDefault, type TierFlags, tierFlag } from './tier-flag.js';
@@ -26,6 +28,7 @@ export interface CampaignFlags extends SystemOptionFlags, FaultFlags, TierFlags 
   readonly nodes: number | undefined;
   readonly simulatedMs?: number | undefined;
   readonly rate?: number | undefined;
+  readonly link?: RunOptions['link'];
   readonly shard?: Shard | undefined;
   readonly jobs?: number | undefined;
   readonly timeLimit?: number | undefined;
@@ -70,26 +73,40 @@ export const stepsFor = ({ steps, simulatedMs }: CampaignFlags): number =>
   steps ?? (simulatedMs === undefined ? 1000 : Number.MAX_SAFE_INTEGER);
 
 /** Whether a campaign is guided. Shards are not, because together they must run exactly the seeds of the whole. */
-export const isGuided = ({ guidance, thorough, shard, mutations, tier }: CampaignFlags): boolean =>
-  tier !== 'light' && guidance !== false && thorough !== true && shard === undefined && mutations === undefined;
+export const isGuided = ({ guidance, thorough, shard, mutations, tier, link }: CampaignFlags): boolean =>
+  link === undefined &&
+  tier !== 'light' &&
+  guidance !== false &&
+  thorough !== true &&
+  shard === undefined &&
+  mutations === undefined;
 
-/** The faults that `--faults` or `--network` selects, or else those that the system claims to tolerate. */
-export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): readonly AnyFaultName[] => {
+/** The faults that `--faults` or `--network` selects, or else those that the system tolerates; none with `--link`. */
+export const faultsFor = ({ faults, network, link }: CampaignFlags, claims: Claims): readonly AnyFaultName[] => {
   if (faults !== undefined && network !== undefined)
     throw new UsageError('--faults cannot be combined with --network, which also selects the faults.');
   const withinClockBound = network?.filter((fault) => fault !== 'jump' || claims.clocks === undefined);
-  return faults ?? withinClockBound ?? safeFaults(claims, allFaultNames);
+  return faults ?? withinClockBound ?? (link === undefined ? safeFaults(claims, allFaultNames) : []);
+};
+
+/** Whether a campaign adds runs on links. Their bounds hold for the current host code and the default workload. */
+export const addsLinkRuns = (flags: CampaignFlags, run: RunOptions, { drawsBulk }: Simulation): boolean => {
+  const { faults, network, holdVersion, simulatorVersion } = flags;
+  const isDefault = [faults, network, holdVersion, simulatorVersion, run.triggers].every(
+    (value) => value === undefined,
+  );
+  return drawsBulk === true && isDefault && systemOptionFlags(run).length === 0;
 };
 
 /** The flags in which the unguided runs of a campaign differ. */
-export const seedFlags = ({ seed, steps, tier }: RunOptions): string =>
-  `--seed ${seed} --runs 1 --steps ${steps}${tier === 'light' ? ' --tier light' : ''}`;
+export const seedFlags = ({ seed, steps, tier, link }: RunOptions): string =>
+  `--seed ${seed} --runs 1 --steps ${steps}${tier === 'light' ? ' --tier light' : ''}${link ? ` --link ${linkText(link)}` : ''}`;
 
 /** The flags that reproduce `run`. `--faults` is omitted if it has its default value. */
 export const sameRun = (run: RunOptions, { claims, protocolVersion }: Simulation): string => {
   const { simulatedMs, nodes, rate } = run;
   const faults = selectedFaults(run);
-  const usual = faults.join() === safeFaults(claims, allFaultNames).join();
+  const usual = faults.join() === (run.link === undefined ? safeFaults(claims, allFaultNames).join() : '');
   return [
     seedFlags(run),
     ...(usual ? [] : [`--faults ${faults.join(',') || 'none'}`]),
@@ -113,7 +130,7 @@ export const withCampaignFlags = (command: Command): Command =>
     .option('--seed <n>', 'first seed (default: random)', wholeFlag('--seed', 0))
     .option(
       '--runs <n>',
-      `number of seeds to run (default: ${runsDefault.mixed}, or ${runsDefault.full} if all runs are full)`,
+      `number of seeds to run (default: ${runsDefault.mixed}, or ${runsDefault.full} if all runs are full, or ${runsDefault.link} with --link)`,
       wholeFlag('--runs', 1),
     )
     .option(
@@ -147,6 +164,7 @@ export const withCampaignFlags = (command: Command): Command =>
       'strike a node just after an action, a goal or a sync, as in isolate:commit@0.2. The faults are isolate, restart, power and crash; may be repeated',
       repeated,
     )
+    .option('--link <settings>', linkHelp, linkFlag)
     .option('--nodes <n>', 'cluster size (default: random)', wholeFlag('--nodes', 1, 9))
     .option('--rate <n>', 'client requests per simulated second', wholeFlag('--rate', 1, 1_000_000))
     .option('--option <name=value>', 'set a simulation option that the system declares; may be repeated', repeated)

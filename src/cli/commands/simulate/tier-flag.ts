@@ -16,7 +16,7 @@ export interface TierFlags {
 }
 
 /** The default of `--runs`. */
-export const runsDefault = { mixed: fullRunsMin * runsPerFullRun, full: 100 } as const;
+export const runsDefault = { mixed: fullRunsMin * runsPerFullRun, full: 100, link: 2 } as const;
 
 /** With this many, a goal that one full run in 50 reaches is missed by one campaign in 5,000. */
 const spareRunsDefault = 400;
@@ -35,6 +35,7 @@ const needOfFullRuns = (run: RunOptions): string | undefined => {
   const trigger = run.triggers?.find(
     ({ fault, after }) => after === syncEvent || !isLightFault(triggeredFaults[fault]),
   );
+  if (run.link !== undefined) return '--link';
   if (run.mutations !== undefined) return '--mutations';
   if (run.everyCrashPoint === true) return '--every-crash-point';
   if (areAllFull(selected)) return `--faults ${selected.join(',')}`;
@@ -54,6 +55,7 @@ export const tiersFor = (
     if (need !== undefined) throw new UsageError(`${need} needs full runs. Leave it out, or leave out --tier light.`);
     return { tier, drawLightSteps, runs: runs ?? runsDefault.mixed };
   }
+  if (run.link !== undefined) return { runs: runs ?? runsDefault.link };
   const isTuned = isSteered || thorough === true || run.strengths !== undefined;
   if (tier === 'full' || need !== undefined || isTuned) return { runs: runs ?? runsDefault.full };
   const spareRuns = runs === undefined ? spareRunsDefault : 0;

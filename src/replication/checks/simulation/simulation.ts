@@ -30,6 +30,7 @@ import { type Configuration, defaultServiceParameters, type ServiceParameters } 
 import type { ServiceMessage } from '../../shared/messages.js';
 import { servicePlain } from '../plain-constants.js';
 import type { OrderBook } from './admin-log.js';
+import { bulkCluster } from './bulk.js';
 import { clientMachine, type MachineParts, type SessionHabits } from './client.js';
 import { drawLimits, drawSizes, increment, keys, kvCommands, requestsOf, withAnyOperation } from './draw.js';
 import { FaultyClient } from './faulty-client.js';
@@ -158,6 +159,8 @@ export interface SimulatedEngine<T extends EngineTypes>
   readonly appendedIn?: AppendedIn<T['state']>;
   /** Whether a replica's health names it as the leader, so that it serves watches. By default, all replicas do. */
   readonly leads?: Leads<T['state']>;
+  /** The log position of the state that a replica is receiving, if the engine has its own state transfer. */
+  receivedState?(state: T['state']): number | undefined;
   /** The progress that the cluster must make after the faults heal. The default is `serviceProgress`. */
   readonly progress?: (
     constants: T['constants'],
@@ -352,7 +355,7 @@ const handOverWorkload = 3;
 /** The parts of an engine's simulation. It also has the fields that the engine passed. */
 export type ServiceSimulation<T extends EngineTypes> = Pick<
   SimulatedSystem<T>,
-  'draw' | 'claims' | 'strangers' | 'scheduledClients' | 'workloadVersion'
+  'draw' | 'claims' | 'strangers' | 'scheduledClients' | 'workloadVersion' | 'drawsBulk'
 > & { readonly plain?: PlainConstants<T['constants']> };
 
 /** A simulation with the settings in `fixed`. The seed decides the rest. */
@@ -367,6 +370,8 @@ export const serviceSimulationOf = <T extends EngineTypes>(
     proposedIn,
     appendedIn,
     leads,
+    receivedState,
+    drawsBulk,
     progress,
     changes,
     keepsDeadlines,
@@ -375,10 +380,14 @@ export const serviceSimulationOf = <T extends EngineTypes>(
   } = engine;
   const general = engine as unknown as SimulatedEngine<ServiceTypes>;
   const simulation: ServiceSimulation<ServiceTypes> = {
-    draw: (random, options) => ({
-      ...drawCluster(general, fixed, random, options),
-      handsOver: (options.workloadVersion ?? handOverWorkload) >= handOverWorkload && random.chance(0.2),
-    }),
+    draw: (random, options) =>
+      options.bulk
+        ? bulkCluster(options.bulk, hostsFrom(0, options.nodes ?? 3), defaultParameters, general.receivedState)
+        : {
+            ...drawCluster(general, fixed, random, options),
+            handsOver: (options.workloadVersion ?? handOverWorkload) >= handOverWorkload && random.chance(0.2),
+          },
+    drawsBulk: drawsBulk === true && fixed.application === undefined,
     workloadVersion: readersWorkload,
     claims: { safeUnder: networks, liveUnder: networks },
     scheduledClients: (constants) => new RsmScheduledClients(constants),

@@ -29,6 +29,7 @@ import type { Configuration } from '../../shared/configuration.js';
 import { clientKinds, firstKvSchema, kvSchema, textOfSession } from '../../shared/messages.js';
 import { isWrite } from '../../spec.js';
 import { SimulatedAdministrator } from './administrator.js';
+import { bulkCluster } from './bulk.js';
 import { clientMachine, type MachineParts } from './client.js';
 import { ironkvObligations } from './conduct.js';
 import { ironkvDifferentialTests } from './detours.js';
@@ -295,7 +296,8 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
 export const ironkvSimulation: SimulatedSystem<KvTypes> = {
   definition: ironkvDefinition,
   workloadVersion: quotaWorkload,
-  draw,
+  draw: (random, options) => (options.bulk ? bulkCluster(options.bulk, options.nodes) : draw(random, options)),
+  drawsBulk: true,
   claims: { safeUnder: networks, liveUnder: networks.filter((network) => network !== crash) },
   withoutRight: ({ source, message: { tag } }, { hosts, administrators }) =>
     !hosts.includes(source) &&

@@ -35,6 +35,7 @@ const engine: SimulatedEngine<RsmTypes> = {
   schema: firstRsmSchema,
   defaultParameters,
   hasExactTtls: true,
+  drawsBulk: true,
   drawParameters,
   leads: (state, host) => replicaHealth(state).leader?.address === host,
   proposedIn: (message) => (message.tag === '2a' ? [message] : []),

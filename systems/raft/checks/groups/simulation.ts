@@ -12,13 +12,13 @@ import {
   systemOptionsOf,
 } from '../../../../src/checks/index.js';
 import type { Schema, SimulationParts } from '../../../../src/index.js';
-import { type EndPoint, endPoint } from '../../../../src/protocol/index.js';
+import { defaultsIn, type EndPoint, endPoint } from '../../../../src/protocol/index.js';
 import type { ActionTypes, SystemTypes, Transition } from '../../../../src/refinement/index.js';
 import type { Inner } from '../../protocol/groups/entries.js';
 import type { GroupMemberState as Member } from '../../protocol/groups/member.js';
 import type { ReplicatedTypes } from '../../refinement/groups/types.js';
 import { votersIn } from '../../refinement/history.js';
-import type { Group, GroupParameters } from '../../shared/groups/constants.js';
+import { type Group, type GroupParameters, groupParameterTable } from '../../shared/groups/constants.js';
 import { envelopeOf, type InnerMessage } from '../../shared/groups/messages.js';
 import { raftDecisions } from '../decisions/decisions.js';
 import { drawCoreParameters } from '../draw.js';
@@ -45,7 +45,7 @@ export interface GroupSimulationOptions<C = unknown> {
 
 type InnerSimulation = Pick<
   SimulatedSystem<ActionTypes & SystemTypes>,
-  'draw' | 'workloadVersion' | 'exceptions' | 'goals' | 'goalsOfFaults' | 'reached'
+  'draw' | 'drawsBulk' | 'workloadVersion' | 'exceptions' | 'goals' | 'goalsOfFaults' | 'reached'
 >;
 type Cluster = SimulatedCluster<ReplicatedTypes>;
 
@@ -111,9 +111,10 @@ const drawCluster = (
   steering: GroupSimulationOptions,
   [random, options]: readonly [Random, DrawOptions],
 ): Cluster => {
-  const drawn = simulated.draw(random, steering.draw?.(random, options) ?? options);
-  const parameters = drawParameters(random, options);
-  const { changes: isWanted = random.chance(changingShare) } = systemOptionsOf(options);
+  const bulk = options.bulk && { ...options.bulk, isGrouped: true };
+  const drawn = simulated.draw(random, bulk ? { ...options, bulk } : (steering.draw?.(random, options) ?? options));
+  const parameters = bulk ? defaultsIn(groupParameterTable) : drawParameters(random, options);
+  const { changes: isWanted = !bulk && random.chance(changingShare) } = systemOptionsOf(options);
   // A node that loses its state while its group has fewer than three voters could be the only one with the log.
   const changes = isWanted === true && options.forgets !== true;
   const { groups, wishes } = drawGroups(random, drawn.hosts, steering.joined?.(drawn.constants) ?? [], changes);
@@ -135,7 +136,7 @@ const drawCluster = (
     selfTests: drawn.store === undefined ? drawn.selfTests : undefined,
     store: drawn.store && { ...drawn.store, groupOf: (host) => groups.find(({ nodes }) => nodes.includes(host))?.name },
     hasQuotas: drawn.hasQuotas,
-    handsOver: (options.workloadVersion ?? simulated.workloadVersion ?? 1) > 1 && random.chance(0.2),
+    handsOver: !bulk && (options.workloadVersion ?? simulated.workloadVersion ?? 1) > 1 && random.chance(0.2),
     // A tally can steer the inner clients, so runs that were saved without it must replay without it.
     tally: replicatedTally(inner, hasProductionSettings(options) ? drawn.tally : undefined, counts),
     progress: (healed) => {
@@ -188,6 +189,7 @@ export const groupSimulation = (
   return {
     claims,
     conduct: memberObligations,
+    drawsBulk: simulated.drawsBulk,
     decisions: raftDecisions<Member>({
       parametersOf: ({ constants }) => constants.parameters,
       readsOf: ({ reads }) => reads,

@@ -1,0 +1,33 @@
+/** What a store's `draw` and the simulator give each other for a run with large values. */
+import type { Progress } from '../checkers/progress.js';
+
+/** A call in flight. `hasSucceeded` is set when it ends. */
+export interface BulkCall {
+  hasSucceeded?: boolean;
+}
+
+/** One session of a store's real client. */
+export interface BulkSession {
+  /** Writes `value`, or reads the key if there is none. */
+  call(key: string, value: Uint8Array | undefined, timeoutMs: number): BulkCall;
+}
+
+/** A store under the workload. */
+export interface BulkStore {
+  /** One session for small values, and two for large ones. */
+  readonly sessions: readonly BulkSession[];
+  /** Moves the keys from `firstKey` on to another host. */
+  readonly move?: (firstKey: string) => BulkCall;
+  /** How many state transfers have begun. */
+  readonly transfers?: () => number;
+}
+
+/** Asks `draw` for a cluster with default parameters, whose clients the simulator drives. */
+export interface BulkWorkload {
+  /** If set, the cluster keeps only this much of its log, so that a short outage needs a state transfer. */
+  readonly retainBytesMax: number | undefined;
+  /** Whether each host is a replicated group. */
+  readonly isGrouped?: boolean;
+  /** Starts the workload, and returns the cluster's liveness goal. */
+  drive(store: BulkStore): Progress;
+}
