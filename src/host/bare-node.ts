@@ -68,9 +68,10 @@ export class RunningNode<M, W> {
     this.#localConnections = new LocalConnectionTransport(transport, process.nextTick);
     const { inbox, links } = transport;
     const { me, codec, ghost, time = realTime } = parts;
+    const durableStep = parts.gate && ((): number => this.#loop.durableStep);
     this.#loop = new MainLoop({
       host: parts.host,
-      io: new PhasedStepIo<M, W>({ me, inbox, links, codec, ghost, nowMs: time.nowMs }),
+      io: new PhasedStepIo<M, W>({ me, inbox, links, durableStep, codec, ghost, nowMs: time.nowMs }),
       transport: this.#localConnections,
       journal: this.journal,
       time,

@@ -88,6 +88,7 @@ export class MainLoop<M, W> {
   readonly #parts: LoopParts<M, W>;
   #host: Host<M, W>;
   #step = 0;
+  #durableStep = 0;
   /** The wake-up time that the host requested in its last step. */
   #wakeAtMs = 0;
   #stopped = false;
@@ -102,6 +103,11 @@ export class MainLoop<M, W> {
   /** The number of steps since this loop started. */
   get steps(): number {
     return this.#step;
+  }
+
+  /** The last step whose packets have passed the gate. It is on disk, and so are all earlier steps. */
+  get durableStep(): number {
+    return this.#durableStep;
   }
 
   get stopped(): boolean {
@@ -219,6 +225,7 @@ export class MainLoop<M, W> {
   }
 
   #sendLast(sends: readonly StepSend[], step: number): void {
+    this.#durableStep = step;
     this.#send(sends);
     // Yield only after the latest step. With a slow disk, later steps have run, and yielding would delay their packets.
     if (sends.length > 0 && step === this.#step && this.#wakeAtMs === afterOthers) this.#parts.time.giveWay?.();

@@ -661,9 +661,20 @@ export class Node<T extends HostTypes> {
     const journal = this.#journal;
     // The WAL and the audit journal also need the host's action records.
     const ghost = judge.compares || kept !== undefined || journal !== undefined;
+    // An audit needs the step of every packet that a peer received, so such a step must survive a crash. The simulator
+    // runs of earlier releases, which have no `links`, depend on these waits too.
+    const durableStep = kept && links && !journal ? (): number => this.#loop?.durableStep ?? 0 : undefined;
     const own: LoopParts<T['message'], T['action']> = {
       host: { next: (io) => judge.actor.next(io), wakeAtMs: () => judge.actor.wakeAtMs() },
-      io: new PhasedStepIo({ me, inbox, links, codec: definition.refinement.codec, ghost, nowMs: time.nowMs }),
+      io: new PhasedStepIo({
+        me,
+        inbox,
+        links,
+        durableStep,
+        codec: definition.refinement.codec,
+        ghost,
+        nowMs: time.nowMs,
+      }),
       transport: this.#localConnections,
       journal: this.#lastSteps,
       time,

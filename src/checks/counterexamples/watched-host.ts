@@ -35,6 +35,7 @@ class WatchingIo<M, W> implements StepIo<M, W> {
   readonly actions: W[] = [];
   readonly hints: string[] = [];
   readonly links: Links | undefined;
+  readonly durability: StepIo<M, W>['durability'];
   readonly #io: StepIo<M, W>;
   readonly #codec: Codec<M>;
   readonly #keepsSettled: () => boolean;
@@ -44,6 +45,7 @@ class WatchingIo<M, W> implements StepIo<M, W> {
     this.me = io.me;
     this.#io = io;
     this.#codec = codec;
+    this.durability = io.durability;
     this.links = io.links && recordingLinks(io.links, this.hints);
   }
 

@@ -319,6 +319,7 @@ class Run<T extends SystemTypes> {
         onTransition: (transition) => this.#onTransition(transition),
         conductOf: (host) => this.checks.conductOf(me, host),
         isJustified: (packet) => this.checks.isJustified(packet),
+        statelessReplies: system.statelessReplies,
         understudies: options.understudies === true,
         productionSettings: this.#setup.productionSettings,
         keepsTransfers: simulatorVersionOf(options) < 3,

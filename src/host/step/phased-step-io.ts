@@ -16,6 +16,8 @@ export interface StepIoParts<M> {
   readonly me: EndPoint;
   readonly inbox: Pick<Inbox<M>, 'shift' | 'putBack'>;
   readonly links?: Links | undefined;
+  /** As `MainLoop.durableStep`. Without it, hosts get no `durability`. */
+  readonly durableStep?: (() => number) | undefined;
   readonly codec: Codec<M>;
   /** The clock in milliseconds; fractions are cut off. */
   readonly nowMs: () => number;
@@ -32,6 +34,7 @@ type Phase = 'receiving' | 'timed' | 'sending' | 'outside';
 export class PhasedStepIo<M, W> implements StepIo<M, W> {
   readonly me: EndPoint;
   readonly links?: Links | undefined;
+  readonly durability?: (() => () => boolean) | undefined;
   readonly #parts: StepIoParts<M>;
   #phase: Phase = 'outside';
   #broken: PhaseError | undefined;
@@ -47,6 +50,13 @@ export class PhasedStepIo<M, W> implements StepIo<M, W> {
   constructor(parts: StepIoParts<M>) {
     this.me = parts.me;
     this.links = parts.links;
+    const { durableStep } = parts;
+    this.durability =
+      durableStep &&
+      (() => {
+        const step = this.#step;
+        return () => durableStep() >= step;
+      });
     this.#parts = parts;
   }
 

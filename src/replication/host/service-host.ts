@@ -148,13 +148,19 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
     return this.scope.answeredBytes >= answeredBytesMax;
   }
 
-  /** Answers a read from the executed state, and returns the answer's length. Throws `ApplicationFailure`. */
-  answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, 'round' | 'opn'>): number {
+  /**
+   * Answers a read from the executed state, and returns the answer's length. `isSettled` means that no crash of this node
+   * can undo that state. Throws `ApplicationFailure`.
+   */
+  answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, 'round' | 'opn'>, isSettled = false): number {
     const value = this.#read(client, asked);
     // A null answer sends the client to the log, where the read is counted when it executes.
     if (value !== null) this.executor.readsAnswered++;
     this.scope.answeredBytes += value?.length ?? 0;
-    this.scope.send(client, { tag: 'answer', reader, number, value });
+    const answer = { tag: 'answer', reader, number, value } as const;
+    if (isSettled && this.scope.durability !== undefined && client !== this.cluster.me)
+      this.scope.answer(client, answer, true);
+    else this.scope.send(client, answer);
     return value === null ? 0 : value.length;
   }
 

@@ -29,6 +29,8 @@ export class StepScope<M, A> {
   answeredBytes = 0;
   /** The transport's hints, if there are any. */
   links?: Links | undefined;
+  /** As in `StepIo`. */
+  durability?: (() => () => boolean) | undefined;
   readonly #cluster: Cluster;
   #io: StepIo<M, A> | undefined;
   // Parallel arrays with one cursor, so that a self-addressed packet allocates no object.
@@ -45,6 +47,7 @@ export class StepScope<M, A> {
     this.#io = io;
     this.now = now;
     this.links = io.links;
+    this.durability = io.durability;
     this.answeredBytes = 0;
   }
 

@@ -8,7 +8,7 @@ import type { Executor } from '../../../src/replication/host/executor.js';
 import { PositionQueue } from '../../../src/replication/host/position-queue.js';
 import type { WaitingRead } from '../../../src/replication/host/service-host.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
-import { ballotOrd, type Message } from '../shared/messages.js';
+import { type Ballot, ballotOrd, type Message } from '../shared/messages.js';
 import type { Acceptor } from './acceptor.js';
 import { actions } from './action.js';
 import type { Election } from './election.js';
@@ -34,6 +34,8 @@ export class Reads {
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
   readonly #roles: Roles;
+  /** The last ballot that this process confirmed to a peer, and whether the first such step is on disk. */
+  #promise: { readonly ballot: Ballot; readonly isDurable: (() => boolean) | undefined } | undefined;
 
   constructor(service: Service, roles: Roles) {
     const { cluster, scope } = service;
@@ -65,7 +67,17 @@ export class Reads {
   /** A proposer asks whether it still has this replica's promise. */
   onConfirm(sender: number, { ballot, round }: Message<'confirm'>): void {
     if (ballot.proposer !== sender || !ballotOrd.equals(ballot, this.#roles.acceptor.maxBal)) return;
-    this.#scope.send(this.#cluster.replicas[sender] as EndPoint, { tag: 'confirmed', ballot, round });
+    const leader = this.#cluster.replicas[sender] as EndPoint;
+    const confirmed = { tag: 'confirmed', ballot, round } as const;
+    if (leader === this.#cluster.me) this.#scope.send(leader, confirmed);
+    else this.#scope.answer(leader, confirmed, this.#isPromisedOnDisk(ballot));
+  }
+
+  /** Promises only rise. Once one is on disk, every state that a crash can leave would confirm it, too. */
+  #isPromisedOnDisk(ballot: Ballot): boolean {
+    if (this.#promise === undefined || !ballotOrd.equals(this.#promise.ballot, ballot))
+      this.#promise = { ballot, isDurable: this.#scope.durability?.() };
+    return this.#promise.isDurable?.() === true;
   }
 
   /** Records a confirmation, which also covers all earlier rounds. */
@@ -118,9 +130,12 @@ export class Reads {
     if (this.#service.hasAnsweredEnough) return true;
     this.#scope.record(actions.answerReads);
     this.#scope.touch('reads');
+    // A vote in a higher ballot may have completed a quorum, and may not be on disk yet. So may any vote of a lone replica.
+    const { acceptor, proposer } = this.#roles;
+    const isSettled = this.#cluster.quorum > 1 && ballotOrd.equals(acceptor.maxBal, proposer.ballot);
     for (let bytes = 0; bytes < this.#cluster.parameters.batchBytesMax && this.#isFirstReady(confirmed); ) {
       this.#scope.touch('reads.queue', this.queue.first);
-      bytes += this.#service.answerRead(this.queue.shift() as WaitingRead);
+      bytes += this.#service.answerRead(this.queue.shift() as WaitingRead, isSettled);
     }
     return true;
   }

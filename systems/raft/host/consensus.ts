@@ -85,9 +85,14 @@ export class Consensus {
    * shows that the leader had synced the entry before sending it. The same must hold for the configuration.
    */
   get isSettled(): boolean {
-    const { lead, log, applied } = this.server;
+    return this.isSettledAt(this.server.applied + 1);
+  }
+
+  /** Like `isSettled`, for the entries up to `index`. */
+  isSettledAt(index: number): boolean {
+    const { lead, log } = this.server;
     if (lead === null) return false;
-    const needed = Math.max(applied + 1, lead.start, log.config.index);
+    const needed = Math.max(index, lead.start, log.config.index);
     return lead.peers.some(({ match }) => match >= needed) && this.#hasSyncedQuorum(needed);
   }
 

@@ -64,6 +64,8 @@ export interface NodeParts<T extends HostTypes> {
   readonly conductOf: (host: HostOf<T>) => ObligationChecker<T> | undefined;
   /** Checks that the spec currently justifies a packet to a client. Always fails for a packet to a host. */
   readonly isJustified: (packet: Packet<T['message']>) => Check;
+  /** As in `SimulatedSystem`. */
+  readonly statelessReplies?: readonly string[] | undefined;
   /** Whether the protocol takes over from a host whose step was refused. */
   readonly understudies: boolean;
   /** The step of each process at which an exception is injected into the host code, if any. */

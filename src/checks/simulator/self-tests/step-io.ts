@@ -11,6 +11,7 @@ export const steppingOver = <H extends Host<M, W>, M, W>(host: H, change: (io: S
 export const delegating = <M, W>(io: StepIo<M, W>): StepIo<M, W> => ({
   me: io.me,
   links: io.links,
+  durability: io.durability,
   receiveAll: (countMax) => io.receiveAll(countMax),
   receive: () => io.receive(),
   clock: () => io.clock(),

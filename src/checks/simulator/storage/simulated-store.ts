@@ -37,6 +37,7 @@ import {
   type Witnesses,
 } from './simulated-defense.js';
 import { type DiskFault, type DiskManners, goodManners, SimulatedDisk, sporadicErrors } from './simulated-disk.js';
+import { takenWhenDurable } from './stateless-reply.js';
 import { storageGoals } from './storage-goals.js';
 import { damageWal } from './wal-damage.js';
 
@@ -60,6 +61,8 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   readonly onTransition: (transition: Transition<T>) => Check;
   /** Checks that the durable steps so far justify a packet to a client. */
   readonly isJustified: (packet: Packet<T['message']>) => Check;
+  /** As in `SimulatedSystem`. */
+  readonly statelessReplies?: readonly string[] | undefined;
   /** The disk calls at which crash recovery is tested. */
   readonly crashPoints: 'all' | 'some' | 'none';
   /** Returns the protocol version that the members have agreed on. Absent if the simulator does not drive upgrades. */
@@ -453,11 +456,30 @@ export class SimulatedStore<T extends HostTypes> {
     if (early === undefined) return holds;
     const { definition, me, isJustified } = this.#parts;
     const message = definition.refinement.codec.decode(new Uint8Array(bytes));
+    const isSettled = early.record.events.some(
+      (event) => event.tag === 'send' && event.bytes === bytes && event.settled,
+    );
+    const moved =
+      isSettled && E.isRight(message)
+        ? this.#moveAhead(early, { source: me, target, message: message.right })
+        : undefined;
+    if (moved !== undefined) return this.#parts.onTransition(moved);
     const isSaid = E.isRight(message) && isJustified({ source: me, target, message: message.right });
     if (isSaid !== false && E.isRight(isSaid)) return holds;
     const rule =
       'a packet leaves only after the WAL is synced up to its step, unless durable state already justifies it';
     return violated('LEFT_TOO_EARLY', rule, { step: early.record.step });
+  }
+
+  /** Takes the action that sent a stateless reply out of its waiting step, if it could have followed the durable steps. */
+  #moveAhead(waiting: Waiting<T>, packet: Packet<T['message']>): Transition<T> | undefined {
+    const { definition, statelessReplies = [] } = this.#parts;
+    if (!statelessReplies.includes(packet.message.tag)) return undefined;
+    const taken = waiting.transitions.find(({ sends }) => equalValues(sends, [packet]));
+    const moved = taken && takenWhenDurable<T>(definition.refinement.protocol, taken, this.#state, this.lastReadingMs);
+    const transitions = waiting.transitions.filter((other) => other !== taken);
+    if (moved !== undefined) this.#waiting[this.#waiting.indexOf(waiting)] = { ...waiting, transitions };
+    return moved;
   }
 
   /** The process has ended. */

@@ -36,6 +36,7 @@ const engine: SimulatedEngine<RsmTypes> = {
   defaultParameters,
   hasExactTtls: true,
   drawsBulk: true,
+  statelessReplies: ['confirmed'],
   drawParameters,
   leads: (state, host) => replicaHealth(state).leader?.address === host,
   proposedIn: (message) => (message.tag === '2a' ? [message] : []),
