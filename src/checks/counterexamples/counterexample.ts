@@ -71,6 +71,14 @@ const body = t.type({
       settledSends: t.boolean,
       systemOptions: t.UnknownRecord,
       protocolVersion: wholeNumber(1),
+      link: t.type({
+        rttMs: t.number,
+        mbit: t.number,
+        queueMs: t.number,
+        lossPercent: t.number,
+        reorderPercent: t.number,
+        valueBytes: wholeNumber(1),
+      }),
       strengths: t.record(t.string, t.number),
       mutations: t.array(t.type({ at: wholeNumber(0), seed: wholeNumber(0) })),
       triggers: t.array(

@@ -44,6 +44,7 @@ export const headOf = (
     ...(protocolVersion > baseVersion && { protocolVersion }),
     ...(run.strengths && { strengths: { ...run.strengths } }),
     ...(run.triggers && { triggers: [...run.triggers] }),
+    ...(run.link && { link: run.link }),
     ...(run.mutations?.length ? { mutations: [...run.mutations] } : {}),
   };
   return {
@@ -149,6 +150,7 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     ...(run.tier && { tier: run.tier }),
     ...(run.strengths && { strengths: run.strengths }),
     ...(run.triggers && { triggers: run.triggers }),
+    ...(run.link && { link: run.link }),
     ...(run.mutations && { mutations: run.mutations }),
     // A later release of the system may have a higher version, which the recorded run did not switch to.
     holdVersion: run.protocolVersion ?? baseVersion,

@@ -13,6 +13,9 @@ import { RegisterStore } from './store.js';
 /** The most packets that one step takes. */
 const receiveMax = 256;
 
+/** While bulk data is on its way to a server, retries wait for at most this long. Other calls may have lost a packet. */
+const postponedMsMax = 1000;
+
 const actionIf = (isTaken: boolean, action: string): string => (isTaken ? action : 'ignore');
 
 export class WormHost implements Host<WormMessage, ActionRecord> {
@@ -25,6 +28,7 @@ export class WormHost implements Host<WormMessage, ActionRecord> {
   readonly #acceptor: Acceptor;
   readonly #proposer: Proposer;
   readonly #reconfigurer: Reconfigurer;
+  #postponedUntilMs = 0;
 
   constructor(configuration: Configuration, me: EndPoint) {
     const context = new Context(configuration, me);
@@ -48,6 +52,8 @@ export class WormHost implements Host<WormMessage, ActionRecord> {
       const { source, message } = packets[index] as (typeof packets)[number];
       this.#record({ action: this.#handle(source, message), index });
     }
+    if (context.nowMs >= this.#retryAtMs && context.servers.some((server) => io.links?.isSendingTo(server)))
+      this.#postponedUntilMs = context.nowMs + context.parameters.registerResendMs;
     if (context.nowMs >= this.#retryAtMs) {
       this.library.retry();
       this.#record({ action: 'retry' });
@@ -73,7 +79,8 @@ export class WormHost implements Host<WormMessage, ActionRecord> {
   }
 
   get #retryAtMs(): number {
-    return (this.library.retryAtMs ?? Infinity) + this.#reconfigurer.retryDelayMs;
+    const dueMs = (this.library.retryAtMs ?? Infinity) + this.#reconfigurer.retryDelayMs;
+    return Math.max(dueMs, Math.min(this.#postponedUntilMs, dueMs + postponedMsMax));
   }
 
   #maintainChain(): void {

@@ -34,6 +34,8 @@ const smallPauseMs = 200;
 const keys = ['v0', 'v1', 'v2', 'v3'];
 
 const wirePerByteMax = 1.5;
+/** A lost reply or vote costs a copy of a value. A single phase is too short for that to average out. */
+const copiesPerPhaseMax = 3;
 /** The allowance for heartbeats, acks and small writes. */
 const backgroundBytesPerMs = 10;
 const backgroundBytes = 10_000;
@@ -45,8 +47,10 @@ export class BulkScript {
   readonly #tasks = new Set<Task>();
   readonly #costs: { wirePerByte: number; failedCalls: number; slowestCallMs: number; catchUpMs?: number };
   readonly #excesses: string[] = [];
-  #phase: string | undefined = 'the first writes';
+  #phase = 'the first writes';
   #writes = 0;
+  /** The sums over all phases. */
+  readonly #total = { bytes: 0, payloadBytes: 0, allowedBytes: 0 };
 
   constructor(parts: BulkScriptParts, store: BulkStore) {
     this.#parts = parts;
@@ -66,7 +70,7 @@ export class BulkScript {
       withinMs,
       withinSteps: withinMs,
       reached: () => this.#tasks.size === 0 || this.#excesses.length > 0,
-      waitingFor: () => [this.#phase ?? 'the last write'],
+      waitingFor: () => [this.#phase],
       check: (): Check =>
         this.#excesses.length === 0
           ? holds
@@ -99,7 +103,8 @@ export class BulkScript {
     // A group's follower gets moved keys on two links: from the other group, and from its own leader.
     if (move !== undefined)
       yield* this.#measured('a move', keys.length * (leader === undefined ? 1 : 2), this.#moved(move));
-    this.#phase = undefined;
+    this.#phase = 'the whole run';
+    this.#bound('bytes to the busiest machines', this.#total.bytes, this.#total.allowedBytes);
   }
 
   /** The leader and a follower of the first node's group. */
@@ -146,9 +151,15 @@ export class BulkScript {
     yield* this.#all([task, this.#writeBeside(task)]);
     yield* this.#drained();
     const [bytes, payloadBytes] = [links.takeBusiestBytes(), values * link.valueBytes];
-    this.#costs.wirePerByte = Math.max(this.#costs.wirePerByte, Number((bytes / payloadBytes).toFixed(2)));
-    const allowance = backgroundBytes + backgroundBytesPerMs * (time.nowMs - sinceMs);
-    this.#bound('bytes to one machine', bytes, Math.round(wirePerByteMax * payloadBytes + allowance));
+    const allowedBytes = Math.round(
+      wirePerByteMax * payloadBytes + backgroundBytes + backgroundBytesPerMs * (time.nowMs - sinceMs),
+    );
+    const total = this.#total;
+    total.bytes += bytes;
+    total.payloadBytes += payloadBytes;
+    total.allowedBytes += allowedBytes;
+    this.#costs.wirePerByte = Number((total.bytes / total.payloadBytes).toFixed(2));
+    this.#bound('bytes to one machine', bytes, allowedBytes + copiesPerPhaseMax * link.valueBytes);
     this.#bound('elections', elections() - electionsBefore, 0);
     this.#bound('failed calls', this.#costs.failedCalls, 0);
     this.#bound('state transfers', this.#store.transfers?.() ?? 0, 1);

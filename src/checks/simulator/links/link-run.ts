@@ -36,7 +36,7 @@ export class LinkRun {
 
   constructor(link: Link, { options, time, nodes, deliver }: LinkRunParts) {
     const links = new SimulatedLinks(link, time, new Random(apart + options.seed), deliver);
-    const hasFaults = selectedFaults(options).length > 0;
+    const hasFaults = selectedFaults(options).length > 0 || (options.strengths ?? options.triggers) !== undefined;
     const health = () => new Map([...nodes].map(([me, node]) => [me, node.health]));
     this.links = links;
     this.#nodes = nodes;

@@ -39,7 +39,7 @@ export class SimulatedLinks {
     if (atMs !== undefined) this.#time.at(atMs, () => this.#deliver(datagram));
   }
 
-  /** The most bytes that one machine was sent since the last call, including those that were dropped. */
+  /** The most bytes that one machine was sent since the last call, without those that overflowed a queue. */
   takeBusiestBytes(): number {
     const bytes = Math.max(0, ...this.#bytesTo.values());
     this.#bytesTo.clear();
@@ -50,14 +50,14 @@ export class SimulatedLinks {
     const { rttMs, mbit, queueMs, lossPercent, reorderPercent } = this.#link;
     const { nowMs } = this.#time;
     const name = `${from} ${to}`;
-    this.wireBytes += bytes;
-    if (bytes > 1000) this.fullDatagrams++;
-    this.#bytesTo.set(to, (this.#bytesTo.get(to) ?? 0) + bytes);
     const turnMs = Math.max(nowMs, this.#freeAtMs.get(name) ?? 0);
     if (turnMs - nowMs > queueMs) {
       this.overflows++;
       return undefined;
     }
+    this.wireBytes += bytes;
+    if (bytes > 1000) this.fullDatagrams++;
+    this.#bytesTo.set(to, (this.#bytesTo.get(to) ?? 0) + bytes);
     const sentMs = turnMs + bytes / (mbit * 125);
     this.#freeAtMs.set(name, sentMs);
     if (this.#random.chance(lossPercent / 100)) return undefined;
