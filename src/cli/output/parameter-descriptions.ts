@@ -94,7 +94,7 @@ const descriptions: ReadonlyMap<string, string> = new Map([
   ],
   [
     'bytes of such messages for which resending waits a millisecond longer',
-    'unacknowledged bytes that add 1 ms to the retransmission timeout, because the transport may still be delivering them. Lower it for large values on links below 4 MB/s',
+    'unacknowledged bytes that add 1 ms to the retransmission timeout, so that the receiver can store them. Slow links need no other value',
   ],
   ['moves under way from one host', 'concurrent moves from one host'],
   ['how long an unacked message waits before it is sent again; doubled each time', 'initial retransmission timeout'],
