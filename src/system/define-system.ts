@@ -104,6 +104,7 @@ export type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, 'd
       | 'detours'
       | 'exceptions'
       | 'workloadVersion'
+      | 'drawsBulk'
     >
   > & {
     /** Overrides the system's `plain` part. */

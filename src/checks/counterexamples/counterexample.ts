@@ -20,7 +20,7 @@ export const counterexampleVersion = 2;
 export const counterexampleVersionWithOptions = 3;
 /** Adds `run.tier`. Only light runs use it, because an older reader would replay the full run of the same seed. */
 export const counterexampleVersionWithTier = 4;
-/** Adds `run.episodes`. Only the episode search uses it, because an older reader would replay with the host code. */
+/** Adds `run.episodes` and `run.link`. Only runs with one of them use it, because an older reader would ignore them. */
 export const counterexampleVersionWithEpisodes = 5;
 
 const nullable = <A>(type: t.Type<A, unknown>) => t.union([type, t.null]);
@@ -120,7 +120,7 @@ const digestOf = (counterexample: Counterexample): string =>
 
 /** The version of the file. The public type keeps its two versions, so a light run has version 3 in memory. */
 export const fileVersionOf = ({ version, run }: Counterexample): number => {
-  if (run.episodes !== undefined) return counterexampleVersionWithEpisodes;
+  if (run.episodes !== undefined || run.link !== undefined) return counterexampleVersionWithEpisodes;
   return run.tier === undefined ? version : counterexampleVersionWithTier;
 };
 
