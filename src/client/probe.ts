@@ -19,6 +19,11 @@ export class Probe<P extends object> {
     this.#drawToken = drawToken;
   }
 
+  /** The token of the probe that has no answer yet, if any. */
+  get token(): number | undefined {
+    return this.#token;
+  }
+
   /** `request` is being sent, so earlier probes say nothing about it. */
   sent(request: P): void {
     this.#covered.delete(request);

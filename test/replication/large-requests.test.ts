@@ -1,6 +1,8 @@
 /** A client sends a large request again only if a probe shows that it was lost. */
+
 import { expect, it } from 'vitest';
 import { ClientCore } from '../../src/replication/client/core.js';
+import { joined } from '../../src/replication/shared/messages.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 
 const [a, b, c] = [endPoint('10.0.0.1:1'), endPoint('10.0.0.2:1'), endPoint('10.0.0.3:1')];
@@ -51,6 +53,13 @@ it('sends the payload to a new leader that answers the probe', () => {
   sentUntil(150);
   core.onPacket(b, { tag: 'opened', token: 2, session: 1, time: 0 }, 150);
   expect(sentUntil(260)).toEqual([`close ${all}`, `statusRequest ${b}`, `request ${b}`]);
+});
+
+it('repeats an unanswered probe to the leader after the reply, because followers may hold it', () => {
+  const { core, sentUntil } = waiting(100_000);
+  sentUntil(150);
+  core.onPacket(a, { tag: 'reply', session: 0, seqno: 1, time: 0, value: joined([Uint8Array.of(1)]) }, 150);
+  expect(sentUntil(1000)).toEqual([`open ${a}`]);
 });
 
 it.each([

@@ -172,7 +172,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
    * still replay.
    */
   #suspectLeader(): void {
-    if (this.#options.paced === true) this.#leader.isSilent();
+    if (this.#options.paced === true) this.#leader.forget();
   }
 
   protected override unsent(timeoutMs: number): Outcome {
@@ -277,6 +277,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     const pending = session === this.#window?.session.id ? this.#window.get(seqno) : undefined;
     if (pending === undefined) return;
     this.#log.hear(time, nowMs);
+    this.#large.onReply(replica, pending);
     // Any replica can answer a retry from its cache, so a reply does not replace a known leader.
     if (this.#leader.believed === undefined) this.#leader.isLed(replica);
     this.clock.answeredAfter(nowMs - pending.sentAtMs, nowMs);

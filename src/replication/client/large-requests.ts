@@ -37,16 +37,21 @@ export class LargeRequests {
 
   /** Sends a probe for the large requests among `due`, and returns the requests that need to be sent again. */
   probe(due: readonly Pending[], nowMs: number): readonly Pending[] {
-    const { ordered, opener = '' } = this.#options;
+    const { ordered } = this.#options;
     const awaits = (pending: Pending): boolean => this.includes(pending) && !this.#probe.isLost(pending);
     const first = due.findIndex(awaits);
     if (first < 0) return due;
     // Followers would hold the later requests of an ordered session, which cannot execute yet, and suspect the leader.
     const waiting = new Set(ordered ? due.slice(first) : due.filter(awaits));
     for (const pending of waiting) this.#clock.backOff(pending, nowMs);
-    const token = this.#probe.tokenFor(due.filter(awaits));
-    this.#effects.send(this.#leader.replicas, { tag: 'open', token, ordered: false, opener });
+    this.#send(this.#leader.replicas, this.#probe.tokenFor(due.filter(awaits)));
     return due.filter((pending) => !waiting.has(pending));
+  }
+
+  /** If only the followers got the last probe, they would wait for its execution, and depose a working leader. */
+  onReply(replica: EndPoint, pending: Pending): void {
+    const { token } = this.#probe;
+    if (token !== undefined && this.includes(pending)) this.#send([replica], token);
   }
 
   /** Handles the answer to an `open`, which may be a probe. */
@@ -62,5 +67,9 @@ export class LargeRequests {
     // Either the leader has changed, or a follower was faster than the leader's reply. Its status redirects the client.
     this.#leader.isLed(replica);
     this.#effects.send([replica], { tag: 'statusRequest', nonce: 0 });
+  }
+
+  #send(targets: readonly EndPoint[], token: number): void {
+    this.#effects.send(targets, { tag: 'open', token, ordered: false, opener: this.#options.opener ?? '' });
   }
 }

@@ -76,6 +76,12 @@ export class Leader {
     this.#believed = undefined;
   }
 
+  /** Like `isSilent`, but `recall` does not bring that leader back. */
+  forget(): void {
+    this.#believed = undefined;
+    this.#last = undefined;
+  }
+
   /**
    * Follows a redirect to a higher view, or one to the same view that comes from the presumed leader. Returns the new
    * leader, or `undefined` if the redirect is ignored. Ignoring all others keeps two replicas from sending a client
