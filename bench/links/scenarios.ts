@@ -42,10 +42,10 @@ const latency: Scenario = async ({ leader, connect }) => {
   };
 };
 
-/** 200 writes a second through a follower. */
+/** 100 writes a second through a follower. */
 const steady: Scenario = async ({ follower, connect, write }) => {
-  const load = write(await connect(follower), 200, 100);
-  await sleep(1000);
+  const load = write(await connect(follower), 100, 100);
+  await sleep(2000);
   const warmUp = load.timesMs.length;
   await sleep(3000);
   await load.stop();

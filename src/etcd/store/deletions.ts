@@ -1,6 +1,6 @@
 /**
  * Deleting many keys in one step would outlast the election timeout. A large delete or revocation therefore takes its
- * revision at once, and the log's ticks remove its keys in bounded steps. No request sees a part of it: one that touches
+ * revision at once, and the log's ticks remove its keys in bounded steps. No request sees a part of it. A call on
  * those keys gets `errors.deleting` and has no effect, and its gateway repeats it when they are gone.
  */
 import { errors } from '../api/errors.js';
