@@ -1,6 +1,6 @@
 /** The interface between a node's runtime and a user's service on a replication engine. */
 
-/** The engines' first protocol version in which a switch names a build, and replicas ignore the text of an exception. */
+/** The engines' first protocol version in which a switch names a build, and replicas ignore exception texts. */
 export const buildsVersion = 5;
 
 /** A node's builds of a service (docs/code-changes.md). */

@@ -139,7 +139,7 @@ export class StorageGuard<T extends HostTypes> {
     return { cause: 'rolledBack', finding, birth: mark.birth };
   }
 
-  /** Records that the state differs from the other replicas'. If that fails, the next comparison stops the node again. */
+  /** Records that the state differs from the other replicas'. If that fails, a later comparison stops the node. */
   diverged(): void {
     this.#attempt(() => E.right(markDiverged(this.#parts.disk, this.#parts.directory)));
   }

@@ -1,20 +1,19 @@
 /** Switches between builds on one replica, without nodes. */
+import { fileURLToPath } from 'node:url';
 import { compileFunction } from 'node:vm';
 import { describe, expect, it } from 'vitest';
 import { E, OrderedMap, PersistentMap, S, service } from '../../src/index.js';
-import { withLessStack } from '../../src/protocol/purity/call-stack.js';
 import { writesTo } from '../../src/protocol/purity/ignored-writes.js';
 import { freeze } from '../../src/protocol/purity/storable.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { controlOf } from '../../src/replication/service/control.js';
 import { joined } from '../../src/replication/shared/requests.js';
+import { readBuild, storedBuilds } from '../../src/system/builds/build-files.js';
 import { Deployment } from '../../src/system/builds/deployment.js';
 import { definitionOf } from '../../src/system/service/definition.js';
 
 /** Outside strict mode, like lodash's `set`. */
 const sloppySet = compileFunction('object.n = n; return object', ['object', 'n']);
-
-const depth = (n: number): number => (n === 0 ? 0 : 1 + depth(n - 1));
 
 const counter = (step: number, more = {}) =>
   service({
@@ -27,9 +26,9 @@ const timed = {
   later: {
     args: { n: S.nat },
     timed: true,
-    apply: (s, { n }, { schedule }) => [s, schedule('t', 0, { tag: 'deep', n }) ?? 'ok'],
+    apply: (s, { n }, { schedule }) => [s, schedule('t', 0, { tag: 'put', n }) ?? 'ok'],
   },
-  deep: { args: { n: S.nat }, apply: (_, { n }) => [{ n: depth(n) }, 'ok'] },
+  put: { args: { n: S.nat }, apply: (_, { n }) => [{ n }, 'ok'] },
 };
 
 /** A replica whose builds have the IDs 1, 2 and so on. */
@@ -121,18 +120,6 @@ describe('a pending timer', () => {
     const swept = node.start(2, true).app.expiry.sweep(node.value, 9);
     expect([swept.state, swept.timers.queue.size]).toEqual([{ n: 0 }, 0]);
   });
-
-  it('overflows the stack at the same depth under every caller', () => {
-    const fits = (n: number, callerSlots: number): boolean => {
-      const node = replica(counter(1, timed)).switch();
-      node.send(`later ${n}`);
-      return withLessStack(callerSlots, () => node.app.expiry.sweep(node.value, 9)).state.n === n;
-    };
-    let deepest = 0;
-    for (let step = 2 ** 16; step >= 1; step /= 2) if (fits(deepest + step, 0)) deepest += step;
-    expect(deepest).toBeGreaterThan(5000);
-    expect([fits(deepest, 3001), fits(deepest + 1, 3001)]).toEqual([true, false]);
-  });
 });
 
 it('replicas compare only the fact of an exception, from protocol version 5 on', () => {
@@ -170,4 +157,11 @@ describe('an ignored write', () => {
     const uses = [(item) => sloppySet(item, 1), (item) => sloppySet(item, 0), (item) => sloppySet({ ...item }, 1)];
     expect(uses.map((use) => writesTo([state], (s) => reach(s, use)))).toEqual([true, false, false]);
   });
+});
+
+it('a stored build of format version 1 still has its ID', () => {
+  const directory = fileURLToPath(new URL('./version-1/service', import.meta.url));
+  expect(storedBuilds(directory).map((id) => readBuild(directory, id))).toMatchObject([
+    { right: { exported: 'default' } },
+  ]);
 });

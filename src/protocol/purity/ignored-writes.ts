@@ -1,6 +1,6 @@
 /**
- * Outside strict mode, JavaScript ignores a write to a frozen object. A library such as lodash then returns as if it had
- * changed the state. Running the code once more, on views that notice writes, reveals that.
+ * Outside strict mode, JavaScript ignores a write to a frozen object. A library such as lodash then returns as if it
+ * had changed the state. Running the code once more, on views that notice writes, reveals that.
  */
 
 import { MapValue } from '../maps/map-value.js';

@@ -1,6 +1,5 @@
 /** Executes a service's requests and timers under its active version and its memory quota. */
 
-import { isStackOverflow, withFixedStack } from '../../protocol/purity/call-stack.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import { E } from '../../spec/prelude.js';
 import type { ServiceCode } from '../../system/builds/service-code.js';
@@ -87,15 +86,10 @@ export const applyOperation = (
   };
 };
 
-interface Fired {
-  readonly app: ManagedState;
-  readonly outcomes: readonly (readonly [tag: string, Executed])[];
-}
-
-const dueTimersFired = (code: ServiceCode, before: ManagedState, nowMs: number): Fired => {
+/** Fires the timers that are due. A timer that they schedule waits for a later tick, even if its delay is 0. */
+export const fireTimers = (code: ServiceCode, before: ManagedState, nowMs: number): ManagedState => {
   const service = activeDefinition(code, before);
   const circumstances = { nowMs, checksWrites: code.checksWrites(before) };
-  const outcomes: (readonly [string, Executed])[] = [];
   let app = before;
   for (let fired = 0; fired < timersPerTickMax; fired++) {
     const timer = firstTimer(app.timers);
@@ -106,7 +100,7 @@ const dueTimersFired = (code: ServiceCode, before: ManagedState, nowMs: number):
     const executed: Executed = E.isRight(args)
       ? execute(service, app.state, request, circumstances)
       : { state: app.state, reply: failure(`the timer ${JSON.stringify(key)} was dropped: ${args.left.message}`) };
-    outcomes.push([request.tag, executed]);
+    reportFailure(service.name, request.tag, executed);
     const timerChanges = [{ key }, ...(executed.timerChanges ?? [])];
     // If the quota refuses the effects, postpone the timer. Unlike a request, it has no client that would retry it.
     app = withEffects(app, { state: executed.state, timerChanges }, nowMs, true) ?? {
@@ -114,15 +108,5 @@ const dueTimersFired = (code: ServiceCode, before: ManagedState, nowMs: number):
       timers: changedTimers(app.timers, [{ key, timer: { afterMs: postponedMs, request } }], nowMs),
     };
   }
-  return { app, outcomes };
-};
-
-/** Fires the timers that are due. A timer that they schedule waits for a later tick, even if its delay is 0. */
-export const fireTimers = (code: ServiceCode, before: ManagedState, nowMs: number): ManagedState => {
-  const fire = (): Fired => dueTimersFired(code, before, nowMs);
-  const overflows = ({ outcomes }: Fired): boolean => outcomes.some(([, { thrown }]) => isStackOverflow(thrown));
-  // No leader tries a timer first, so all replicas must reach the same verdict on its depth by themselves.
-  const { app, outcomes } = before.build === undefined ? fire() : withFixedStack(fire, overflows);
-  for (const [tag, executed] of outcomes) reportFailure(code.configured.latest.name, tag, executed);
   return app;
 };

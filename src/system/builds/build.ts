@@ -1,4 +1,4 @@
-/** A build is a user's module with everything that it imports, except Ironkeel and Node (docs/adr/0060-stored-builds.md). */
+/** A build is a user's module with all its imports, except Ironkeel and Node (docs/adr/0060-stored-builds.md). */
 import { hash } from 'node:crypto';
 
 export interface BuildModule {

@@ -35,7 +35,10 @@ export const importBuild = async ({ modules, exported }: Build, place: string): 
   const virtual = (module: BuildModule, index: number): VirtualModule => ({
     source: isEsModule(module) ? module.source : facade(copy, index, module),
     imports: new Map(
-      Object.entries(module.imports).flatMap(([name, to]) => (typeof to === 'number' ? [[name, urlOf(to)]] : [])),
+      Object.entries(module.imports).flatMap(([name, to]) => {
+        if (typeof to === 'number') return [[name, urlOf(to)]];
+        return to.startsWith('file:') ? [[name, to]] : [];
+      }),
     ),
   });
   defineModules(new Map(modules.map((module, index) => [urlOf(index), virtual(module, index)])));

@@ -96,9 +96,11 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const { dataDir } = this.#parts.options;
     const stored = dataDir === undefined ? E.right(undefined) : readCodeFile(dataDir);
     if (E.isLeft(stored)) return stored;
-    // The samples of a replica that diverged show the cause, which its operator has now removed. Its peers' count.
+    // What a replica recorded before it diverged may include the cause, such as a forced build. Its peers decide now.
     const hasDiverged = dataDir !== undefined && divergenceIn(systemDisk, dataDir, true) !== undefined;
     this.#stored = hasDiverged ? undefined : stored.right;
+    const deployment = this.#service?.deployment;
+    if (hasDiverged && deployment) deployment.record = { ...deployment.record, standIns: {} };
     await this.#loadSamples();
     await this.#chooseBuild();
     const mayHaveRunningPeers = mayRejoin || (dataDir !== undefined && hasIdentity(systemDisk, dataDir));
@@ -245,7 +247,8 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
 
   #objectionToPeer(peer: Reference): string | undefined {
     const [service, { active, record }] = [this.#service, peer];
-    if (service === undefined || active?.build === undefined) return this.#objectionTo(peer, false);
+    if (service === undefined || active === undefined || (active.build === undefined && !service.hasRetired))
+      return this.#objectionTo(peer, false);
     if ((record.firstVersion ?? Infinity) < service.firstVersion)
       return `its code lacks version ${record.firstVersion}, and no member answered in time to confirm that it is retired. Run ironkeel member add first, and then start the node with an empty data directory`;
     if (this.#parts.options.acceptChangedCode === true) service.deployment.force(active);

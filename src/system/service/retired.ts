@@ -98,6 +98,6 @@ export const withRetired = (service: Definition, earlier: string | undefined): D
   return result;
 };
 
-/** `service` for a client of a cluster that was founded at `firstVersion`. If it lacks that one, its calls name theirs. */
+/** `service` for a client of a cluster founded at `firstVersion`. If it lacks that one, calls name their version. */
 export const foundedAt = (service: Definition, firstVersion: number): Definition =>
   firstVersion < versionsOf(service)[0].version ? withRetired(service, JSON.stringify([[firstVersion, []]])) : service;
