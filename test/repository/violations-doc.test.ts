@@ -11,11 +11,11 @@ const sourcesUnder = (dir: string): readonly string[] =>
     .filter((file) => file.endsWith('.ts'))
     .map((file) => readFileSync(join(root, dir, file), 'utf8'));
 
-/** The codes that a source text gives to violations. The operating system's error codes are not among them. */
+/** The codes that a source text gives to violations. Node's and the system's error codes are not among them. */
 const codesIn = (source: string): readonly string[] =>
   [...source.matchAll(/(?:violated\(\s*|code: |code = )'([A-Z][A-Z_]+)'/g)]
     .map((m) => m[1] as string)
-    .filter((code) => !Object.hasOwn(constants.errno, code));
+    .filter((code) => !Object.hasOwn(constants.errno, code) && code !== 'MODULE_NOT_FOUND');
 
 const listed = new Set(
   [...readFileSync(join(root, 'docs/violations.md'), 'utf8').matchAll(/^\| (.*?) \|/gm)].flatMap((row) =>
