@@ -115,7 +115,7 @@ export class PeerWatch {
   }
 
   /**
-   * Calls `onOtherBirth` if enough peers currently report the foreign cluster ID `birth`. Stale reports do not count, or
+   * Calls `onOtherBirth` if enough peers now report the foreign cluster ID `birth`. Stale reports do not count, or
    * peers that were each briefly started on a wrong data directory could add up to a majority.
    */
   #countThoseOf(birth: number): void {

@@ -1,7 +1,7 @@
 /**
  * The messages with which a backup copies a node's checkpoint and WAL, and a joining node copies a restored cluster's
- * origin. They use the bootstrap's channel, and never reach the host, the judge or the WAL. Builds that do not know them
- * drop them.
+ * origin. They use the bootstrap's channel, and never reach the host, the judge or the WAL. Builds that do not know
+ * them drop them.
  */
 import * as t from 'io-ts';
 import { settingsDigestBytes } from '../../bootstrap/messages.js';

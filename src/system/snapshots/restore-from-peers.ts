@@ -1,6 +1,6 @@
 /**
- * Prepares an empty node for a restored cluster. Its data directory ends up as if `snapshot restore` had created it, but
- * the data comes from a running member, so the snapshots are not needed.
+ * Prepares an empty node for a restored cluster. Its data directory ends up as if `snapshot restore` had created it,
+ * but the data comes from a running member, so the snapshots are not needed.
  */
 import { join } from 'node:path';
 import { digestOfSettings } from '../../bootstrap/constants.js';

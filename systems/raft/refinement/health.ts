@@ -34,8 +34,8 @@ interface HostView extends Pick<ServerView, 'applied'> {
 }
 
 /**
- * See `NodeHealth.isStarting`. `readyIndex` is the first leader's position. That leader may be deposed before it commits
- * so far, and a quiet cluster would then never get there, so the current leader's position is enough.
+ * See `NodeHealth.isStarting`. `readyIndex` is the first leader's position. That leader may be deposed before it
+ * commits so far, and a quiet cluster would then never get there, so the current leader's position is enough.
  */
 export const isStarting = ({ lead, reportedCommit, applied }: HostView, readyIndex = Infinity): boolean =>
   applied < Math.min(readyIndex, lead?.start ?? (reportedCommit < 0 ? Infinity : reportedCommit));
