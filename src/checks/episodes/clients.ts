@@ -1,4 +1,4 @@
-/** The clients of one behavior. Like `AskingCore`, each has one request in flight, and keeps a pinned one at its node. */
+/** The clients of one behavior. Like `AskingCore`, each has one request in flight, and obeys `isPinned`. */
 import { wordsOf } from '../../client/request-words.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';

@@ -2,7 +2,7 @@
  * Simulated users for systems without sessions. They send random requests through the production client, and record the
  * replies for the linearizability check.
  */
-import { AskingCore, type AskingOutcome, type ClientWords } from '../../../client/asking.js';
+import { AskingCore, type AskingOutcome } from '../../../client/asking.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
@@ -13,7 +13,6 @@ import {
   type HistoryVerdict,
   judgeRecorded,
   judgeRecordedBy,
-  type ModelName,
   type Result,
   spoil,
 } from '../../linearizability/index.js';
@@ -21,21 +20,10 @@ import { selfTestError, uncheckedModel } from '../../linearizability/models/unch
 import type { Progress } from '../checkers/progress.js';
 import type { Random } from '../random.js';
 import type { ClientHistory, ClientProgram, DrawOptions } from '../simulated-system.js';
+import type { AskingWords } from './service.js';
 import { answersTo, type Ending, SimulatedUsers, type UserHabits } from './simulated-users.js';
 
-/** Describes a system's requests, and maps them to the operations of a linearizability model. */
-export interface AskingWords<M, Asked, Answer> {
-  readonly words: ClientWords<M, Asked, Answer>;
-  readonly model: ModelName;
-  /** A model of the system's own, which replaces `model`; see `checkedBy`. */
-  readonly ownModel?: CallModel<unknown, Call, Result>;
-  /** The requests from which users choose uniformly. */
-  readonly asks: readonly Asked[];
-  /** Maps a packet from any sender to a model operation. Return `undefined` if it is not a request. */
-  readonly call: (packet: Packet<M>) => Call | undefined;
-  /** Maps a reply to a model result. Return `undefined` if the request was rejected and will never take effect. */
-  readonly result: (answer: Answer) => Result | undefined;
-}
+export type { AskingWords };
 
 /**
  * The parts of a system's `clients` that check its histories against a model of its own: `...checkedBy(model)`. A

@@ -1,10 +1,24 @@
 /** A service without sessions, as the simulated and the explored clients see it. */
 
 import type { ClientWords } from '../../../client/asking.js';
-import type { Result } from '../../linearizability/index.js';
+import type { Packet } from '../../../spec/packet.js';
+import type { Call, CallModel, ModelName, Result } from '../../linearizability/index.js';
 import type { CheckExceptions } from '../exceptions.js';
 import type { Random } from '../random.js';
-import type { AskingWords } from './asking-users.js';
+
+/** Describes a system's requests, and maps them to the operations of a linearizability model. */
+export interface AskingWords<M, Asked, Answer> {
+  readonly words: ClientWords<M, Asked, Answer>;
+  readonly model: ModelName;
+  /** A model of the system's own, which replaces `model`; see `checkedBy`. */
+  readonly ownModel?: CallModel<unknown, Call, Result>;
+  /** The requests from which users choose uniformly. */
+  readonly asks: readonly Asked[];
+  /** Maps a packet from any sender to a model operation. Return `undefined` if it is not a request. */
+  readonly call: (packet: Packet<M>) => Call | undefined;
+  /** Maps a reply to a model result. Return `undefined` if the request was rejected and will never take effect. */
+  readonly result: (answer: Answer) => Result | undefined;
+}
 
 /** How named requests map to messages, and to the operations of a linearizability model. */
 export interface ClientParts<M>
