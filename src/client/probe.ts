@@ -10,7 +10,6 @@ export const probeReorderMs = 20;
 export class Probe<P extends object> {
   readonly #drawToken: () => number;
   #token: number | undefined;
-  #formerToken: number | undefined;
   /** The requests that were sent before the first copy of the current probe. */
   #covered = new WeakSet<P>();
   readonly #lost = new WeakSet<P>();
@@ -41,15 +40,9 @@ export class Probe<P extends object> {
     return this.#token;
   }
 
-  /** Whether `token` is that of the current probe or of the one before it. */
-  owns(token: number): boolean {
-    return token === this.#token || token === this.#formerToken;
-  }
-
   /** Handles an answer, and returns the requests among `inFlight` that it shows to be lost. */
   answered(token: number, inFlight: readonly P[]): readonly P[] {
     if (token !== this.#token) return [];
-    this.#formerToken = token;
     this.#token = undefined;
     const lost = inFlight.filter((request) => this.#covered.has(request));
     for (const request of lost) this.#lost.add(request);

@@ -42,17 +42,19 @@ it('probes every replica, and repeats the payload to the leader that answers', (
   const { core, sentUntil } = waiting(100_000);
   expect(sentUntil(250)).toEqual([`open ${all}`, `open ${all}`]);
   core.onPacket(a, { tag: 'opened', token: 2, session: 1, time: 0 }, 250);
-  expect(sentUntil(400)).toEqual([`close ${all}`, `request ${a}`, `open ${all}`]);
+  expect(sentUntil(400)).toEqual([`request ${a}`, `open ${all}`]);
   // A late answer to the first probe says nothing about the second copy.
   core.onPacket(a, { tag: 'opened', token: 2, session: 1, time: 0 }, 400);
-  expect(sentUntil(500)).toEqual([`close ${all}`, `open ${all}`]);
+  expect(sentUntil(500)).toEqual([`open ${all}`]);
+  core.onPacket(a, { tag: 'opened', token: 3, session: 2, time: 0 }, 500);
+  expect(sentUntil(530)).toEqual([`close ${all}`, `request ${a}`]);
 });
 
 it('sends the payload to a new leader that answers the probe', () => {
   const { core, sentUntil } = waiting(100_000);
   sentUntil(150);
   core.onPacket(b, { tag: 'opened', token: 2, session: 1, time: 0 }, 150);
-  expect(sentUntil(260)).toEqual([`close ${all}`, `statusRequest ${b}`, `request ${b}`]);
+  expect(sentUntil(260)).toEqual([`statusRequest ${b}`, `request ${b}`]);
 });
 
 it('repeats an unanswered probe to the leader after the reply, because followers may hold it', () => {

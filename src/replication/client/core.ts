@@ -182,6 +182,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   protected leaveAll(): readonly Ended<Outcome>[] {
     const window = this.#window;
     this.#opener.end();
+    this.#large.close();
     const unread = endedAll(this.#reads.takeAll(), failed(closedError(true)));
     if (window === undefined) return unread;
     this.#closeSession(window);

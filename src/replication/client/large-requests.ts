@@ -1,6 +1,6 @@
 /**
- * Retries a large request without its payload (README.md, "What clients add"). The probe is the `open` of a session that
- * the client closes at once. Like any request, it also makes IronRSM's followers suspect a dead leader.
+ * Retries a large request without its payload (README.md, "What clients add"). The probe is the `open` of an unused
+ * session. Like any request, it also makes IronRSM's followers suspect a dead leader.
  */
 import { Probe, probeReorderMs } from '../../client/probe.js';
 import type { RetryClock } from '../../client/retry-clock.js';
@@ -18,6 +18,11 @@ export class LargeRequests {
   readonly #effects: ClientEffects;
   readonly #leader: Leader;
   readonly #probe: Probe<Pending>;
+  /**
+   * The session of the last probe stays open until the next. Otherwise followers could take a late copy of the probe
+   * for a new request, which the leader never got, and depose it.
+   */
+  #opened: Message<'opened'> | undefined;
 
   constructor(options: ClientCoreOptions, clock: RetryClock, effects: ClientEffects, leader: Leader) {
     this.#options = options;
@@ -56,9 +61,9 @@ export class LargeRequests {
 
   /** Handles the answer to an `open`, which may be a probe. */
   onAnswer(replica: EndPoint, m: Message<'opened' | 'noRoom'>, outstanding: readonly Pending[], nowMs: number): void {
-    if (!this.#probe.owns(m.token)) return;
-    if (m.tag === 'opened')
-      this.#effects.send(this.#leader.replicas, { tag: 'close', session: m.session, token: m.token });
+    if (m.token !== this.#probe.token) return;
+    this.close();
+    if (m.tag === 'opened') this.#opened = m;
     const lost = this.#probe.answered(m.token, outstanding);
     const isOfTarget = lost.every(({ target }) => target === replica);
     for (const pending of lost)
@@ -67,6 +72,14 @@ export class LargeRequests {
     // Either the leader has changed, or a follower was faster than the leader's reply. Its status redirects the client.
     this.#leader.isLed(replica);
     this.#effects.send([replica], { tag: 'statusRequest', nonce: 0 });
+  }
+
+  /** Closes the session of the last probe. */
+  close(): void {
+    if (this.#opened === undefined) return;
+    const { session, token } = this.#opened;
+    this.#opened = undefined;
+    this.#effects.send(this.#leader.replicas, { tag: 'close', session, token });
   }
 
   #send(targets: readonly EndPoint[], token: number): void {

@@ -1,6 +1,6 @@
 /** Postpones a replica's timers while the data that they wait for is in transit (README.md, "What the host adds"). */
 import { Postponement } from '../../../src/host/postponement.js';
-import { bulkBytesMin } from '../../../src/network/links.js';
+import { bulkBytesMin, largeRequestBytes } from '../../../src/network/links.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Message } from '../shared/messages.js';
 import type { Election } from './election.js';
@@ -35,7 +35,8 @@ export class Transit {
   }
 
   onProposal(source: EndPoint, { opn, batch }: Message<'2a'>): void {
-    if (batch.length < bulkBytesMin || !this.#isArrivingFrom(source)) return;
+    // A busy replica may get to a proposal after the hint has ended.
+    if (batch.length <= largeRequestBytes && (batch.length < bulkBytesMin || !this.#isArrivingFrom(source))) return;
     // A leader that only repeats a proposal makes no progress.
     if (opn !== this.#largeOpn && !this.#replica.acceptor.votes.has(opn)) this.#largeAtMs = this.#scope.now;
     this.#largeOpn = opn;
@@ -56,7 +57,9 @@ export class Transit {
   /** Whether catch-up has reached a proposal that is arriving. The leader's vote for it has overtaken it. */
   holdsCatchUp(): boolean {
     const { transfer, learner, executor } = this.#replica;
-    return transfer.source !== null && learner.slots.get(executor.opsComplete) !== undefined && this.#isProposalArriving;
+    return (
+      transfer.source !== null && learner.slots.get(executor.opsComplete) !== undefined && this.#isProposalArriving
+    );
   }
 
   /**
@@ -67,8 +70,10 @@ export class Transit {
     const { election } = this.#replica;
     const { now } = this.#scope;
     if (election.waiting.size === 0) return false;
+    // The followers still have to store what the leader has sent.
+    if (this.#isProposing) this.#largeAtMs = now;
     const isRecent = now < this.#largeAtMs + this.#cluster.parameters.viewTimeoutMs;
-    const isBusy = isRecent || this.#isProposing || this.#isArrivingFrom(this.#leader) || this.#isSendingTo(this.#leader);
+    const isBusy = isRecent || this.#isArrivingFrom(this.#leader) || this.#isSendingTo(this.#leader);
     return this.#epoch.holds(election.epochEndMs, now, isBusy);
   }
 
@@ -82,7 +87,10 @@ export class Transit {
     const { others } = this.#cluster;
     if (proposer.settled()) return false;
     if (!proposer.leading()) return others.some((peer) => this.#isArrivingFrom(peer));
-    return acceptor.voteBytes >= bulkBytesMin && others.some((peer) => !transfer.outbound.has(peer) && this.#isSendingTo(peer));
+    return (
+      acceptor.voteBytes >= bulkBytesMin &&
+      others.some((peer) => !transfer.outbound.has(peer) && this.#isSendingTo(peer))
+    );
   }
 
   /** Large messages arrive in order, so a later proposal shows that the awaited one was lost. */

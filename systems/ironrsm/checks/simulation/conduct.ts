@@ -2,6 +2,7 @@
 
 import type { Conduct, PassedStep } from '../../../../src/checks/simulator/checkers/conduct.js';
 import { recheckMs } from '../../../../src/host/postponement.js';
+import { largeRequestBytes } from '../../../../src/network/links.js';
 import { type Check, holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { E, O } from '../../../../src/spec/prelude.js';
@@ -86,6 +87,7 @@ export const ironrsmObligations: Conduct<RsmTypes> = () => {
       if (E.isLeft(check)) return check;
       if (step.tag !== 'process') continue;
       const { source, message } = step.packet;
+      if (message.tag === '2a' && message.batch.length > largeRequestBytes) transitMs = passed.nowMs;
       const { members, configuration } = membershipOf(before);
       const counts = message.tag === 'heartbeat' && configurationIn(message.view) >= configuration;
       if (counts && members.some(({ address }) => address === source)) heardMs.set(source, passed.nowMs);
