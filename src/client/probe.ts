@@ -1,6 +1,6 @@
 /**
- * A probe is a small request that follows large ones through a log. If it is answered before them, they or their replies
- * were lost. Until then, a copy would only compete with the original for the servers' links.
+ * A probe is a small request that follows large ones through a log. If it is answered before them, they or their
+ * replies were lost. Until then, a copy would only compete with the original for the servers' links.
  */
 
 /** The answer to a probe may overtake an earlier reply by this much. */

@@ -370,7 +370,9 @@ export class Transport<M> {
     return this.#sender.heldBytes;
   }
 
-  /** For clients: the age of the oldest message above 64 KiB that is being sent or received; `undefined` without one. */
+  /**
+   * For clients: the age of the oldest message above 64 KiB that is being sent or received; `undefined` without one.
+   */
   get transferMs(): number | undefined {
     const sinceMs = Math.min(this.#sender.largeSinceMs, this.#receiver.largeSinceMs);
     return sinceMs === Infinity ? undefined : this.#options.nowMs() - sinceMs;

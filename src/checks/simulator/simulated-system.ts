@@ -242,7 +242,9 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly detours?: Detours<T> | undefined;
   /** The default checks that do not apply to this system, each with its reason. */
   readonly exceptions?: CheckExceptions | undefined;
-  /** The tags of messages to other nodes that may be `settled`, if the durable state would send them without a change. */
+  /**
+   * The tags of messages to other nodes that may be `settled`, if the durable state would send them without a change.
+   */
   readonly statelessReplies?: readonly string[] | undefined;
   /** Whether `draw` supports `options.bulk`. Default campaigns then include runs on links. */
   readonly drawsBulk?: boolean | undefined;

@@ -47,8 +47,8 @@ export interface StepIo<M, W> {
   /** The transport's hints. A host must also work without them, as it does in the model checker. */
   readonly links?: Links | undefined;
   /**
-   * Returns a function that says whether the current step is known to be on disk. A host may use it only to choose which
-   * messages are `settled`. It is absent if the messages of reads must wait (docs/reduction.md, "Reads").
+   * Returns a function that says whether the current step is known to be on disk. A host may use it only to choose
+   * which messages are `settled`. It is absent if the messages of reads must wait (docs/reduction.md, "Reads").
    */
   readonly durability?: (() => () => boolean) | undefined;
   /**

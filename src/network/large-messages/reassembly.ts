@@ -80,7 +80,9 @@ export class Reassembler {
     return this.#byProgress.size;
   }
 
-  /** The lowest ID of a partial message from `source` that has not stalled and has at least `bytesMin`, or `Infinity`. */
+  /**
+   * The lowest ID of a partial message from `source` that has not stalled and has at least `bytesMin`, or `Infinity`.
+   */
   firstArriving(source: EndPoint, bytesMin = 0): number {
     let first = Infinity;
     for (const { id, length, progressMs } of this.#shares.get(source)?.assemblies.values() ?? [])

@@ -149,8 +149,8 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
   }
 
   /**
-   * Answers a read from the executed state, and returns the answer's length. `isSettled` means that no crash of this node
-   * can undo that state. Throws `ApplicationFailure`.
+   * Answers a read from the executed state, and returns the answer's length. `isSettled` means that no crash of this
+   * node can undo that state. Throws `ApplicationFailure`.
    */
   answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, 'round' | 'opn'>, isSettled = false): number {
     const value = this.#read(client, asked);

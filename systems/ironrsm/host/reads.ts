@@ -130,7 +130,8 @@ export class Reads {
     if (this.#service.hasAnsweredEnough) return true;
     this.#scope.record(actions.answerReads);
     this.#scope.touch('reads');
-    // A vote in a higher ballot may have completed a quorum, and may not be on disk yet. So may any vote of a lone replica.
+    // A vote in a higher ballot may have completed a quorum, and may not be on disk yet. So may any vote of a lone
+    // replica.
     const { acceptor, proposer } = this.#roles;
     const isSettled = this.#cluster.quorum > 1 && ballotOrd.equals(acceptor.maxBal, proposer.ballot);
     for (let bytes = 0; bytes < this.#cluster.parameters.batchBytesMax && this.#isFirstReady(confirmed); ) {

@@ -13,7 +13,9 @@ import { RegisterStore } from './store.js';
 /** The most packets that one step takes. */
 const receiveMax = 256;
 
-/** While bulk data is on its way to a server, retries wait for at most this long. Other calls may have lost a packet. */
+/**
+ * While bulk data is on its way to a server, retries wait for at most this long. Other calls may have lost a packet.
+ */
 const postponedMsMax = 1000;
 
 const actionIf = (isTaken: boolean, action: string): string => (isTaken ? action : 'ignore');

@@ -1,6 +1,6 @@
 /**
- * The workload of a store on links: large writes and reads, a follower's outage, and a move, all beside small writes. It
- * bounds their costs.
+ * The workload of a store on links: large writes and reads, a follower's outage, and a move, all beside small writes.
+ * It bounds their costs.
  */
 import { pacingDefaults } from '../../../network/transport.js';
 import type { NodeHealth } from '../../../refinement/health.js';

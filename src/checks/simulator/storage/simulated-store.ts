@@ -471,7 +471,9 @@ export class SimulatedStore<T extends HostTypes> {
     return violated('LEFT_TOO_EARLY', rule, { step: early.record.step });
   }
 
-  /** Takes the action that sent a stateless reply out of its waiting step, if it could have followed the durable steps. */
+  /**
+   * Takes the action that sent a stateless reply out of its waiting step, if it could have followed the durable steps.
+   */
   #moveAhead(waiting: Waiting<T>, packet: Packet<T['message']>): Transition<T> | undefined {
     const { definition, statelessReplies = [] } = this.#parts;
     if (!statelessReplies.includes(packet.message.tag)) return undefined;

@@ -34,7 +34,9 @@ const hasOutstanding = (s: Replica): boolean => {
 /** Actions that need neither a packet nor a timer. */
 const urgent = ['enterPhase2', 'decide', 'execute'] as const;
 
-/** `transitMs` is when bulk data was last in transit. For a view timeout after that, a replica may postpone its checks. */
+/**
+ * `transitMs` is when bulk data was last in transit. For a view timeout after that, a replica may postpone its checks.
+ */
 const wakesInTime = ({ state: s, nowMs, wakeAtMs }: PassedStep<RsmTypes>, transitMs: number): Check => {
   if (wakeAtMs <= nowMs) return holds;
   const enabled = urgent.find((tag) => O.isSome(ironrsmProtocol.step(s, { tag })));
