@@ -311,7 +311,7 @@ export interface SystemDefinition<T extends HostTypes> {
   /** The health report: from the host while the host code is running, and otherwise from the protocol state. */
   readonly health?: { readonly host?: Hosted<T>['health']; readonly state?: NodeDefinition<T>['health'] };
   readonly handOver?: Hosted<T>['handOver'];
-  /** Updates a fresh host so that it abstracts to `state`. The host gets a copy of all but the fixed fields and shared stores. */
+  /** Updates a fresh host so that it abstracts to `state`. It gets a copy of all but fixed fields and shared stores. */
   readonly restore?: ((host: T['host'], state: T['state'], sharesStores?: boolean) => void) | undefined;
   /** Creates the understudy, which runs the protocol itself in place of the host, starting in state `from`. */
   readonly understudy?: (me: EndPoint, from: T['state']) => ProtocolRunner<T['constants'], T['state'], T['message']>;

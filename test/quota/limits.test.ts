@@ -122,3 +122,24 @@ it('keeps the bytes of a message that gains an optional field', () => {
     false,
   ]);
 });
+
+it.each([
+  [30, [[50, 30]]],
+  [50, []],
+])('tells a joiner with a limit of %i once if the store does not fit', (bytes, expected) => {
+  const [a, b] = [endPoint('127.0.0.1:1'), endPoint('127.0.0.1:2')];
+  const warnings: number[][] = [];
+  const same = { birth: 1, limit: { bytes, isDefault: true }, offer: () => undefined };
+  const health = () => ({ members: [a], joining: [b], leader: { view: '1', address: a }, memory: { usedBytes: 50 } });
+  const member: MemoryQuota = new MemoryQuota({ ...same, me: a, health, send: (_, sent) => joiner.receive(a, sent) });
+  const joiner: MemoryQuota = new MemoryQuota({
+    ...same,
+    me: b,
+    health: () => undefined,
+    send: (_, sent) => member.receive(b, sent),
+    joinsVia: () => [a],
+    onStoreTooLarge: (...sizes) => warnings.push(sizes),
+  });
+  for (let tick = 0; tick < 3; tick++) joiner.tick();
+  expect(warnings).toEqual(expected);
+});

@@ -79,5 +79,9 @@ export const judgedCluster = async (engine: string, parameters: Readonly<Record<
   toAll(client, { tag: 'open', token: 1, ordered: false, opener: '' });
   run(1000);
   const health = (address: EndPoint) => definition.health?.host?.(nodes[replicas.indexOf(address)]?.host as never);
-  return { nodes, stopped, sent, deliver, run, ask, health };
+  const isTransferring = (address: EndPoint): boolean => {
+    const state = nodes[replicas.indexOf(address)]?.judge.state;
+    return definition.refinement.trace.transfers?.without(state) !== state;
+  };
+  return { isTransferring, nodes, stopped, sent, deliver, run, ask, health };
 };

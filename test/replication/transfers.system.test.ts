@@ -1,6 +1,11 @@
 /** State transfers finish on every engine, with the default timeouts and with all sizes scaled down. */
+
 import { describe, expect, it } from 'vitest';
 import type { EndPoint } from '../../src/index.js';
+import type { ServiceRoles } from '../../src/replication/host/service-host.js';
+import type { ServiceReplica } from '../../src/replication/protocol/state.js';
+import { defaultServiceParameters, firstLimits, sessionsCodec } from '../../src/replication/shared/index.js';
+import { hasLongReply, sessionParts, sliceOfParts } from '../../src/replication/shared/session-parts.js';
 import { judgedCluster, replicas, roundMs } from './judged-cluster.js';
 
 const keys = 200;
@@ -54,10 +59,79 @@ describe.each(['ironrsm', 'raft', 'wormpaxos'])('a state transfer of %s', (engin
     expect(pieces().length).toBeLessThan(keys + 30);
   });
 
+  it('reports its progress, and that writes outrun it', async () => {
+    const { until, put, health, sender, receiver } = await transferring(engine);
+    expect(health(sender)?.transfers).toMatchObject([{ to: receiver, isOutrun: false }]);
+    expect(health(sender)?.transfers?.[0]?.doneBytes).toBeGreaterThan(30 * 1900);
+    until(
+      () => health(sender)?.transfers?.[0]?.isOutrun === true,
+      () => put(0, 30_000),
+    );
+  });
+
+  it('is released if its receiver stays silent', async () => {
+    const { stopped, receiver, sender, run, isTransferring } = await transferring(engine);
+    expect(isTransferring(sender)).toBe(true);
+    stopped.add(receiver);
+    run(20_000);
+    expect(isTransferring(sender)).toBe(false);
+  });
+
   it('moves to another sender within seconds', async () => {
     const { until, hasKeys, stopped, sender, pieces } = await transferring(engine);
     stopped.add(sender);
     expect(roundMs * until(() => pieces().at(-1)?.source !== sender)).toBeLessThan(7000);
     until(hasKeys(keys));
   });
+});
+
+it('IronRSM admits a new incarnation only once it has caught up', async () => {
+  const { deliver, run, health, stopped } = await judgedCluster('ironrsm', {});
+  const [target, , source] = replicas as [EndPoint, EndPoint, EndPoint];
+  stopped.add(source);
+  const configurationAfter = (fields: object): number | undefined => {
+    const message = { tag: 'join', configuration: 1, life: 7, ...fields };
+    deliver({ source, target, message });
+    run(500);
+    return health(target)?.configuration;
+  };
+  expect([configurationAfter({ isBehind: true }), configurationAfter({})]).toEqual([1, 2]);
+});
+
+it.each(['ironrsm', 'raft'])('%s holds a long reply once, also after a transfer', async (engine) => {
+  const { nodes, until, hasKeys } = await transferring(engine);
+  until(hasKeys(keys));
+  for (const { host, judge } of nodes) {
+    const ofHost = [...(host as unknown as ServiceRoles).executor.sessions.done.values()].find(hasLongReply);
+    const ofJudge = [...(judge.state as ServiceReplica).executor.machine.sessions.done.values()].find(hasLongReply);
+    expect(ofHost?.reply ?? 'none').toBe(ofJudge?.reply);
+  }
+});
+
+it.each([3, 20, 70_000])('the parts of sessions with %i replies have the bytes of their codec', (count) => {
+  const lengths = [1025, 65_536, 1024, 65_535, 0];
+  const replies = lengths.map((length) => new Uint8Array(length).fill(7));
+  const done = Array.from({ length: count }, (_, i) => ({
+    session: i,
+    seqno: 300,
+    digest: 2 ** 50,
+    reply: replies[i] ?? null,
+  }));
+  const limits = firstLimits(defaultServiceParameters);
+  const membership = { configuration: 1, since: 0, members: [], awaited: null, former: [], limits, version: 5 };
+  const record = { time: 1, uses: 2, nextSession: 3, sessions: [], done, first: 0, ended: [], membership };
+  const [whole, parts] = [sessionsCodec.encode(record), sessionParts(record)];
+  expect(parts.tail?.includes(replies[1] as Uint8Array)).toBe(true);
+  for (const [from, length] of [
+    [0, whole.length],
+    [5, 2000],
+    [whole.length - 3, 2],
+    [whole.length - 3, 9],
+  ] as const) {
+    const { bytes, hasMore } = sliceOfParts(parts, from, length);
+    expect([Buffer.compare(bytes, whole.subarray(from, from + length)), hasMore]).toEqual([
+      0,
+      from + length < whole.length,
+    ]);
+  }
 });

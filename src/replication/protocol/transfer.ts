@@ -100,7 +100,7 @@ const streamed = <S extends ServiceReplica>(
   return { state: withTransfer(s, { outbound }), sends };
 };
 
-/** A request acknowledges the pieces before it. One that acknowledges nothing new is a retry, and rewinds the stream. */
+/** A request acknowledges the pieces before it. If none of them is new, it is a retry, and rewinds the stream. */
 const acknowledged = <S extends ServiceReplica>(
   s: S,
   source: EndPoint,

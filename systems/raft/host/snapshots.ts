@@ -60,7 +60,8 @@ export class Snapshots {
     return (this.#server.lead?.peers ?? []).flatMap((peer) => {
       const stream = this.#streams.get(peer);
       if (stream === undefined || !this.#isLive(stream)) return [];
-      return [{ to: peer.address, doneBytes: stream.receivedBytes, isOutrun: stream.isOutrun }];
+      const isOutrun = stream.isOutrun || stream.needed < this.#server.log.base;
+      return [{ to: peer.address, doneBytes: stream.receivedBytes, isOutrun }];
     });
   }
 

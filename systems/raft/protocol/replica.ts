@@ -19,7 +19,7 @@ import {
 import { type Request, type View, viewOf } from '../../../src/replication/shared/index.js';
 import type { Parameters, RaftConfiguration, RaftMessage } from '../shared/replica.js';
 import type { Front } from './core.js';
-import { type Context, initRaft, type Raft } from './state.js';
+import { type Context, initRaft, type RaftWithTail } from './state.js';
 
 /** A queue, and the total size of its items' values. */
 export interface Waiting<T> {
@@ -29,7 +29,7 @@ export interface Waiting<T> {
 
 /** One replica. Raft's index `i` is the service's position `i - 1`. */
 export interface Replica extends ServiceReplica<Parameters> {
-  readonly raft: Raft;
+  readonly raft: RaftWithTail;
   /** Requests that wait for a batch, or for a leader. */
   readonly requests: Waiting<Request>;
   readonly reads: Waiting<Read>;

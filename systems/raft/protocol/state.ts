@@ -57,7 +57,12 @@ interface SnapshotPosition {
 }
 
 /** The snapshot that a leader is sending. */
-export interface Outbound extends SnapshotPosition, Image {}
+export interface Outbound extends SnapshotPosition, Pick<Image, 'head' | 'app'> {}
+
+/** A server whose front captures images with a `tail`. Only the replicated service does. */
+export interface RaftWithTail extends Raft {
+  readonly outbound: (Outbound & Image) | null;
+}
 
 /** The snapshot that a follower is receiving. */
 export interface Inbound extends SnapshotPosition {

@@ -4,7 +4,7 @@ import type { Component, PersistentComponent } from '../../../src/refinement/ind
 import type { Consensus } from '../host/consensus.js';
 import { Follower, type Server } from '../host/server.js';
 import type { WithRaft } from '../protocol/core.js';
-import type { Progress, Raft } from '../protocol/state.js';
+import type { Progress, Raft, RaftWithTail } from '../protocol/state.js';
 import type { Entry } from '../shared/messages.js';
 
 /** A host that runs the core. */
@@ -68,7 +68,7 @@ const noEntries: Table = PersistentMap.empty();
 const outboundComponents = <H extends WithConsensus, S extends WithRaft>(
   app: PersistentComponent<H, S> | undefined,
 ): readonly Component<H, S>[] => {
-  const positionOf = (outbound: Raft['outbound']) =>
+  const positionOf = (outbound: RaftWithTail['outbound']) =>
     outbound && [outbound.index, outbound.lastTerm, outbound.config, outbound.head, outbound.tail ?? null];
   const positionIn = memoized(positionOf);
   const tableOf = memoized(

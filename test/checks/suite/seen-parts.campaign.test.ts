@@ -11,6 +11,7 @@ const seeds = Array.from({ length: 60 }, (_, i) => i + 1);
 
 describe('the judge of a host sees every part of the state of', () => {
   it('IronRSM', { timeout: 300_000 }, async () => {
+    const streamed = { never: 'these runs stay below protocol version 5' } as const;
     const ballot = { seqno: true, proposer: true } as const;
     const awaited = { address: true, key: true } as const;
     const limits = { sessionsMax: true, sessionIdleMs: true, sessionShare: true, replyBytesMax: true } as const;
@@ -95,8 +96,17 @@ describe('the judge of a host sees every part of the state of', () => {
           app: true,
           fresh: true,
           tries: true,
+          offset: streamed,
         },
-        outbound: { each: { opn: true, sessions: true, fresh: true } },
+        outbound: {
+          each: {
+            opn: true,
+            sessions: true,
+            tail: { never: 'simulated replies are short' },
+            fresh: true,
+            stream: streamed,
+          },
+        },
         outboundApps: { each: true },
       },
       election: {

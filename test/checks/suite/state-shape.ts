@@ -68,6 +68,7 @@ export const expectSeenWhole = async <T extends ActionTypes & SystemTypes>(
       drawChecks: true,
       // The seeds were chosen to reach every part under this version.
       simulatorVersion: 1,
+      holdVersion: 4,
     });
     expect(found).toBeUndefined();
   }
