@@ -1,0 +1,79 @@
+/** What an operator does in the drill, with the documented commands. Failures hit the first three nodes. */
+import { binFile } from '../../src/harness/package-root.js';
+import type { LinkedCluster } from '../links/cluster.js';
+import { type LinkedNode, until } from '../links/node.js';
+
+export const timeoutMs = 1_800_000;
+
+const replicasOf = ({ nodes }: LinkedCluster): readonly LinkedNode[] => nodes.slice(0, 3);
+
+const allReady = async ({ nodes }: LinkedCluster): Promise<void> => {
+  for (const node of nodes) await node.ready(timeoutMs);
+};
+
+const crash = async (node: LinkedNode): Promise<void> => {
+  await node.stop('SIGKILL');
+  node.start();
+};
+
+export const upgrade = async (cluster: LinkedCluster): Promise<void> => {
+  for (const node of cluster.nodes) {
+    await node.stop('SIGTERM');
+    node.bin = binFile;
+    node.start();
+    await allReady(cluster);
+  }
+};
+
+export const killLeader = async (cluster: LinkedCluster): Promise<void> => {
+  await crash(await cluster.leader(replicasOf(cluster)));
+  await allReady(cluster);
+};
+
+/** A side of a transfer to kill, once the receiver has this much. */
+export interface Interruption {
+  readonly side: 'sender' | 'receiver';
+  readonly afterBytes: number;
+}
+
+/** Replaces a follower's disk. Resolves to a remark if the transfer ended before its interruption. */
+export const replace = async (cluster: LinkedCluster, kill?: Interruption): Promise<string | undefined> => {
+  const replicas = replicasOf(cluster);
+  const leader = await cluster.leader(replicas);
+  const receiver = replicas.findLast((node) => node !== leader) as LinkedNode;
+  await receiver.stop('SIGKILL');
+  receiver.wipe();
+  receiver.start('--join');
+  let sender: LinkedNode | undefined;
+  if (kill !== undefined) {
+    const isDue = async (): Promise<boolean> => {
+      const done = await Promise.all(replicas.map((node) => node.metric('ironkeel_transfer_done_bytes')));
+      const log = receiver.programs.at(-1)?.stderr ?? '';
+      if (log.includes('"event":"ready"') || !receiver.isRunning) return true;
+      // Before that, the figure belongs to an earlier transfer.
+      if (log.includes('"event":"returning"')) sender = replicas[done.findIndex((bytes) => bytes >= kill.afterBytes)];
+      return sender !== undefined;
+    };
+    await until('the transfer is halfway', isDue, timeoutMs);
+    if (sender !== undefined) await crash(kill.side === 'sender' ? sender : receiver);
+  }
+  await allReady(cluster);
+  return kill !== undefined && sender === undefined ? 'not interrupted: raise --values or lower --mbit' : undefined;
+};
+
+export const backUp = async (cluster: LinkedCluster): Promise<void> => {
+  await cluster.ironkeel(['snapshot', 'save', 'backup']).succeeded();
+};
+
+export const restore = async (cluster: LinkedCluster): Promise<void> => {
+  for (const node of cluster.nodes) await node.stop('SIGKILL');
+  cluster.configure('restored');
+  for (const node of cluster.nodes) {
+    node.wipe();
+    await cluster
+      .ironkeel(['snapshot', 'restore', '--node', node.id, '--data-dir', node.dataDir, 'backup'])
+      .succeeded();
+  }
+  for (const node of cluster.nodes) node.start();
+  await allReady(cluster);
+};

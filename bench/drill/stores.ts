@@ -1,0 +1,99 @@
+/** The stores of the drill, and clients that can read back what they wrote. */
+import { join } from 'node:path';
+import { rangeRequest, rangeResponse, txnRequest } from '../../src/etcd/api/messages.js';
+import { packageRoot } from '../../src/harness/package-root.js';
+import { connect } from '../../src/index.js';
+import { EtcdClient } from '../links/clients.js';
+import type { ClusterOptions, LinkedCluster } from '../links/cluster.js';
+
+/** Writes batches of up to 100 values. A call rejects if it fails or times out. */
+export interface BatchClient {
+  /** Resolves to the position from which `read` gets the batch. */
+  write(batch: number, values: readonly string[]): Promise<number>;
+  read(position: number, count: number): Promise<readonly unknown[]>;
+  close(): unknown;
+}
+
+/** A store, with the size of the full drill. */
+export interface Store {
+  readonly cluster: Omit<ClusterOptions, 'link'>;
+  readonly values: number;
+  readonly valueBytes: number;
+  readonly connect: (cluster: LinkedCluster) => Promise<BatchClient>;
+}
+
+/** Half of the keys are from here on. */
+export const upperHalf = '1';
+
+const keyOf = (batch: number, i: number): string => `${batch % 2}/${batch}/${String(i).padStart(3, '0')}`;
+
+const timeoutMs = 30_000;
+
+const etcdClient = async ({ nodes }: LinkedCluster): Promise<BatchClient> => {
+  const clients = nodes.map((node) => new EtcdClient(node));
+  let current = 0;
+  const call = (name: string, request: Uint8Array): Promise<Uint8Array> => {
+    const asked = current;
+    return (clients[asked] as EtcdClient).call(name, request).catch((error: unknown) => {
+      current = (asked + 1) % clients.length;
+      throw error;
+    });
+  };
+  return {
+    write: async (batch, values) => {
+      const success = values.map((value, i) => ({ put: { key: keyOf(batch, i), value: Buffer.from(value) } }));
+      await call('KV/Txn', txnRequest.encode({ success }));
+      return batch;
+    },
+    read: async (batch, count) => {
+      const reply = await call(
+        'KV/Range',
+        rangeRequest.encode({ key: keyOf(batch, 0), rangeEnd: keyOf(batch, count) }),
+      );
+      return rangeResponse.decode(reply).kvs.map(({ value }) => Buffer.from(value).toString());
+    },
+    close: () => clients.map((client) => client.close()),
+  };
+};
+
+const keyValueClient = async ({ configFile }: LinkedCluster): Promise<BatchClient> => {
+  const store = await connect(configFile, { timeoutMs });
+  return {
+    write: (batch, values) =>
+      Promise.all(values.map((value, i) => store.call('set', keyOf(batch, i), value))).then(() => batch),
+    read: (batch, length) => Promise.all(Array.from({ length }, (_, i) => store.call('get', keyOf(batch, i)))),
+    close: () => store.close(),
+  };
+};
+
+const jobsClient = async ({ configFile }: LinkedCluster): Promise<BatchClient> => {
+  const queue = await connect(configFile, { timeoutMs });
+  return {
+    write: async (_, bodies) => (await queue.call('pushAll', bodies)) as number,
+    read: async (from, count) =>
+      ((await queue.call('list', from)) as { body: string }[]).slice(0, count).map(({ body }) => body),
+    close: () => queue.close(),
+  };
+};
+
+export const stores: Readonly<Record<string, Store>> = {
+  etcd: {
+    cluster: { system: 'ironrsm', application: 'etcd', gateway: 'etcd' },
+    values: 1_000_000,
+    valueBytes: 100,
+    connect: etcdClient,
+  },
+  raft: { cluster: { system: 'raft', application: 'kv' }, values: 60_000, valueBytes: 10_000, connect: keyValueClient },
+  groups: {
+    cluster: { system: 'ironkv-replicated', nodes: 6, groups: ['g1', 'g1', 'g1', 'g2', 'g2', 'g2'] },
+    values: 20_000,
+    valueBytes: 10_000,
+    connect: keyValueClient,
+  },
+  jobs: {
+    cluster: { system: 'ironrsm', application: join(packageRoot, 'examples/jobs/jobs-v1.ts') },
+    values: 100_000,
+    valueBytes: 1000,
+    connect: jobsClient,
+  },
+};

@@ -1,0 +1,20 @@
+/** The operations drill at a small size. */
+import { expect, test } from 'vitest';
+import { Writes } from '../../bench/drill/writes.js';
+import { whyNoLinks } from '../../bench/links/network.js';
+import { runBench } from '../run-bench.js';
+
+test.skipIf(whyNoLinks() !== undefined)(
+  'a store keeps its writes through kills, replacements and a restore',
+  { timeout: 300_000 },
+  async () => {
+    const output = await runBench('drill', '--store', 'raft', '--values', '300', '--mbit', '50', '--from', 'none');
+    expect(output).toContain('Every acknowledged write was read back.');
+  },
+);
+
+test('the drill fails if a store loses an acknowledged write', async () => {
+  const writes = new Writes({ write: async (batch) => batch, read: async () => [], close: () => undefined }, 10);
+  await writes.fill(1);
+  await expect(writes.verify()).rejects.toThrow('was acknowledged, but is missing');
+});
