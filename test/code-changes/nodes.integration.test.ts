@@ -91,26 +91,23 @@ it.each(['raft(api)'] as const)('%s checks its WAL with --check off, unless over
   expect(await project.ask(config, 'balance cy')).toBe('1');
 });
 
-it.each(sized<readonly Form[]>(['raft(api)', 'ironrsm'], forms))(
-  '%s takes the repair of a request that stopped it',
-  async (form) => {
-    const project = new Project(bench, form, await bench.ports(1));
-    const config = project.deploy([['/* more */', 'ticket: { returns: S.nat, apply: (s) => [s, Date.now()] },']]);
-    await project.start('a', config);
-    await project.write(config);
-    bench.start('client', '--config', config, '--timeout', '60000', 'ticket');
-    expect((await project.node('a').ended).stderr).toContain('Date.now()');
-    const repaired = 'ticket: { returns: S.nat, apply: (s) => [{ ...s, next: s.next + 1 }, s.next] },';
-    await project.start(
-      'a',
-      project.deploy([
-        ['/* more */', repaired],
-        ['reserve: 7', 'reserve: 7, next: 0'],
-      ]),
-    );
-    expect(await project.ask(config, 'balance Ann')).toBe('445');
-  },
-);
+it.each(formsOr('raft(api)'))('%s takes the repair of a request that stopped it', async (form) => {
+  const project = new Project(bench, form, await bench.ports(1));
+  const config = project.deploy([['/* more */', 'ticket: { returns: S.nat, apply: (s) => [s, Date.now()] },']]);
+  await project.start('a', config);
+  await project.write(config);
+  bench.start('client', '--config', config, '--timeout', '60000', 'ticket');
+  expect((await project.node('a').ended).stderr).toContain('Date.now()');
+  const repaired = 'ticket: { returns: S.nat, apply: (s) => [{ ...s, next: s.next + 1 }, s.next] },';
+  await project.start(
+    'a',
+    project.deploy([
+      ['/* more */', repaired],
+      ['reserve: 7', 'reserve: 7, next: 0'],
+    ]),
+  );
+  expect(await project.ask(config, 'balance Ann')).toBe('445');
+});
 
 it.runIf(isCampaign).each(sampledOr('handlers'))('%s takes a hand-written upgrade, and its rollback', async (form) => {
   const [project, config] = await running(form, 'abc');
@@ -144,7 +141,7 @@ const withOldRelease = it.skipIf(whyNoBuild(releases['0.3.0']) !== undefined);
 
 const earlierForms = [
   ...formsOr('raft').map((form) => [form, '0.3.0'] as const),
-  ...formsOr('ironrsm').map((form) => [form, '0.4.0'] as const),
+  ...campaignOnly(...forms.map((form) => [form, '0.4.0'] as const)),
 ];
 
 withOldRelease.each(earlierForms)(
