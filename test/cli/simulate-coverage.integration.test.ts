@@ -68,7 +68,8 @@ it("reports a user's TypeScript and JavaScript, as worker threads executed them"
     'system.ts:18 explained',
     'unused.ts:2 unreached',
   ]);
-  expect(files[0]).toMatchObject({ lines: 9, executedLines: 6 });
+  // Line 7 ran only in part.
+  expect(files[0]).toMatchObject({ lines: 9, executedLines: 5 });
   expect(stdout).toContain('system.ts:13  return { count: 0 };');
   expect(stdout).not.toContain('next.mjs:2 ');
 });

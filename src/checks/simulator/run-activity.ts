@@ -66,12 +66,14 @@ export class RunActivity<T extends SystemTypes> {
     const { invariants, refinement } = this.#system.model(this.#cluster.constants);
     const { runsProtocol, refinement: ofHosts } = this.#system.definition;
     const history = this.history?.answer === 'linearizable' ? this.history : undefined;
+    // A history without a reply is linearizable under any model.
+    const isEmpty = history?.completed !== undefined && Object.values(history.completed).every((count) => count === 0);
     return {
       checked: {
         'host refinement': runsProtocol !== true,
         invariants: invariants.length + (ofHosts.stepInvariants?.length ?? 0) > 0,
         'spec refinement': refinement.service.unspecified !== true,
-        linearizability: history !== undefined && history.model !== uncheckedModel.name,
+        linearizability: history !== undefined && history.model !== uncheckedModel.name && !isEmpty,
         liveness: this.checksLiveness,
         ...this.#furtherChecks,
       },

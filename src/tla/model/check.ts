@@ -1,4 +1,4 @@
-/** The verdict on a spec for every front end. It covers a PlusCal algorithm and its translation, and has all warnings. */
+/** The verdict on a spec with all its warnings. It covers both a PlusCal algorithm and its stored translation. */
 import type { WalkOptions } from '../../checks/explorer/random-walks.js';
 import { aboutAlgorithm, aboutStoredText } from '../modules/stored-translations.js';
 import { TlaError } from '../syntax/source.js';
@@ -12,7 +12,7 @@ interface Warned {
 
 export type SpecResult = Searched & Warned;
 
-/** A spec that is ready to be checked. The option `warn` receives each of the result's warnings as soon as it is known. */
+/** A spec that is ready to be checked. The option `warn` receives each warning as soon as it is known. */
 export class PreparedSpec {
   readonly spec: Spec;
   /** The names of the properties that only a complete search can check. */

@@ -166,7 +166,8 @@ export const proofs = [
       const link = new HandoverLink(run);
       return (transition) => {
         link.follow(transition);
-        return 'linked';
+        // The module describes no replies, so a step that answers a client counts only if it also changed a key.
+        return transition.sends.some(({ message }) => message.tag === 'reply') ? undefined : 'linked';
       };
     },
   }),

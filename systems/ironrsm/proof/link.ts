@@ -88,14 +88,26 @@ class Consensus {
   }
 }
 
-const linkMultiPaxos = (run: LinkedRun<RsmTypes>): ((transition: Step) => 'linked') => {
+type Link = (transition: Step) => 'linked' | undefined;
+
+const readActions: readonly Step['step']['tag'][] = ['beginRound', 'beginThriftyRound', 'answerReads', 'turnReadsAway'];
+const readMessages: readonly RsmMessage['tag'][] = ['read', 'confirm', 'confirmed'];
+
+/** No module describes the reads that bypass the log. */
+const linkedUnlessRead: Link = ({ step }) => {
+  const isRead =
+    step.tag === 'process' ? readMessages.includes(step.packet.message.tag) : readActions.includes(step.tag);
+  return isRead ? undefined : 'linked';
+};
+
+const linkMultiPaxos = (run: LinkedRun<RsmTypes>): Link => {
   const configurations = new Map<number, Consensus>();
   return (transition) => {
     const membership = membershipOf(transition.after);
     const consensus = configurations.get(membership.configuration) ?? new Consensus(run, membership);
     configurations.set(membership.configuration, consensus);
     consensus.follow(transition);
-    return 'linked';
+    return linkedUnlessRead(transition);
   };
 };
 
@@ -104,7 +116,7 @@ const positionOf = (replica: Replica): { readonly config: number; readonly slot:
   slot: replica.executor.opsComplete,
 });
 
-const linkConfigurations = ({ hosts, start }: LinkedRun<RsmTypes>): ((transition: Step) => 'linked') => {
+const linkConfigurations = ({ hosts, start }: LinkedRun<RsmTypes>): Link => {
   const log = start({ Replicas: new Set(hosts), Values: String });
   const incarnations = new Map<string, number>();
   return (transition) => {
@@ -112,28 +124,28 @@ const linkConfigurations = ({ hosts, start }: LinkedRun<RsmTypes>): ((transition
     const [from, to] = [positionOf(before), positionOf(after)];
     if (incarnations.get(host) !== before.life) log.take('Install', host, from.config, from.slot);
     incarnations.set(host, before.life);
-    if (before.executor === after.executor) return 'linked';
+    if (before.executor === after.executor) return linkedUnlessRead(transition);
     const { decided: batch } = before.executor;
     if (step.tag === 'execute' && batch !== null) log.take('Execute', host, hex(digestOf(batch.batch)), to.config);
     else if (to.slot > from.slot) log.take('Install', host, to.config, to.slot);
     const decided = decidedIn(transition);
     if (decided !== undefined) log.take('Decide', to.config, to.slot, decided);
     log.expect('Position', [host], to);
-    return 'linked';
+    return linkedUnlessRead(transition);
   };
 };
 
-const linkExecution = (run: LinkedRun<RsmTypes>): ((transition: Step) => 'linked') => {
+const linkExecution = (run: LinkedRun<RsmTypes>): Link => {
   const link = new ExecutionLink(run);
   return (transition) => {
     link.follow(transition);
-    return 'linked';
+    return linkedUnlessRead(transition);
   };
 };
 
 const claims = { invariant: 'Inv', safety: 'Safety', refines: 'Refinement' };
 
-/** The proved modules: replicas agree on one log, execute each request at most once, and eventually decide slots. */
+/** Replicas agree on one log and execute each request at most once, and Paxos decides under a stable leader. */
 export const proofs = [
   provedModule<RsmTypes>(new URL('MultiPaxos.tla', import.meta.url), { ...claims, link: linkMultiPaxos }),
   provedModule<RsmTypes>(new URL('Configurations.tla', import.meta.url), { ...claims, link: linkConfigurations }),

@@ -1,8 +1,8 @@
 /**
  * A small spec as a tree. draw.ts generates one, meaning.ts decides it by brute force, and files.ts writes it in TLA+.
  *
- * The variables x and y range over 0..2, and f maps the processes a and b to 0..1. No action reads the ghost variable g,
- * and the constraint requires g = 0, so a view may omit it.
+ * The variables x and y range over 0..2, and f maps the processes a and b to 0..1. No action reads the ghost
+ * variable g, and the constraint requires g = 0, so a view may omit it.
  */
 
 export type Scalar = 'x' | 'y' | 'g';

@@ -13,7 +13,7 @@ export interface Place {
   readonly reason?: string;
 }
 
-/** The coverage of one source file. A line counts as executed if its first word did. */
+/** One file's coverage. A line counts as executed if its first word did, and no `unreached` place starts in it. */
 export interface SourceCoverage {
   readonly lines: Map<number, boolean>;
   readonly places: Place[];
@@ -142,5 +142,7 @@ export const coverageOfModule = (
     if (!hasRun) stretch.push(token);
   }
   endStretch();
+  for (const { lines, places } of files.values())
+    for (const { kind, line } of places) if (kind === 'unreached') lines.set(line, false);
   return files;
 };

@@ -1,4 +1,5 @@
 /** The history of a simulated cluster's clients. */
+
 import {
   type Call,
   type CallId,
@@ -7,6 +8,7 @@ import {
   type HistoryVerdict,
   type Result,
 } from '../../../checks/linearizability/index.js';
+import { uncheckedModel } from '../../../checks/linearizability/models/unchecked.js';
 import type { ClientHistory } from '../../../checks/simulator/simulated-system.js';
 import type { Ending } from '../../../checks/simulator/users/simulated-users.js';
 import type { Change } from '../../../refinement/cluster/cluster.js';
@@ -132,9 +134,10 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
     const inTime = evenClocks && this.#keepsDeadlines;
     for (const [id, place] of this.#guesses.guesses(inTime)) this.#recorder.tookEffect(id, place);
     const verdict = this.#recording.judge(this.#recorder, { inTime });
+    // The calls of an application that depends on the log are only counted, so the history is empty.
     const request = this.#timedReplies;
     return verdict.answer === 'linearizable' && request !== undefined
-      ? { ...verdict, completed: { request } }
+      ? { ...verdict, model: uncheckedModel.name, completed: { request } }
       : verdict;
   }
 
