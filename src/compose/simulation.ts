@@ -15,6 +15,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { successor } from '../spec/nat.js';
 import type { Packet } from '../spec/packet.js';
 import type { SimulationParts } from '../system/define-system.js';
+import { projectedDecisions } from './decisions.js';
 import { innerPacket } from './envelope.js';
 import { innerTransitions, type Layer, type Lifted, wasDelivered } from './layer.js';
 import { outerName } from './names.js';
@@ -132,6 +133,10 @@ export const liftedSimulation = <T extends SystemTypes, OS extends Wrapped<T['st
     workloadVersion: inner.workloadVersion,
     claims: { ...layer.claims(claims), ...inheritedClocks(claims) },
     exceptions: inheritedExceptions([inner.exceptions, renamed, 'inner']),
+    decisions: projectedDecisions<T, Lifted<T, OS, OM, OH>>({
+      decisions: inner.decisions,
+      transition: innerTransition,
+    }),
     goals: [...goals.map(renamed), ...own],
     goalsOfFaults: Object.fromEntries(Object.entries(goalsOfFaults).map(([goal, fault]) => [renamed(goal), fault])),
     triggers: triggers?.map((trigger) => ({ ...trigger, after: renamed(trigger.after) })),

@@ -1,9 +1,12 @@
 /** Each of Raft's decision rules reports the mistake that it is meant for. */
-import { describe } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { probeSuffix } from '../../src/checks/simulator/checkers/decisions.js';
+import { steered } from '../../src/checks/simulator/steered.js';
 import { type RaftStep, sentOf } from '../../systems/raft/checks/decisions/journal.js';
 import { votersIn } from '../../systems/raft/refinement/history.js';
 import { raftSystem } from '../../systems/raft/system.js';
 import { decisionCases, type Mistakes } from '../checks/simulator/decision-cases.js';
+import { firstFound } from '../transformers/runs.js';
 
 const unacknowledged = { 'journal.acknowledged': new Map() };
 const silent = { sent: [] };
@@ -64,3 +67,20 @@ const mistakes: Mistakes<RaftStep> = {
 const system = await raftSystem.simulated();
 
 describe('the decision checks of Raft', () => decisionCases(system, [0, 3, 9, 12], mistakes));
+
+it('a probe finds a server that votes for a shorter log after a compaction, without an election', async () => {
+  const { protocol } = system.definition.refinement;
+  const correct = protocol.step;
+  const careless = vi.spyOn(protocol, 'step').mockImplementation((state, step) => {
+    if (step.packet?.message.tag !== 'requestVote' || state.raft.log.base === 0) return correct(state, step);
+    const message = { ...step.packet.message, lastIndex: state.raft.log.last };
+    return correct(state, { ...step, packet: { ...step.packet, message } });
+  });
+  onTestFinished(() => careless.mockRestore());
+  const compacting = steered(system, { parameters: { retainOpsMax: 1 } });
+  const found = await firstFound(compacting, [], {
+    nodes: 3,
+    systemOptions: { app: 'counter', changes: false, handOvers: false },
+  });
+  expect(found?.rule).toBe(`a server votes only for a log that is at least as up to date as its own${probeSuffix}`);
+});

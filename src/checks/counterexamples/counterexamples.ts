@@ -3,7 +3,7 @@
 import { moduleStepRefused } from '../../refinement/cluster/proved-module.js';
 import { clusterIn } from '../../refinement/definition.js';
 import { E } from '../../spec/prelude.js';
-import { decisionCodes } from '../simulator/checkers/decisions.js';
+import { decisionCodes, probeSuffix } from '../simulator/checkers/decisions.js';
 import type { RunOptions } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
@@ -100,7 +100,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const schedule = clients ? recorder.scheduleWithClients : recorder.schedule;
     const traceHash = clients ? recorder.traceHashWithClients : recorder.traceHash;
     const recorded = { steps: schedule.length, receives: receivesIn(schedule) };
-    const system = await this.#systemFor(found.code);
+    const system = await this.#systemFor(found);
     const execution = execute(system, cluster, schedule, { clients });
     const shows = execution.found?.code === found.code && execution.found.rule === found.rule;
     // A schedule's client history is reconstructed, so trust its verdict only if every step matches the run.
@@ -172,12 +172,13 @@ class Maker<T extends SystemTypes> implements Counterexamples {
   }
 
   async #systemOf({ run, violation }: Counterexample): Promise<ScheduledSystem<T>> {
-    return run.episodes ? protocolOnly(this.#system, run.episodes.requests) : this.#systemFor(violation.code);
+    return run.episodes ? protocolOnly(this.#system, run.episodes.requests) : this.#systemFor(violation);
   }
 
   /** Returns the system, with the check of its proved modules or decision rules enabled if `code` needs that check. */
-  async #systemFor(code: string): Promise<ScheduledSystem<T>> {
-    if (decisionCodes.includes(code)) return { ...this.#system, checksDecisions: true };
+  async #systemFor({ code, rule }: { readonly code: string; readonly rule: string }): Promise<ScheduledSystem<T>> {
+    if (decisionCodes.includes(code))
+      return { ...this.#system, checksDecisions: true, probesDecisions: rule.endsWith(probeSuffix) };
     const loadedProofs = code === moduleStepRefused ? await this.#system.proofs?.() : undefined;
     return loadedProofs === undefined ? this.#system : { ...this.#system, loadedProofs };
   }

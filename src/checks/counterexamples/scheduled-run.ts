@@ -107,6 +107,7 @@ export type ScheduledSystem<T extends SystemTypes> = SimulatedSystem<T> & {
   readonly loadedProofs?: readonly SystemProof<T>[];
   /** Off by default, so that a schedule which was saved with another violation still reaches it. */
   readonly checksDecisions?: boolean;
+  readonly probesDecisions?: boolean;
 };
 
 /** The number of protocol steps between full checks of the cluster. One more full check runs at the end. */
@@ -172,8 +173,9 @@ class Run<T extends SystemTypes> {
     this.#clients = options.clients === true ? system.scheduledClients?.(constants) : undefined;
     const cluster = new ClusterJudge(system.model(constants), protocol, constants, hosts, codec.encode);
     this.#judge = judged === 'changes of hosts' ? undefined : cluster;
-    const { decisions, checksDecisions } = this.#system;
-    this.#decisions = decisions && checksDecisions ? new DecisionJudge(decisions) : undefined;
+    const { decisions, checksDecisions, probesDecisions } = this.#system;
+    const probed = probesDecisions ? this.#system.definition.refinement.protocol : undefined;
+    this.#decisions = decisions && checksDecisions ? new DecisionJudge(decisions, probed) : undefined;
     const parts = {
       definition,
       constants,

@@ -79,7 +79,7 @@ export class RunChecks<T extends SystemTypes> {
     const isCovered = safeFaults(system.claims, allowed).length === allowed.length;
     if (system.proofs && (setup.steering.provedModules ?? (isCovered && checksProvedModules(options))))
       this.#record = new RunRecord();
-    this.decisions = DecisionJudge.of(system.decisions, options);
+    this.decisions = DecisionJudge.of(system.decisions, options, system.definition.refinement.protocol);
     this.activity = new RunActivity(system, cluster, this.decisions?.checked);
     const { protocol, codec } = system.definition.refinement;
     this.judge = new ClusterJudge(system.model(constants), protocol, constants, setup.participants, codec.encode);

@@ -15,6 +15,7 @@ import { E } from '../../spec/prelude.js';
 import { versionSource } from '../../spec/version-source.js';
 import { actionNamesOf } from './action-names.js';
 import { noProgress, type Progress } from './checkers/progress.js';
+import { QuotaAgreement } from './checkers/quota-agreement.js';
 import { readiness } from './checkers/readiness.js';
 import { Upgrades } from './checkers/upgrades.js';
 import { boundedRate } from './clock-bound.js';
@@ -37,6 +38,7 @@ import { withLightFaults } from './light/light-run.js';
 import { LightScheduler } from './light/scheduler.js';
 import { LinkRun } from './links/link-run.js';
 import { networkForVersion } from './machine/legacy-network.js';
+import type { NodeParts } from './machine/node-parts.js';
 import { type RunNetwork, type SimulatedDatagram, SimulatedNetwork } from './machine/simulated-network.js';
 import { SimulatedNode } from './machine/simulated-node.js';
 import { drawTransportSizes } from './machine/transport-sizes.js';
@@ -106,7 +108,8 @@ class Run<T extends SystemTypes> {
    * Present if the nodes run the full startup. They then negotiate versions themselves, and `#versions` offers none.
    */
   readonly #upgrades: Upgrades | undefined;
-  readonly #quotas: QuotaOffers<T> | undefined;
+  /** In a run with quotas, either the simulator sets them, or the nodes agree on them. */
+  readonly #quotas: { readonly offers?: QuotaOffers<T>; readonly agreement?: QuotaAgreement<T> };
   readonly #reached: Record<string, number> = {};
   /** The last packets from one host to another. */
   readonly #overheard: { readonly target: EndPoint; readonly bytes: Uint8Array }[] = [];
@@ -205,9 +208,15 @@ class Run<T extends SystemTypes> {
     }
   }
 
-  #quotasOfRun(): QuotaOffers<T> | undefined {
-    const switchover = this.#setup.system.definition.versions?.switchover;
-    return switchover && this.#setup.cluster.hasQuotas ? new QuotaOffers(switchover, this.#random.fork()) : undefined;
+  #quotasOfRun(): { offers?: QuotaOffers<T>; agreement?: QuotaAgreement<T> } {
+    const { system, cluster, start, options } = this.#setup;
+    const switchover = system.definition.versions?.switchover;
+    if (switchover === undefined || !cluster.hasQuotas) return {};
+    const random = this.#random.fork();
+    const nodesAgree = start === 'full' && simulatorVersionOf(options) >= 3 && random.chance(0.5);
+    return nodesAgree
+      ? { agreement: new QuotaAgreement<T>(switchover, this.#nodes, random) }
+      : { offers: new QuotaOffers(switchover, random) };
   }
 
   #upgradesOfRun(): Upgrades | undefined {
@@ -304,6 +313,7 @@ class Run<T extends SystemTypes> {
         keepsState: isMember && isLight && canRestore,
         guarded: isGuarded ? { mayRejoin, onGoal: (goal) => this.#count(goal) } : undefined,
         crashPoints: this.#crashPoints,
+        failsReads: simulatorVersionOf(options) >= 3,
         comparesAll: checks.includes('fullComparison'),
         agreedVersion: this.#upgrades ? undefined : this.#versions?.agreedVersion,
         onProcess: (process) => cluster.onProcess?.(process),
@@ -313,7 +323,7 @@ class Run<T extends SystemTypes> {
           this.checks.judge.returns(host, state);
           this.checks.decisions?.returns(host);
         },
-        onInput: (packet) => this.checks.admits(packet, me),
+        ...this.#inputsOf(me),
         onExcluded: (host) => this.#lifecycle.births.excludes(host),
         onStep: (host, record) => this.#onStep(host, record),
         onTransition: (transition) => this.#onTransition(transition),
@@ -338,6 +348,19 @@ class Run<T extends SystemTypes> {
       stopSomeLibraries(cluster.libraries ?? [], options.seed, this.#time, (library) => {
         if (!this.#faults.healed) this.#nodes.get(library)?.gate.crash();
       });
+  }
+
+  /** The parts that concern the inputs from a node's own runtime. */
+  #inputsOf(me: EndPoint): Pick<NodeParts<T>, 'drawMemoryLimit' | 'onInput'> {
+    const { agreement } = this.#quotas;
+    return {
+      drawMemoryLimit: agreement && (() => agreement.limitOf(me)),
+      onInput: (packet) => {
+        this.checks.admits(packet, me);
+        const check = agreement?.offers(me, packet.message) ?? holds;
+        if (E.isLeft(check)) this.checks.onViolation(me, check.left, undefined);
+      },
+    };
   }
 
   /** Executes the run, and stops early at a violation or a hung step. */
@@ -424,7 +447,7 @@ class Run<T extends SystemTypes> {
       yield* this.#awaitProgress(this.#lifecycle.births.settled());
       if (this.checks.hasFailed || !this.#lifecycle.births.served || this.#lifecycle.births.isHopeless) return;
     }
-    this.#quotas?.lift();
+    this.#quotas.offers?.lift();
     if (this.#upgrades !== undefined) yield* this.#awaitProgress(this.#upgrades.settled());
     const progress = this.#setup.cluster.progress?.(this.#lifecycle.running);
     this.checks.activity.checksLiveness = progress !== undefined;
@@ -433,6 +456,8 @@ class Run<T extends SystemTypes> {
     if (this.checks.hasFailed || simulatorVersionOf(this.#setup.options) < 3) return;
     const ready = readiness(this.#lifecycle.running.running, (host) => this.#nodes.get(host)?.health, progress);
     yield* this.#awaitProgress(ready, this.#liveness);
+    const { agreement } = this.#quotas;
+    if (agreement !== undefined) yield* this.#awaitProgress(agreement.settled(), this.#liveness);
   }
 
   *#awaitProgress(progress: Progress, before = { steps: 0, ms: 0 }): Generator<Pace, void> {
@@ -523,7 +548,7 @@ class Run<T extends SystemTypes> {
     const check = E.isLeft(ofVersions) ? ofVersions : this.checks.judge.observe(transition);
     if (E.isLeft(check)) return check;
     this.#lifecycle.observe(transition);
-    const quota = this.#quotas?.after(transition);
+    const quota = this.#quotas.offers?.after(transition);
     if (quota !== undefined) this.#offer(quota);
     const message = this.#setup.cluster.inputAfter?.(transition.after);
     if (message !== undefined) this.#offer({ source: versionSource, target: transition.host, message });

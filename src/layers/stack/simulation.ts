@@ -10,6 +10,7 @@ import type {
   SimulatedCluster,
   SimulatedSystem,
 } from '../../checks/simulator/simulated-system.js';
+import { projectedDecisions } from '../../compose/decisions.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { ClusterDescription } from '../../refinement/definition.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
@@ -154,6 +155,10 @@ export const stackedSimulation = async (stack: Stack, application?: string): Pro
     exceptions: inheritedExceptions(
       [upper.exceptions, (action) => `${routes.names.upper}.${action}`, 'upper'],
       [lower.exceptions, (action) => `${routes.names.lower}.${action}`, 'lower'],
+    ),
+    decisions: projectedDecisions<AnyLayer, AnyStack>(
+      { decisions: upper.decisions, transition: (outer) => layerTransition(stack, 'upper', outer) },
+      { decisions: lower.decisions, transition: (outer) => layerTransition(stack, 'lower', outer) },
     ),
     goals,
     triggers,

@@ -1,7 +1,7 @@
 /** How the simulator applies decision rules and the bounds of temporary modes. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { counterexamplesOf } from '../../../src/checks/counterexamples/counterexamples.js';
-import { DecisionJudge } from '../../../src/checks/simulator/checkers/decisions.js';
+import { DecisionJudge, probeSuffix } from '../../../src/checks/simulator/checkers/decisions.js';
 import { tryCanaries } from '../../../src/checks/simulator/self-tests/self-tests.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { holds } from '../../../src/spec/check.js';
@@ -55,6 +55,39 @@ it('saves an overdue mode as a schedule that replays', async () => {
   const { counterexample } = made.right;
   expect(counterexample).toMatchObject({ schedule: expect.any(Array), violation: { code: 'MODE_OVERDUE' } });
   expect(await counterexamples.replay(counterexample)).toMatchObject({ right: { same: true } });
+});
+
+describe('a probe', () => {
+  // Only a probe grants at this time.
+  const lateGrant = { tag: 'grant', timeMs: 1e9 };
+  const probing = (isForbidden: boolean): typeof plain => ({
+    ...plain,
+    decisions: {
+      journal: () => (transition) => transition.step,
+      rules: [
+        { name: 'no late grant', source: 'this test', brokenBy: (step) => isForbidden && step === lateGrant && {} },
+      ],
+      modes: [],
+      probes: () => [lateGrant],
+    },
+  });
+
+  it('finds a decision that the run never takes, and saves a schedule that replays', async () => {
+    const counterexamples = counterexamplesOf(probing(true));
+    const made = await counterexamples.make(run, { plant: undefined, shrink: undefined });
+    if (E.isLeft(made)) throw new Error(made.left);
+    const { counterexample } = made.right;
+    expect(counterexample).toMatchObject({
+      schedule: expect.any(Array),
+      violation: { rule: `no late grant${probeSuffix}` },
+    });
+    expect(await counterexamples.replay(counterexample)).toMatchObject({ right: { same: true } });
+  });
+
+  it('changes neither the trace of a run, nor the verdict of a run that an earlier release saved', async () => {
+    expect((await simulate(probing(false), run)).traceHash).toBe((await simulate(plain, run)).traceHash);
+    expect((await simulate(probing(true), { ...run, simulatorVersion: 2 })).found).toBeUndefined();
+  });
 });
 
 it('gives a node two steps after a clock jump, which counts as one period', () => {

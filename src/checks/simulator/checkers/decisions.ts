@@ -2,10 +2,12 @@
  * Checks the causes of bugs. A mistake that host and protocol share often does harm only after a second, rare event.
  * These checks report it at the step of the wrong decision, from the packets that the node has received and sent.
  */
+import type { SystemDefinition } from '../../../refinement/definition.js';
 import type { Transition } from '../../../refinement/host/transition.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
+import { E, O } from '../../../spec/prelude.js';
 import { type SavedVersions, simulatorVersionOf } from '../simulator-version.js';
 
 /**
@@ -14,7 +16,7 @@ import { type SavedVersions, simulatorVersionOf } from '../simulator-version.js'
  */
 export interface DecisionRule<D> {
   readonly name: string;
-  /** The text that states the rule. */
+  /** The paper or document that the rule comes from. */
   readonly source: string;
   /** Whether the rule demands a reaction, so that breaking it harms liveness instead of safety. */
   readonly isDuty?: boolean;
@@ -45,7 +47,25 @@ export interface Decisions<T extends HostTypes, D = unknown> {
   readonly modes: readonly TemporaryMode<D>[];
   /** The host steps within which a node runs a timer that is due. Default 2. */
   readonly lateStepsMax?: number;
+  /**
+   * Protocol steps to try on the state after a transition, such as receiving a packet that rarely meets this state.
+   * The rules judge each one with an empty journal, and its result is discarded.
+   */
+  probes?(transition: Transition<T>): readonly unknown[];
 }
+
+/** The `Decisions` of a system that wraps others. */
+export interface WrapperDecisions<T extends HostTypes, D = unknown> extends Decisions<T, D> {
+  /** The first simulator version that applies them; 2 by default. */
+  readonly since?: number;
+  /** The checks of the inner systems that do not carry over. The report lists them as not checked. */
+  readonly omitted?: readonly string[];
+}
+
+type Protocol<T extends HostTypes> = SystemDefinition<T>['refinement']['protocol'];
+
+/** Ends the `rule` of a violation that a probe found. A replay probes only for such a violation. */
+export const probeSuffix = ' (in a step that could come next)';
 
 /** The codes that these checks report. */
 export const decisionCodes: readonly string[] = ['DECISION_UNJUSTIFIED', 'REACTION_MISSING', 'MODE_OVERDUE'];
@@ -79,10 +99,13 @@ interface Incarnation<T extends HostTypes> {
 
 /** Applies a system's `Decisions` to the steps of one run. */
 export class DecisionJudge<T extends HostTypes> {
-  readonly #decisions: Decisions<T>;
+  readonly #decisions: WrapperDecisions<T>;
+  readonly #probed: Protocol<T> | undefined;
   readonly #nodes = new Map<EndPoint, Incarnation<T>>();
 
-  constructor(decisions: Decisions<T>) {
+  /** The probes run on the protocol `probed`, if it is given. */
+  constructor(decisions: WrapperDecisions<T>, probed?: Protocol<T>) {
+    this.#probed = probed;
     this.#decisions = decisions;
   }
 
@@ -91,16 +114,23 @@ export class DecisionJudge<T extends HostTypes> {
    * judge, because it must still report its original violation.
    */
   static of<T extends HostTypes>(
-    decisions: Decisions<T> | undefined,
+    decisions: WrapperDecisions<T> | undefined,
     run: SavedVersions,
+    protocol?: Protocol<T>,
   ): DecisionJudge<T> | undefined {
-    return decisions !== undefined && simulatorVersionOf(run) > 1 ? new DecisionJudge(decisions) : undefined;
+    const version = simulatorVersionOf(run);
+    if (decisions === undefined || version < (decisions.since ?? 2)) return undefined;
+    return new DecisionJudge(decisions, version >= 3 ? protocol : undefined);
   }
 
   /** The checks for the run's report. */
   get checked(): Readonly<Record<string, boolean>> {
-    const { rules, modes } = this.#decisions;
-    return { 'decision rules': rules.length > 0, 'temporary modes': modes.length > 0 };
+    const { rules, modes, omitted = [] } = this.#decisions;
+    return {
+      'decision rules': rules.length > 0,
+      'temporary modes': modes.length > 0,
+      ...Object.fromEntries(omitted.map((check) => [check, false])),
+    };
   }
 
   /** `host` has lost its state, and returns as a new incarnation. */
@@ -132,6 +162,19 @@ export class DecisionJudge<T extends HostTypes> {
       stay.read(nowMs, periodMs, lateStepsMax);
       if (stay.periods >= periods)
         return violated('MODE_OVERDUE', mode.name, { sinceMs: stay.sinceMs, nowMs, boundMs: periods * periodMs });
+    }
+    return this.#probe(transition);
+  }
+
+  #probe(transition: Transition<T>): Check {
+    if (this.#probed === undefined) return holds;
+    const { host, after: before } = transition;
+    for (const step of (this.#decisions.probes?.(transition) ?? []) as readonly T['step'][]) {
+      const next = this.#probed.step(before, step);
+      if (O.isNone(next)) continue;
+      const { state: after, sends } = next.value;
+      const check = new DecisionJudge(this.#decisions).observe({ host, before, step, after, sends });
+      if (E.isLeft(check)) return E.left({ ...check.left, rule: check.left.rule + probeSuffix });
     }
     return holds;
   }

@@ -3,6 +3,7 @@
 import type { BootstrapRecord } from '../../../bootstrap/messages.js';
 import type { StepRecord } from '../../../host/step/step-io.js';
 import type { TransportSizes } from '../../../network/sizes.js';
+import type { MemoryLimit } from '../../../node/memory-quota.js';
 import type { SystemDefinition } from '../../../refinement/definition.js';
 import type { Transition } from '../../../refinement/host/transition.js';
 import type { HostOf, HostTypes } from '../../../refinement/system-types.js';
@@ -35,6 +36,8 @@ export interface NodeParts<T extends HostTypes> {
   readonly start: 'full' | 'bootstrap' | 'at once';
   /** Present if the nodes agree on protocol versions by themselves. */
   readonly upgrades: Upgrades | undefined;
+  /** Present if the nodes agree on a quota by themselves. It is called once for each process. */
+  readonly drawMemoryLimit?: (() => MemoryLimit) | undefined;
   /** Whether the node writes a WAL and recovers from it. */
   readonly durable: boolean;
   /** Whether the node restarts from its last state without a disk, as if every step were synced at once. */
@@ -43,6 +46,8 @@ export interface NodeParts<T extends HostTypes> {
   readonly guarded?: { readonly mayRejoin: boolean; readonly onGoal: (goal: string) => void } | undefined;
   /** The disk calls at which crash recovery is tested. */
   readonly crashPoints: 'all' | 'some' | 'none';
+  /** Whether each crash point is also recovered with one failing read. */
+  readonly failsReads?: boolean;
   /** Whether the judge compares all of the host's state after every step. */
   readonly comparesAll: boolean;
   /** Returns the protocol version that the members have agreed on. Absent if the simulator does not drive upgrades. */

@@ -332,7 +332,7 @@ export class SimulatedNode<T extends HostTypes> {
   }
 
   #environment(): Environment<T> {
-    const { time, random, start } = this.#parts;
+    const { time, random, start, drawMemoryLimit } = this.#parts;
     const { clock, machine } = this;
     const shortStart = {
       bootstraps: start === 'bootstrap',
@@ -359,6 +359,7 @@ export class SimulatedNode<T extends HostTypes> {
       drawSeed: () => random.int(0, seedMax),
       trace: { stepsMax: limits.journalSteps },
       shortStart: start === 'full' ? undefined : shortStart,
+      ...(drawMemoryLimit && { memoryLimit: drawMemoryLimit() }),
       probes: this.#probes(),
     };
   }

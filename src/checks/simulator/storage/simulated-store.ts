@@ -27,7 +27,7 @@ import { currentReplay } from '../../../storage/replay.js';
 import { messageOf, type StorageProblem } from '../../../storage/storage-problem.js';
 import { isMissing, withoutTransfers } from '../../../storage/wal-recovery.js';
 import type { OptionalCheck } from '../optional-check.js';
-import type { Random } from '../random.js';
+import { Random } from '../random.js';
 import {
   type DiskCopy,
   guardOn,
@@ -65,6 +65,8 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   readonly statelessReplies?: readonly string[] | undefined;
   /** The disk calls at which crash recovery is tested. */
   readonly crashPoints: 'all' | 'some' | 'none';
+  /** Whether each crash point is also recovered with one failing read. */
+  readonly failsReads?: boolean;
   /** Returns the protocol version that the members have agreed on. Absent if the simulator does not drive upgrades. */
   readonly agreedVersion?: (() => number) | undefined;
   /** Whether reads and writes may be short. */
@@ -334,8 +336,12 @@ export class SimulatedStore<T extends HostTypes> {
     this.defense?.forgetReports();
   }
 
-  #partsOn(disk: SimulatedDisk, after: ProcessParts<unknown>['after']): NodeStorage<T>['parts'] {
-    const { definition, constants, me, random, wallMs } = this.#parts;
+  #partsOn(
+    disk: SimulatedDisk,
+    after: ProcessParts<unknown>['after'],
+    random = this.#parts.random,
+  ): NodeStorage<T>['parts'] {
+    const { definition, constants, me, wallMs } = this.#parts;
     const owner = { system: definition.name, cluster: 'simulation', node: 'node' };
     return {
       ...{ definition, constants, me, wallMs, owner, disk, directory: folder, terms: [] },
@@ -385,26 +391,40 @@ export class SimulatedStore<T extends HostTypes> {
       return;
     }
     this.crashPoints++;
+    const readCount = countReads(left);
     const found = this.#recovered(left);
-    const check = E.isLeft(found) ? this.#refusal(found.left, cut) : this.#isAllowed(found.right);
-    if (E.isLeft(check)) this.#onViolation(check.left, undefined);
+    const check = E.isLeft(found) ? this.#refusal(messageOf(found.left), cut) : this.#isAllowed(found.right);
+    const verdict = E.isLeft(check) ? check : this.#survivesFailedRead(left, readCount());
+    if (E.isLeft(verdict)) this.#onViolation(verdict.left, undefined);
+  }
+
+  /** Recovers again while one read fails. The node may stop, but must neither lose steps nor blame its files. */
+  #survivesFailedRead(disk: SimulatedDisk, reads: number): Check {
+    if (this.#parts.failsReads !== true || reads === 0) return holds;
+    // A draw from the run's random stream would change its trace. A short run has few crash points, so the choice also
+    // depends on the incarnation ID.
+    const random = new Random((this.life % 2 ** 32) + this.crashPoints);
+    countReads(disk, random.int(1, reads));
+    const found = this.#recovered(disk, random);
+    if (E.isRight(found)) return this.#isAllowed(found.right);
+    if (typeof found.left === 'string') return holds;
+    return violated('NOT_RECOVERED', 'a node does not take a failed read for damage', { why: found.left.finding });
   }
 
   /** The state that a new process would recover from `disk`. */
-  #recovered(disk: SimulatedDisk): E.Either<string, T['state'] | undefined> {
+  #recovered(disk: SimulatedDisk, random?: Random): E.Either<StorageProblem, T['state'] | undefined> {
     let resumed: T['state'] | undefined;
     const resume = (state: T['state']): void => {
       resumed = state;
     };
     const never = (): void => undefined;
-    const parts = { ...this.#partsOn(disk, never), keeper: { resume, state: undefined }, onFailure: never };
+    const parts = { ...this.#partsOn(disk, never, random), keeper: { resume, state: undefined }, onFailure: never };
     if (this.defense !== undefined) {
       const kept = recoverGuarded(guardOn(disk, parts, { after: never }, false), parts);
-      return E.isLeft(kept) ? E.left(messageOf(kept.left)) : E.right(resumed);
+      return E.isLeft(kept) ? kept : E.right(resumed);
     }
     const store = opened(parts);
-    const found = E.isLeft(store) ? store : store.right.recover(currentReplay(parts.definition, parts.constants));
-    return E.isLeft(found) ? E.left(messageOf(found.left)) : found;
+    return E.isLeft(store) ? store : store.right.recover(currentReplay(parts.definition, parts.constants));
   }
 
   /**
@@ -547,6 +567,16 @@ export class SimulatedStore<T extends HostTypes> {
     });
   }
 }
+
+/** Returns a function that gives the number of reads from now on. The read with the number `failing` gets an error. */
+const countReads = (disk: SimulatedDisk, failing?: number): (() => number) => {
+  let reads = 0;
+  disk.manners = {
+    ...disk.manners,
+    sporadicError: (call) => (call === 'read' && ++reads === failing ? 'EIO' : undefined),
+  };
+  return () => reads;
+};
 
 /** Opens the store, and validates its WAL header. */
 const opened = <T extends HostTypes>(parts: DurableParts<T>): E.Either<StorageProblem, NodeStore<T>> => {

@@ -1,11 +1,11 @@
 /**
  * Runs commands on a single instance of the key-value application, to cover cases that cluster runs miss. Their clients
- * send no malformed command, rarely watch an expired key, and seldom hold enough key versions for a state transfer in
+ * send no malformed command, rarely watch an expiring key, and seldom hold enough key versions for a state transfer in
  * several pieces.
  */
 import type { Random } from '../../../checks/simulator/random.js';
 import { E } from '../../../spec/prelude.js';
-import { type KvState, kv } from '../../shared/applications/kv.js';
+import { type KvState, kv, stateKey } from '../../shared/applications/kv.js';
 import { type KvOperation, operationCodec } from '../../shared/applications/kv-commands.js';
 import { anyOperation } from './draw.js';
 import type { KvModelCheck } from './kv-model.js';
@@ -53,5 +53,27 @@ export const runLocalKv = (random: Random, model: KvModelCheck): void => {
     model.observe({ before, after, operations: [operation], replies: [reply], timeMs });
     before = after;
     timeMs += random.pick([0, 1, 50]);
+  }
+};
+
+/** Commits transactions just before, at and after the expiry of a key that they watch, and that is still stored. */
+export const commitOnExpiringKeys = (model: KvModelCheck): void => {
+  const ttlMs = 100;
+  const run = (before: KvState, command: KvOperation, timeMs: number): KvState => {
+    const operation = operationCodec.encode(command);
+    const { state: after, reply } = kv.apply(before, operation, timeMs);
+    model.observe({ before, after, operations: [operation], replies: [reply], timeMs });
+    return after;
+  };
+  const sets = keys.map((key) => ({ tag: 'setWithTtl', key, value: key, when: 'always', ttlMs }) as const);
+  const filled = run(kv.upgraded(kv.initial), { tag: 'all', expected: [], commands: sets }, 0);
+  const watched = run(filled, { tag: 'versions', keys }, 0);
+  // The sweep before a write removes only some of the expired keys, so it leaves one of these two.
+  for (const key of [...keys.slice(0, 1), ...keys.slice(-1)]) {
+    const versions = [{ key, version: watched.watched?.versions.get(stateKey(key)) ?? 0 }];
+    for (const timeMs of [ttlMs - 1, ttlMs, ttlMs + 1]) {
+      run(watched, { tag: 'allIf', versions, expected: [], commands: sets.slice(1, 2) }, timeMs);
+      run(watched, { tag: 'all', expected: [{ key, value: key }], commands: sets.slice(1, 2) }, timeMs);
+    }
   }
 };

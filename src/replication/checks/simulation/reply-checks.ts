@@ -1,10 +1,12 @@
 /** Adds the checks of whole replies and reported outcomes to an engine's cluster, and the Redis gateways. */
+
 import { OutcomeLedger } from '../../../checks/key-value/outcome-ledger.js';
 import { withReplyCheck } from '../../../checks/key-value/reply-check.js';
 import { type RedisBackend, redisCheck, withRedisClients } from '../../../checks/redis/cluster.js';
 import type { RedisWorkload } from '../../../checks/redis/workload.js';
 import type { Random } from '../../../checks/simulator/random.js';
-import type { SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
+import type { DrawOptions, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
+import { simulatorVersionOf } from '../../../checks/simulator/simulator-version.js';
 import { rsmSessionsOn } from '../../client/gateway.js';
 import { rsmStoreOn } from '../../client/resp-store.js';
 import { membershipOf } from '../../protocol/state.js';
@@ -13,7 +15,7 @@ import { type KvState, kv, stateKey } from '../../shared/applications/kv.js';
 import { serviceCodec, versionOf } from '../../shared/messages.js';
 import type { RsmClientHistory } from './history.js';
 import { KvModelCheck } from './kv-model.js';
-import { runLocalKv } from './local-kv.js';
+import { commitOnExpiringKeys, runLocalKv } from './local-kv.js';
 import { runLocalRedis } from './local-redis.js';
 
 type Cluster = SimulatedCluster<ServiceTypes>;
@@ -41,13 +43,15 @@ const backendOf = ({ hosts, constants: { parameters } }: Cluster, drawing: Rando
   },
 });
 
-const withLocalRedis = (cluster: Cluster, model: KvModelCheck, runs: number): Cluster => {
+const withLocalRedis = (cluster: Cluster, model: KvModelCheck, options: DrawOptions): Cluster => {
+  const runs = localRuns[options.tier ?? 'full'];
   const workloads: RedisWorkload[] = [];
   const program: Cluster['clients'][number] = {
     start: ({ suspend, random }) =>
       suspend?.(async () => {
         for (let i = 0; i < runs; i++) workloads.push(await runLocalRedis(random.fork(), model));
         runLocalKv(random, model);
+        if (simulatorVersionOf(options) >= 3) commitOnExpiringKeys(model);
       }),
     receive: () => undefined,
   };
@@ -61,7 +65,7 @@ export const withReplyChecks = (
   history: RsmClientHistory,
   random: Random,
   hasRedis: boolean,
-  tier: keyof typeof localRuns = 'full',
+  options: DrawOptions,
 ): Cluster => {
   const ledger = new OutcomeLedger();
   const model = cluster.constants.app === kv ? new KvModelCheck() : undefined;
@@ -77,5 +81,5 @@ export const withReplyChecks = (
   if (model === undefined) return withLedger;
   const withModel = withReplyCheck(withLedger, model);
   if (!hasRedis) return withModel;
-  return withRedisClients(withLocalRedis(withModel, model, localRuns[tier]), backendOf(cluster, random));
+  return withRedisClients(withLocalRedis(withModel, model, options), backendOf(cluster, random));
 };

@@ -341,9 +341,7 @@ const drawCluster = (
       counts: () => ({ ...operator?.book.counts, ...versions?.counts }),
     },
   };
-  const cluster = hasProductionSettings(options)
-    ? withReplyChecks(plain, history, random, hasRedis, options.tier)
-    : plain;
+  const cluster = hasProductionSettings(options) ? withReplyChecks(plain, history, random, hasRedis, options) : plain;
   if (application !== kv) return withServiceChecks(cluster, random, lone);
   if (!hasRedis && drawsProbe(random, options)) return probed(cluster, parts, options, engine.hasExactTtls);
   return { ...cluster, hasQuotas: scenario.workload === undefined && drawsQuotas(random, options, quotaVersion) };

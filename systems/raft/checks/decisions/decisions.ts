@@ -5,6 +5,7 @@ import { type FrontView, raftJournal } from './journal.js';
 import { logRules } from './log.js';
 import { memberRules } from './members.js';
 import { raftModes } from './modes.js';
+import { voteProbes } from './probes.js';
 import { snapshotRules } from './snapshots.js';
 
 /** The `decisions` of a front's simulation. */
@@ -12,4 +13,5 @@ export const raftDecisions = <S extends WithRaft>(front: FrontView<S>) => ({
   journal: () => raftJournal(front),
   rules: [...electionRules, ...logRules, ...snapshotRules, ...memberRules],
   modes: raftModes,
+  probes: voteProbes,
 });
