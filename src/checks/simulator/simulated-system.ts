@@ -1,6 +1,7 @@
 /** The interface that a system implements for simulation: cluster generation, clients and coverage goals. */
 
 import type * as fc from 'fast-check';
+import type { CodeCheck } from '../../node/environment.js';
 import type { JudgedSteps } from '../../node/judged-steps.js';
 import type { NetworkSemantics } from '../../protocol/network.js';
 import type { Change } from '../../refinement/cluster/cluster.js';
@@ -115,6 +116,13 @@ export interface SimulatedProcess<S> {
   state(): S;
 }
 
+/** The code of one host, which may change at each start. */
+export interface HostCode<C> {
+  readonly constants: C;
+  /** Called for each new process. `isEmpty`: the machine is new. `userState` is that of the process. */
+  deploy(isEmpty: boolean, userState: () => unknown): CodeCheck;
+}
+
 /** The cluster that was generated for a seed. */
 export interface SimulatedCluster<T extends HostTypes> {
   readonly constants: T['constants'];
@@ -136,6 +144,8 @@ export interface SimulatedCluster<T extends HostTypes> {
   /** What `clients` record, to be judged for linearizability. */
   readonly history?: ClientHistory<T['message'], T['state']>;
   readonly tally?: Tally<T> | undefined;
+  /** Gives each host its own code, in the runs whose nodes go through a real node's whole start. */
+  readonly codeOf?: ((host: EndPoint) => HostCode<T['constants']>) | undefined;
   /** Called when a node's host begins to run, and again after each restart. */
   onProcess?(process: SimulatedProcess<T['state']>): void;
   /**

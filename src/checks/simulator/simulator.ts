@@ -300,6 +300,7 @@ class Run<T extends SystemTypes> {
       const node = await SimulatedNode.open<T>({
         definition: system.definition,
         constants: cluster.constants,
+        ...(start === 'full' && cluster.codeOf?.(me)),
         me,
         network: this.#network,
         time: this.#time,

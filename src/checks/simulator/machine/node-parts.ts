@@ -13,7 +13,7 @@ import type { Packet } from '../../../spec/packet.js';
 import type { ObligationChecker } from '../checkers/conduct.js';
 import type { Upgrades } from '../checkers/upgrades.js';
 import type { Random } from '../random.js';
-import type { SimulatedProcess } from '../simulated-system.js';
+import type { HostCode, SimulatedProcess } from '../simulated-system.js';
 import type { Steering } from '../steering.js';
 import type { RunNetwork } from './simulated-network.js';
 import type { VirtualTime } from './virtual-time.js';
@@ -21,6 +21,7 @@ import type { VirtualTime } from './virtual-time.js';
 export interface NodeParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly constants: T['constants'];
+  readonly deploy?: HostCode<T['constants']>['deploy'];
   readonly me: EndPoint;
   readonly network: RunNetwork;
   readonly time: VirtualTime;

@@ -360,6 +360,7 @@ export class SimulatedNode<T extends HostTypes> {
       trace: { stepsMax: limits.journalSteps },
       shortStart: start === 'full' ? undefined : shortStart,
       ...(drawMemoryLimit && { memoryLimit: drawMemoryLimit() }),
+      codeCheck: this.#parts.deploy?.(this.store?.hasClusterId !== true, () => this.#node.judge.userState),
       probes: this.#probes(),
     };
   }

@@ -32,6 +32,7 @@ import { servicePlain } from '../plain-constants.js';
 import type { OrderBook } from './admin-log.js';
 import { bulkCluster } from './bulk.js';
 import { clientMachine, type MachineParts, type SessionHabits } from './client.js';
+import { withDeployments } from './deployments.js';
 import { drawLimits, drawSizes, increment, keys, kvCommands, requestsOf, withAnyOperation } from './draw.js';
 import { FaultyClient } from './faulty-client.js';
 import { RsmClientHistory } from './history.js';
@@ -342,7 +343,7 @@ const drawCluster = (
     },
   };
   const cluster = hasProductionSettings(options) ? withReplyChecks(plain, history, random, hasRedis, options) : plain;
-  if (application !== kv) return withServiceChecks(cluster, random, lone);
+  if (application !== kv) return withServiceChecks(withDeployments(cluster, wanted, random), random, lone);
   if (!hasRedis && drawsProbe(random, options)) return probed(cluster, parts, options, engine.hasExactTtls);
   return { ...cluster, hasQuotas: scenario.workload === undefined && drawsQuotas(random, options, quotaVersion) };
 };

@@ -32,6 +32,8 @@ export type RsmSteering = KvWorkload &
     readonly app?: 'counter' | 'kv';
     /** Whether members are added, removed and replaced throughout. */
     readonly changes?: boolean;
+    /** Whether the nodes of a user's service change their build as they restart. */
+    readonly builds?: boolean;
     /** Whether leaders transfer leadership now and then. */
     readonly handOvers?: boolean;
     /** The share of the operator's commands that change limits instead of members; 0.15 by default. */
