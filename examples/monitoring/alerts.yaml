@@ -79,7 +79,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Active clients of {{ $labels.instance }} lose their sessions"
-          description: Raise sessionsMax, as in docs/guides/change-parameters.md.
+          description: Raise sessionsMax, as in docs/configuration.md.
       - alert: IronkeelMemoryQuota
         expr: ironkeel_store_used_bytes / ironkeel_store_quota_bytes > 0.8
         for: 1m

@@ -47,5 +47,5 @@ export const objectionToJoin = <T extends HostTypes>(
   options: JoinOptions,
 ): string | undefined =>
   options.join === true && !canReturn(definition, config, options)
-    ? '--join applies only to nodes marked "joined", and to a cluster or group of three or more replicas whose system can rejoin (docs/capabilities.md). If the cluster has grown, list all its members in the configuration'
+    ? '--join applies only to nodes marked "joined", and to a cluster or group of three or more replicas whose system can rejoin (docs/replication.md). If the cluster has grown, list all its members in the configuration'
     : undefined;

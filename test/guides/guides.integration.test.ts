@@ -21,17 +21,11 @@ const missing = ['redis-cli', 'curl', 'openssl'].filter(
 const sessions: Readonly<Record<string, () => readonly Step[]>> = {
   'the README': () => page('README.md'),
   'Lua scripts': () => [...localCluster(), ...page('docs/redis-scripts.md')],
-  'running, monitoring, using and restoring a cluster': () =>
-    [
-      'local-cluster',
-      'monitor',
-      'client-library',
-      'change-parameters',
-      'backup-and-restore',
-      'handle-a-violation',
-      'deploy',
-      'benchmark',
-    ].flatMap(guide),
+  'running, monitoring, using and restoring a cluster': () => [
+    ...['local-cluster', 'monitor', 'client-library'].flatMap(guide),
+    ...page('docs/configuration.md').filter(({ heading }) => heading === 'Change parameters'),
+    ...['backup-and-restore', 'handle-a-violation', 'deploy', 'benchmark'].flatMap(guide),
+  ],
   'checking a TLA+ spec': () => guide('check-a-tla-spec'),
   'validating a trace': () => guide('validate-a-trace'),
   'checking PlusCal': () => [...page('docs/pluscal.md'), ...page('docs/modular-pluscal.md')],

@@ -24,10 +24,10 @@ const accepted = (text: string): boolean => {
 
 const parameterTableOf = (system: string): string =>
   Object.entries(systems.find(({ name }) => name === system)?.parameters ?? {}).reduce((text, [name, parameter]) => {
-    const [value, min, max, meaning] = parameter;
+    const [value, min, max, meaning, whose] = parameter;
     const served = servedDefaultOf(parameter) ?? value;
-    return `${text}| \`${name}\` | ${served} | ${min}–${max} | ${parameterDescription(meaning)} |\n`;
-  }, '| Name | Default | Range | Meaning |\n|---|---|---|---|\n');
+    return `${text}| \`${name}\` | ${served} | ${min}–${max} | ${whose === 'own' ? 'node' : 'cluster'} | ${parameterDescription(meaning)} |\n`;
+  }, '| Name | Default | Range | Scope | Meaning |\n|---|---|---|---|---|\n');
 
 describe('docs/configuration.md', () => {
   it('shows a file that is accepted, as are those under examples', () => {

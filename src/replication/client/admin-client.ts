@@ -1,4 +1,4 @@
-/** Adds, removes and replaces replicas of a running cluster (README.md, "Configurations"). */
+/** Adds, removes and replaces replicas of a running cluster (systems/ironrsm/README.md, "Configurations"). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { askAll } from '../../client/ask-all.js';
 import { openClientSocket } from '../../client/session-port.js';

@@ -1,4 +1,4 @@
-/** Cluster membership, as far as this replica has executed the log (README.md, "Configurations"). */
+/** Cluster membership, as far as this replica has executed the log (systems/ironrsm/README.md, "Configurations"). */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { frozen } from '../../spec/frozen.js';
 import { type Configuration, firstLimits, type Limits, limitNames } from '../shared/configuration.js';

@@ -1,4 +1,4 @@
-/** Decides when a replica asks for a tick (README.md, "What the host adds"). No step of the protocol depends on it. */
+/** Decides when a replica asks for a tick (systems/ironrsm/README.md). No step of the protocol depends on it. */
 import type { AnyApplication } from '../shared/application.js';
 import { type Request, tickPeriodMs, tickSilenceMsMax } from '../shared/messages.js';
 import type { Executor } from './executor.js';

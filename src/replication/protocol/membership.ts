@@ -1,4 +1,4 @@
-/** Cluster membership, which is part of the replicated state (README.md, "Configurations"). */
+/** Cluster membership, which is part of the replicated state (systems/ironrsm/README.md, "Configurations"). */
 import { type Configuration, firstLimits, type Limits, limitNames } from '../shared/configuration.js';
 import {
   type ChangeRequest,

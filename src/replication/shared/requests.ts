@@ -122,7 +122,7 @@ export interface Former {
   readonly life: number | null;
 }
 
-/** The members and session limits from the operation `since` on (README.md, "Configurations"). */
+/** The members and session limits from the operation `since` on (systems/ironrsm/README.md, "Configurations"). */
 export interface Membership {
   /** Counted from 1. */
   readonly configuration: number;

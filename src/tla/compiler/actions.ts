@@ -171,7 +171,7 @@ const announce = ({ code, actions, probe }: Emitter, { name, span, args }: StepN
   code.line(`${target}.index = ${index}; if (${target}.isTracing) ${target}.args = [${args.join(', ')}];`);
 };
 
-/** Writes the terms that end the search for the step's name. */
+/** Compiles the terms below which no operator can give the step its name. */
 const writeUnnamed = (emitter: Emitter, term: Term, place: Place, then: Continuation): void => {
   const write = (part: Term, after: Continuation): void => emitter.action(part, place, after);
   if (term.kind === 'and') inSequence(term.args, write, then);
