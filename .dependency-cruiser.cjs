@@ -5,7 +5,7 @@
 const { layerFiles } = require('./scripts/layer-files.cjs');
 const { entryPoints, systemGraph } = require('./scripts/system-graph.cjs');
 
-/** `from`, apart from its directory `except`, may import only `may`. All but the spec may also import `src/platform`. */
+/** `from`, apart from `except`, may import only `may`. All but the spec may also import `src/platform`. */
 const layer = (name, from, may, except = '') => ({
   name,
   comment: `${from} imports only ${may.join(', ')} of the project`,

@@ -181,6 +181,7 @@ type Answer$wormspace = Exclude<Result$wormspace, {
 }>;
 type AnswersFirst<M> = (packets: readonly Packet<M>[]) => boolean;
 interface AnyApplication extends Application<unknown> {
+  readonly isBuiltIn?: boolean;
   readonly takesTime?: boolean;
   upgraded?(state: unknown, protocolVersion: number): unknown;
   readonly expiry?: Expiry<unknown>;
@@ -188,6 +189,8 @@ interface AnyApplication extends Application<unknown> {
   bumpRevision?(state: unknown, count: number, timeMs: number): unknown;
   command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
   comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
+  comparedReply?(reply: Uint8Array, protocolVersion: number): Uint8Array;
+  restoredService?(state: unknown): E.Either<string, unknown>;
   healthFigures?(state: unknown): Readonly<Record<string, readonly [
     number,
     string
@@ -535,6 +538,22 @@ interface Builders<S, M extends Tagged$ironkeel, W> {
   when(act: (s: S, witness: W) => Next<S, M>): Action<S, M, W, Open<W>>;
   at(dueMs: (s: S) => number, act: (s: S, nowMs: number, witness: W) => Next<S, M>): Action<S, M, W, Timed & Open<W>>;
 }
+interface BulkCall {
+  hasSucceeded?: boolean;
+}
+interface BulkSession {
+  call(key: string, value: Uint8Array | undefined, timeoutMs: number): BulkCall;
+}
+interface BulkStore {
+  readonly sessions: readonly BulkSession[];
+  readonly move?: (firstKey: string) => BulkCall;
+  readonly transfers?: () => number;
+}
+interface BulkWorkload {
+  readonly retainBytesMax: number | undefined;
+  readonly isGrouped?: boolean;
+  drive(store: BulkStore): Progress;
+}
 interface Bundle<C, H, S, M, Step, G, Spec, SpecStep> {
   readonly constants: C;
   readonly host: H;
@@ -545,6 +564,10 @@ interface Bundle<C, H, S, M, Step, G, Spec, SpecStep> {
   readonly history: G;
   readonly spec: Spec;
   readonly specStep: SpecStep;
+}
+interface ByteParts {
+  readonly head: Uint8Array;
+  readonly tail?: readonly Uint8Array[] | undefined;
 }
 declare class BytePool {
   #private;
@@ -673,6 +696,7 @@ interface CampaignResult {
   readonly checked?: Readonly<Record<string, number>>;
   readonly completed?: Readonly<Record<string, number>>;
   readonly inconclusive?: string;
+  readonly linkCosts?: LinkCosts;
   readonly guidance?: GuidanceResult;
   readonly traceHash: string | undefined;
   readonly complete: boolean;
@@ -893,6 +917,7 @@ interface ClientCoreOptions$ironrsm extends RetryOptions {
   readonly token: () => number;
   readonly membersMs?: number;
   readonly idleMsMax?: number;
+  readonly probes?: boolean;
   readonly opener?: string;
 }
 interface ClientEffects<M, O> {
@@ -900,6 +925,7 @@ interface ClientEffects<M, O> {
   know?(server: EndPoint, key: string): void;
   settled(id: number, outcome: O): void;
   defer?(): void;
+  transferMs?(): number | undefined;
 }
 type ClientEffects$ironkv = ClientEffects<KvMessage, Settlement>;
 type ClientEffects$ironrsm = ClientEffects<RsmMessage, Outcome$ironrsm>;
@@ -945,6 +971,7 @@ interface ClientIo<M> {
   readonly me: EndPoint;
   readonly random: Random;
   readonly productionSettings?: boolean | undefined;
+  readonly transferMs?: (() => number | undefined) | undefined;
   nowMs(): number;
   send(target: EndPoint, message: M): boolean;
   after(delayMs: number, callback: () => void): void;
@@ -1157,6 +1184,7 @@ interface ClusterConfig extends ClusterDescription {
   readonly system: string;
   readonly wireName?: string;
   readonly network: NetworkLimits;
+  readonly bootstrap?: boolean;
   readonly keys?: ClientKeys & KeyRing;
   readonly users?: ReadonlyMap<string, string>;
   readonly names?: NameOptions;
@@ -1219,6 +1247,10 @@ interface Code {
   readonly locals: readonly Variable[];
   readonly steps: readonly Step[];
   readonly callees: ReadonlySet<Code>;
+}
+interface CodeCheck {
+  admit(isAlone: boolean, lastStep: number): E.Either<string, void>;
+  commit(): E.Either<string, void>;
 }
 interface CodeInstance {
   state(): unknown;
@@ -1369,16 +1401,23 @@ declare class Consensus {
   readonly replication: Replication;
   readonly membership: Membership$raft;
   constructor(options: ServerOptions, front: HostFront);
-  begin(io: PeerIo, nowMs: number): void;
+  begin(io: PeerIo, nowMs: number, links?: Links | undefined): void;
   receive({ source, message }: Packet<{
     readonly tag: string;
   }>, index: number): boolean;
   decide(): void;
+  get transfers(): readonly {
+    readonly to: EndPoint;
+    readonly doneBytes: number;
+    readonly isOutrun: boolean;
+  }[];
   get nextCommitted(): Entry$raft | undefined;
   applied(): void;
   get isSettled(): boolean;
+  isSettledAt(index: number): boolean;
   roundForRead(): number;
   handOver(): boolean;
+  dropApplied(): void;
   flush(): void;
   wakeAtMs(): number;
 }
@@ -1629,6 +1668,7 @@ interface Decisions<T extends HostTypes, D = unknown> {
   readonly rules: readonly DecisionRule<D>[];
   readonly modes: readonly TemporaryMode<D>[];
   readonly lateStepsMax?: number;
+  probes?(transition: Transition<T>): readonly unknown[];
 }
 declare class Deferred<K extends MapKey, V> {
   readonly hash: number;
@@ -1693,7 +1733,7 @@ declare class Deliveries {
   receive(index: number, { seqno, body }: Message$ironkv<"deliver">, isRight: (body: Body) => boolean, hasMemory?: (arriving?: Body) => boolean): Body | undefined;
   acknowledge(index: number, seqno: number): boolean;
   resend(): void;
-  wakeAtMs(): number;
+  wakeAtMs(notBeforeMs?: (peer: EndPoint) => number): number;
 }
 interface Detours<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
@@ -1743,6 +1783,7 @@ interface DrawOptions extends WithSystemOptions {
   readonly simulatorVersion?: number | undefined;
   readonly tier?: "light" | "full" | undefined;
   readonly seed?: number | undefined;
+  readonly bulk?: BulkWorkload | undefined;
   readonly forgets?: boolean | undefined;
   readonly wrongDates?: boolean | undefined;
   readonly parameters?: ParameterChoices | undefined;
@@ -1840,6 +1881,8 @@ interface EmbeddedOptions {
   readonly trustNetwork?: boolean;
   readonly holdVersion?: number;
   readonly acceptChangedCode?: boolean;
+  readonly switchWithMajority?: boolean;
+  readonly repair?: boolean;
   readonly maxMemory?: number;
   readonly metrics?: number | string;
   readonly traceDir?: string;
@@ -2020,6 +2063,8 @@ declare class Executor {
   logBytes: number;
   endedAsked: number;
   readsAnswered: number;
+  isLogPinned?: () => boolean;
+  hasSwitchedBuild?: boolean;
   readonly sessions: Sessions;
   readonly members: Members$host;
   readonly comparison: Comparison;
@@ -2306,6 +2351,7 @@ declare class Flight {
   get nextIndex(): number | undefined;
   send(index: number, nowMs: number, ackEvery: number): Sent;
   acknowledge(ack: Ack, overtaken: Overtaken): Progress$ironkeel2 | AckDrop | "givenUp";
+  markLost(sent: Sent): void;
   get inFlight(): Iterable<Sent>;
 }
 type FlightEnd = "chunkedArrived" | "chunkedRefused" | "chunkedGivenUp" | "chunkedPushedOut" | "chunkedAbandoned";
@@ -2387,6 +2433,7 @@ interface GatewayParts<T extends HostTypes> {
   readonly service?: (parts: RespStoreParts<T>) => Promise<E.Either<string, LocalService>>;
   readonly watched?: (parts: RespStoreParts<T>) => Watched;
   readonly admission?: (parts: RespStoreParts<T>, queueBytes: number) => ((message: T["message"], source: EndPoint) => boolean) | undefined;
+  readonly resequencer?: (parts: RespStoreParts<T>) => Resequencer<T["message"]>;
   readonly problem?: (config: ClusterConfig) => string | undefined;
 }
 interface GatewayPlace<M> {
@@ -2701,12 +2748,19 @@ interface Healed<S> {
 interface HealthParts {
   readonly membership: Membership;
   readonly view: Ballot;
+  readonly leadsInTurn?: boolean;
   readonly owed: number;
   readonly opsComplete: number;
   readonly logStart: number;
   readonly highestCheckpoint: number;
   readonly truncationPoint: number;
   readonly isAsking: boolean;
+  readonly inboundOpn?: number | undefined;
+  readonly isStarting?: boolean;
+  readonly outbound?: Iterable<readonly [
+    EndPoint,
+    Outbound
+  ]>;
   readonly uses: number;
   readonly sessions: number;
   readonly sessionsMissed?: number;
@@ -2736,6 +2790,7 @@ declare class HeldRequests extends TurnoverMap<number | string, Request$shared> 
   delete(key: number | string): boolean;
   clear(): void;
 }
+type Hints = readonly string[];
 interface History {
   log: Log$wormlog;
   broken: {
@@ -2800,6 +2855,10 @@ interface HostCell {
   voted: number;
   value: Uint8Array | null;
   watchers: readonly Asker[];
+}
+interface HostCode<C> {
+  readonly constants: C;
+  deploy(isEmpty: boolean, userState: () => unknown): CodeCheck;
 }
 declare class HostDirectory {
   #private;
@@ -2899,6 +2958,10 @@ interface HostRefinement<T extends HostTypes> {
   readonly trace: {
     readonly strip: (state: T["state"]) => unknown;
     readonly restore: (initial: T["state"], stripped: unknown) => T["state"];
+    readonly transfers?: {
+      readonly without: (state: T["state"]) => T["state"];
+      readonly droppedSince?: number;
+    };
   };
 }
 interface HostResource<S> {
@@ -3010,6 +3073,7 @@ interface Hunt<P = Record<string, number>, O = SystemOptions> extends Steering<P
 }
 interface Image {
   readonly head: Uint8Array;
+  readonly tail?: readonly Uint8Array[] | undefined;
   readonly app: unknown;
 }
 interface InFlight<A, S> extends Request$ironkeel<A> {
@@ -3042,6 +3106,7 @@ interface Inbound {
   readonly app: unknown;
   readonly fresh: boolean;
   readonly tries: number;
+  readonly offset?: number;
 }
 interface Inbound$raft extends SnapshotPosition {
   readonly at: Cursor$raft | null;
@@ -3053,6 +3118,7 @@ declare class InboundState {
   app: unknown;
   fresh: boolean;
   tries: number;
+  offset?: number | undefined;
   readonly supplier: EndPoint;
   readonly opn: number;
   readonly sessions: Map<number, Uint8Array<ArrayBufferLike>>;
@@ -3061,12 +3127,14 @@ declare class InboundState {
 declare class Inbox<M> {
   #private;
   screen?: (datum: Datum<M>) => Datum<M>;
+  resequence?: Resequencer<M>;
   crowdedBytes?: number;
   constructor(capacity: number, bytesMax?: number);
   get size(): number;
   get dropped(): number;
   filter(accepts: (message: M, source: EndPoint) => boolean): void;
   push(arrived: Datum<M>): boolean;
+  append(arrived: Datum<M>): boolean;
   putBack(datum: Datum<M>): void;
   shift(): Datum<M> | undefined;
 }
@@ -3606,7 +3674,7 @@ declare class KvMachine implements HostMachine<KvMessage> {
   #private;
   host: KvHost;
   readonly piece: typeof pieceOfImage;
-  constructor(configuration: Configuration$ironkv, me: EndPoint, { send, touch }: MachineIo<KvMessage>);
+  constructor(configuration: Configuration$ironkv, me: EndPoint, { send, touch, sendingMs }: MachineIo<KvMessage>);
   get hasLeft(): boolean;
   get version(): number;
   begin(timeMs: number): void;
@@ -3959,6 +4027,21 @@ interface Linearization {
   readonly order: readonly number[];
 }
 interface Link {
+  readonly rttMs: number;
+  readonly mbit: number;
+  readonly queueMs: number;
+  readonly lossPercent: number;
+  readonly reorderPercent: number;
+  readonly valueBytes: number;
+}
+interface Link$transformers<M> {
+  received: number;
+  confirmed: number;
+  acknowledged: number;
+  unacknowledged: M[];
+  resendAtMs: number;
+}
+interface Link$wormlog {
   readonly chain: Chain;
   readonly synced: number;
   readonly cursor: number;
@@ -3968,12 +4051,15 @@ interface Link {
   readonly heardMs: readonly number[];
   readonly heartbeatAtMs: number;
 }
-interface Link$transformers<M> {
-  received: number;
-  confirmed: number;
-  acknowledged: number;
-  unacknowledged: M[];
-  resendAtMs: number;
+interface LinkCosts {
+  readonly wireBytes: number;
+  readonly wirePerByte?: number;
+  readonly overflows: number;
+  readonly elections: number;
+  readonly failedCalls?: number;
+  readonly slowestCallMs?: number;
+  readonly transfers?: number;
+  readonly catchUpMs?: number;
 }
 interface LinkState {
   chain: Chain;
@@ -3997,6 +4083,11 @@ interface LinkedRun<T extends HostTypes> extends ProtocolRun<T> {
 interface LinkedSteps {
   readonly linked: number;
   readonly total: number;
+}
+interface Links {
+  isSendingTo(peer: EndPoint): boolean;
+  hasBacklog(peer: EndPoint): boolean;
+  isArrivingFrom(peer: EndPoint): boolean;
 }
 type Literal = string | number | boolean | null;
 interface LiveKey {
@@ -4296,6 +4387,7 @@ type MachineConstants = Members<typeof machineParameterTable>;
 interface MachineIo<M> {
   send(target: EndPoint, message: M): void;
   touch(component: string, key?: string | number): void;
+  readonly sendingMs?: (target: EndPoint) => number;
 }
 interface MachineLimits<A> {
   configured(usage: Usage$transformers | undefined, state: A, input: number): Usage$transformers | undefined;
@@ -4360,6 +4452,7 @@ declare class MainLoop<M, W> {
   #private;
   constructor(parts: LoopParts<M, W>);
   get steps(): number;
+  get durableStep(): number;
   get stopped(): boolean;
   readonly wake: () => void;
   stop(): void;
@@ -4420,11 +4513,11 @@ interface Mapping {
   readonly write: readonly Instruction[];
 }
 interface Meaning<State, Args, Result, Context = never, Input = Args> {
-  readonly apply?: (state: State, args: Args, context: Context) => readonly [
+  readonly apply?: RequestFunction<State, Args, Context, readonly [
     State,
     Result | (Result & "ok")
-  ] | Refusal$ironkeel;
-  readonly read?: (state: State, args: Args, context: Context) => Result | Refusal$ironkeel;
+  ] | Refusal$ironkeel>;
+  readonly read?: RequestFunction<State, Args, Context, Result | Refusal$ironkeel>;
   readonly examples?: readonly (Args | Input)[];
 }
 interface MeasuredLoad {
@@ -4602,6 +4695,7 @@ interface Mix {
   readonly mixed?: boolean | undefined;
   readonly drawLightSteps?: boolean | undefined;
   readonly spareRuns?: number | undefined;
+  readonly someLinks?: boolean | undefined;
 }
 interface Model<S, Op, Out> {
   readonly name: string;
@@ -4880,7 +4974,7 @@ interface Node$wormlog2 {
   readonly constants: Configuration$wormlog2;
   readonly library: Library$wormlog;
   readonly store: Store$wormlog;
-  readonly link: Link;
+  readonly link: Link$wormlog;
 }
 interface Node$wormtx {
   readonly me: EndPoint;
@@ -4927,6 +5021,7 @@ interface NodeEvents {
   readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
   readonly onStorageSetAside?: (setAside: SetAside) => void;
   readonly onStorageRolledBack?: (finding: string) => void;
+  readonly onStoreTooLarge?: (usedBytes: number, limitBytes: number) => void;
   readonly onLeft?: () => void;
   readonly onParameters?: (parameters: Readonly<Record<string, number>>) => void;
   readonly onWaiting: (waiting: Waiting) => void;
@@ -4983,6 +5078,12 @@ interface NodeHealth {
   };
   readonly requests?: number;
   readonly behind?: number;
+  readonly isStarting?: boolean;
+  readonly transfers?: readonly {
+    readonly to: EndPoint;
+    readonly doneBytes: number;
+    readonly isOutrun: boolean;
+  }[];
   readonly owed: number;
   readonly sessionsMissed?: number;
   readonly figures: Readonly<Record<string, Figure>>;
@@ -5289,15 +5390,19 @@ declare class OutOfTime extends Error {
 interface Outbound {
   readonly opn: number;
   readonly sessions: Uint8Array;
+  readonly tail?: readonly Uint8Array[];
   readonly fresh: boolean;
+  readonly stream?: Stream;
 }
 interface Outbound$host {
   readonly opn: number;
   readonly app: unknown;
   readonly sessions: Uint8Array;
+  readonly tail?: readonly Uint8Array[];
+  stream?: Stream;
   fresh: boolean;
 }
-interface Outbound$raft extends SnapshotPosition, Image {
+interface Outbound$raft extends SnapshotPosition, Pick<Image, "head" | "app"> {
 }
 type Outcome = WriteOutcome | ReadOutcome;
 type Outcome$ironkv = WriteOutcome | ReadOutcome$ironkv;
@@ -5312,6 +5417,7 @@ type Outcome$wormlog = TypeOf<typeof outcomeSchema$wormlog>;
 interface Overtaken {
   readonly by: number;
   readonly sentByMs: number;
+  readonly ignoresProbes?: boolean;
 }
 interface PacingLimits {
   readonly windowBytesMax: number;
@@ -5320,6 +5426,7 @@ interface PacingLimits {
   readonly giveUpMs: number;
   readonly orderMsMax?: number;
   readonly clients?: ClientShare;
+  readonly legacy?: boolean;
 }
 interface Packet<M> {
   readonly source: EndPoint;
@@ -5424,6 +5531,7 @@ interface PassedStep<T extends HostTypes> {
   readonly nowMs: number;
   readonly wakeAtMs: number;
   readonly isToStop: boolean;
+  readonly isInTransit?: boolean;
 }
 interface PastState extends KnownSessions {
   readonly roster: Roster;
@@ -5509,6 +5617,7 @@ declare class PaxosHost implements Host<PaxosMessage$wormpaxos, ActionRecord> {
     ageAtMs: number;
     executedAtHeartbeat: number;
   };
+  readyOpn: number | undefined;
   queue: PositionQueue<Request$shared>;
   readonly queued: Map<string | number, true>;
   readonly slots: Map<number, Slot$wormpaxos>;
@@ -5624,7 +5733,7 @@ interface Peer$wormpaxos {
   readonly heardAtMs: number;
   readonly suspected: boolean;
 }
-type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, "send" | "record" | "touch">;
+type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, "send" | "record" | "touch" | "links">;
 type PeerMessage = {
   readonly tag: "preVote";
   readonly term: number;
@@ -5720,6 +5829,10 @@ declare class PeerQueue {
   readonly target: EndPoint;
   heldBytes: number;
   constructor(target: EndPoint, parts: PeerQueueParts);
+  get isSending(): boolean;
+  get hasBacklog(): boolean;
+  get largeSinceMs(): number;
+  get roundTripMs(): number;
   get idle(): boolean;
   get window(): {
     readonly inFlightBytes: number;
@@ -5739,6 +5852,8 @@ interface PeerQueueParts {
   readonly time: TransportTime;
   readonly counters: NetworkCounters;
   readonly emit: (sent: Sent) => void;
+  readonly isVerified?: (target: EndPoint) => boolean;
+  readonly onTimer?: (target: EndPoint) => void;
   readonly onEnd: (flight: Flight, end: FlightEnd) => void;
 }
 type Peered<T extends PeerMessage["tag"]> = Extract<PeerMessage, {
@@ -5811,6 +5926,8 @@ declare class PhaseError extends Error {
 declare class PhasedStepIo<M, W> implements StepIo<M, W> {
   #private;
   readonly me: EndPoint;
+  readonly links?: Links | undefined;
+  readonly durability?: (() => () => boolean) | undefined;
   constructor(parts: StepIoParts<M>);
   begin(step: number): StepIo<M, W>;
   finish(): StepRecord<W>;
@@ -6208,6 +6325,9 @@ interface RaftOptions {
   readonly clients?: RaftClients;
 }
 type RaftTypes<A> = MachineTypes<A>;
+interface RaftWithTail extends Raft {
+  readonly outbound: (Outbound$raft & Image) | null;
+}
 declare class Random {
   #private;
   constructor(seed: number);
@@ -6547,7 +6667,7 @@ interface Replica {
   readonly reads: Reads;
 }
 interface Replica$raft extends ServiceReplica<Parameters$raft> {
-  readonly raft: Raft;
+  readonly raft: RaftWithTail;
   readonly requests: Waiting$raft<Request$shared>;
   readonly reads: Waiting$raft<Read$protocol>;
 }
@@ -6653,7 +6773,7 @@ declare class Replication {
   commit(): void;
   replicate(): void;
   beat(): void;
-  checkQuorum(): void;
+  checkQuorum(awaited?: readonly EndPoint[]): void;
   offer(target: EndPoint): void;
 }
 type Reply = Extract<ClientMessage, {
@@ -6725,6 +6845,11 @@ interface RequestForm {
   readonly value: Formula$mpcal | undefined;
   readonly convert?: ((args: readonly string[]) => readonly Data[]) | undefined;
 }
+type RequestFunction<State, Args, Context, Result> = [
+  Context
+] extends [
+  undefined
+] ? WithoutContext<State, Args, Result> : WithContext<State, Args, Context, Result>;
 interface RequestId {
   readonly client: EndPoint;
   readonly seqno: number;
@@ -6762,6 +6887,7 @@ declare class Requests {
   propose(): boolean;
 }
 type RequestsOf<C> = Exclude<keyof C, keyof Connection> & string;
+type Resequencer<M> = (arrived: Datum<M>, append: (datum: Datum<M>) => boolean) => boolean;
 type Resolver = (host: string, signal?: AbortSignal) => Promise<readonly string[]>;
 interface Resource<S> {
   host(io: ResourceIo): HostResource<S>;
@@ -7042,6 +7168,7 @@ interface RsmSpec {
 type RsmSteering = KvWorkload & ClientChoices & {
   readonly app?: "counter" | "kv";
   readonly changes?: boolean;
+  readonly builds?: boolean;
   readonly handOvers?: boolean;
   readonly limitsShare?: number;
 };
@@ -7141,6 +7268,7 @@ interface RunOptions extends FaultSelection, Patience, WithSystemOptions {
   readonly holdVersion?: number | undefined;
   readonly workloadVersion?: number | undefined;
   readonly simulatorVersion?: number | undefined;
+  readonly link?: Link | undefined;
   readonly rate?: number | undefined;
   readonly clients?: number | undefined;
   readonly requests?: number | undefined;
@@ -7163,6 +7291,7 @@ interface RunResult {
   readonly checked?: Readonly<Record<string, boolean>>;
   readonly completed?: Readonly<Record<string, number>>;
   readonly actions?: Readonly<Record<string, number>>;
+  readonly linkCosts?: LinkCosts;
   readonly coverage?: Coverage$ironkeel | undefined;
   readonly traceHash: string;
   readonly found: Found | undefined;
@@ -7255,7 +7384,7 @@ declare class Scheduler {
 }
 type Schema<A> = <S>(S: IronSchemable<S>) => HKT<S, A>;
 type Scope = ReadonlyMap<string, Binding>;
-type ScopeIo = Pick<KvIo, "send" | "record" | "touch">;
+type ScopeIo = Pick<KvIo, "send" | "record" | "touch" | "links">;
 type SealDrop = "droppedUnsealed" | "droppedForged" | "droppedReplayed" | "droppedKey" | "droppedBusy";
 interface SearchLimits {
   readonly stepsMax: number;
@@ -7325,6 +7454,7 @@ interface Sent {
   readonly serial: number;
   readonly ackWanted: boolean;
   readonly again: boolean;
+  readonly isProbe?: boolean;
 }
 declare class SentPackets<M extends {
   readonly tag: string;
@@ -7412,11 +7542,15 @@ interface ServeOptions extends NodeEvents {
   readonly objection: () => string | undefined | Promise<string | undefined>;
   readonly onExcluded: (refusal: Refusal$ironkeel2, mayJoin: boolean) => void;
   readonly onFolderFault?: (why: string) => void;
+  readonly onCopyingOrigin?: () => void;
   readonly onUnlocked?: (message: string) => void;
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
   readonly holdVersion?: number | undefined;
   readonly acceptChangedCode?: boolean | undefined;
   readonly onCodeChanged?: (message: string) => void;
+  readonly onCodeUnchecked?: (message: string) => void;
+  readonly switchWithMajority?: boolean | undefined;
+  readonly repair?: boolean | undefined;
   readonly versionMin?: number | undefined;
   readonly memoryBytesMax?: number | undefined;
   readonly report?: ReportSource;
@@ -7426,6 +7560,7 @@ interface ServeOptions extends NodeEvents {
 interface ServedNode {
   stats(): NodeStats;
   observed(): ObservedNode;
+  health?(): NodeHealth | undefined;
   askPeers(): void;
   handOver(): boolean;
   turnClientsAway(): void;
@@ -7468,6 +7603,7 @@ declare class Server {
   reportedCommit: number;
   now: number;
   io: PeerIo | undefined;
+  links?: PeerIo["links"];
   readonly me: EndPoint;
   readonly parameters: CoreParameters;
   readonly contacts: readonly EndPoint[];
@@ -7530,6 +7666,14 @@ interface ServiceApi<State = unknown, Calls extends ServiceCalls = ServiceCalls>
     Calls[R["tag"]]["result"] | Refusal$ironkeel
   ];
 }
+interface ServiceBuilds {
+  readonly active: string;
+  readonly configured: string;
+  readonly isLogged: boolean;
+  readonly isAwaited: boolean;
+  readonly isMajorityEnough: boolean;
+  hasSeveral(): boolean;
+}
 type ServiceCalls = Readonly<Record<string, {
   readonly args: unknown;
   readonly result: unknown;
@@ -7549,6 +7693,7 @@ interface ServiceControl<M> {
   readonly name: string;
   readonly supported: number;
   readonly active: number;
+  readonly builds?: ServiceBuilds | undefined;
   readonly failedSwitches: number;
   readonly isUnused: boolean;
   problem(): string | undefined;
@@ -7558,7 +7703,7 @@ interface ServiceControl<M> {
   requestIdOf(message: M): string | undefined;
   overflowInput(message: M, stackSlots: number): M | undefined;
 }
-interface ServiceDeclaration<State, Args, Returns, Timed, Old> {
+interface ServiceDeclaration<State, Args, Returns, Timed, Old, OldCalls = unknown, Kept = never> {
   readonly name: string;
   readonly init: State;
   readonly requests: {
@@ -7578,7 +7723,14 @@ interface ServiceDeclaration<State, Args, Returns, Timed, Old> {
   readonly linearizable?: boolean;
   readonly version?: number;
   readonly upgrade?: {
-    readonly from: ServiceOver<Old>;
+    readonly from: ServiceOver<Old> & {
+      readonly calls?: OldCalls;
+    };
+    readonly keep?: readonly (Kept & NoInfer<[
+      State
+    ] extends [
+      Old
+    ] ? keyof OldCalls : never>)[];
     readonly migrate?: (state: Old, context: ServiceContext) => NoInfer<State>;
   };
 }
@@ -7593,11 +7745,12 @@ declare class ServiceHistory {
   readonly reads: Map<string, Asked$refinement>;
   readonly executed: Map<string, Uint8Array<ArrayBufferLike>>;
   appended: number;
+  streamedBytesMax: number;
   constructor(configuration: Configuration);
   observe({ host, after, sends }: Change<ServiceReplica, Tagged>): void;
   ask(client: EndPoint, m: Message<"read">): void;
   append(next: Uint8Array): void;
-  rememberPosition(host: EndPoint, { executor: { opsComplete } }: ServiceReplica): void;
+  rememberPosition(host: EndPoint, { executor: { opsComplete }, transfer }: ServiceReplica): void;
   sessionsAt(opn: number): Uint8Array | undefined;
 }
 declare class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A = ActionRecord> implements ServiceRoles {
@@ -7612,8 +7765,8 @@ declare class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A 
   onTransfer(source: EndPoint, message: TransferMessage): boolean;
   sendStatus(asker: EndPoint, nonce: number, { view, leading, truncationPoint }: Pick<Message<"status">, "view" | "leading" | "truncationPoint">): void;
   get hasAnsweredEnough(): boolean;
-  answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, "round" | "opn">): number;
-  askToJoin(): void;
+  answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, "round" | "opn">, isSettled?: boolean): number;
+  askToJoin(isBehind?: boolean): void;
   tellDigest(): boolean;
 }
 type ServiceMessage = {
@@ -7674,6 +7827,7 @@ type ServiceMessage = {
   readonly tag: "stateRequest";
   readonly opn: number;
   readonly at: Cursor;
+  readonly offset?: number;
 } | {
   readonly tag: "statePiece";
   readonly opn: number;
@@ -7681,6 +7835,7 @@ type ServiceMessage = {
   readonly bytes: Uint8Array;
   readonly next: Cursor | null;
   readonly digest: Uint8Array;
+  readonly offset?: number;
 } | {
   readonly tag: "stateDigest";
   readonly opn: number;
@@ -7689,6 +7844,7 @@ type ServiceMessage = {
   readonly tag: "join";
   readonly configuration: number;
   readonly life: number;
+  readonly isBehind?: boolean;
 } | {
   readonly tag: "change";
   readonly configuration: number;
@@ -7762,19 +7918,22 @@ interface ServiceRoles {
 }
 interface ServiceScope {
   readonly now: number;
+  readonly links?: Links | undefined;
   send(target: EndPoint, message: ServiceMessage): void;
   sendToOthers(message: ServiceMessage): void;
   answer(client: EndPoint, message: ServiceMessage, settled: boolean): void;
   record(action: ServiceAction): void;
   touch(component: string, key?: string | number): void;
 }
-type ServiceSimulation<T extends EngineTypes> = Pick<SimulatedSystem<T>, "draw" | "claims" | "strangers" | "scheduledClients" | "workloadVersion"> & {
+type ServiceSimulation<T extends EngineTypes> = Pick<SimulatedSystem<T>, "draw" | "claims" | "strangers" | "scheduledClients" | "workloadVersion" | "drawsBulk"> & {
   readonly plain?: PlainConstants<T["constants"]>;
 };
 interface ServiceStatus {
   readonly name: string;
   readonly active: number;
   readonly supported: number;
+  readonly build?: string | undefined;
+  readonly pendingBuild?: string | undefined;
   readonly waitingFor: readonly EndPoint[];
   readonly obstacle?: string | undefined;
 }
@@ -7938,6 +8097,7 @@ declare class Sessions {
   raiseFloor(id: number, session: Session$host, floor: number): void;
   executed(request: ExecuteRequest, session: Session$host, digest: number, reply: Uint8Array, time: number): void;
   encode(time: number, membership: Membership): Uint8Array;
+  encodeParts(time: number, membership: Membership): ByteParts;
   replaceBy({ uses, nextSession, sessions, done, first, ended }: SessionsRecord): void;
 }
 interface Sessions$protocol {
@@ -8114,6 +8274,7 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly losses?: Losses<T["state"]> | undefined;
   readonly history?: ClientHistory<T["message"], T["state"]>;
   readonly tally?: Tally<T> | undefined;
+  readonly codeOf?: ((host: EndPoint) => HostCode<T["constants"]>) | undefined;
   onProcess?(process: SimulatedProcess<T["state"]>): void;
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
   readonly selfTests?: Readonly<Record<string, () => void>> | undefined;
@@ -8136,6 +8297,7 @@ interface SimulatedEngine<T extends EngineTypes> extends Partial<Omit<SimulatedS
   readonly proposedIn: ProposedIn<T["message"]>;
   readonly appendedIn?: AppendedIn<T["state"]>;
   readonly leads?: Leads<T["state"]>;
+  receivedState?(state: T["state"]): number | undefined;
   readonly progress?: (constants: T["constants"], clients: readonly Resting[], history: RsmClientHistory, healed: Healed<T["state"]>, orders?: OrderBook) => Progress;
   readonly changes?: boolean;
   readonly keepsDeadlines?: boolean;
@@ -8175,12 +8337,15 @@ interface SimulatedSystem<T extends SystemTypes> {
   readonly snapshots?: SnapshotParts<T["state"]> | undefined;
   readonly withoutRight?: (packet: Packet<T["message"]>, constants: T["constants"]) => boolean;
   readonly scheduledClients?: (constants: T["constants"]) => ScheduledClients<T["message"]>;
+  readonly askedService?: ((constants: T["constants"]) => SimulatedService<T["message"]>) | undefined;
   readonly model: (constants: T["constants"]) => ModelOf<T>;
   readonly proofs?: (() => Promise<readonly SystemProof<T>[]>) | undefined;
   readonly conduct?: Conduct<T> | undefined;
   readonly decisions?: Decisions<T> | undefined;
   readonly detours?: Detours<T> | undefined;
   readonly exceptions?: CheckExceptions | undefined;
+  readonly statelessReplies?: readonly string[] | undefined;
+  readonly drawsBulk?: boolean | undefined;
   readonly steering?: Steering | undefined;
   readonly strangers: fc.Arbitrary<T["message"]>;
   readonly earlierStrangers?: fc.Arbitrary<T["message"]> | undefined;
@@ -8204,6 +8369,7 @@ interface Simulation {
   readonly run: (options: RunOptions) => Promise<RunResult>;
   readonly tryCanaries: (patience?: Patience) => Promise<CanaryReport>;
   readonly claims: Claims;
+  readonly drawsBulk?: boolean | undefined;
   readonly events?: readonly string[];
   readonly protocolVersion?: number | undefined;
   readonly workloadVersion?: number | undefined;
@@ -8221,7 +8387,7 @@ type SimulationOption = {
   readonly choices: readonly string[];
 });
 type SimulationOptions = Readonly<Record<string, SimulationOption>>;
-type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, "draw" | "claims"> & Partial<Pick<SimulatedSystem<T>, "goals" | "goalsOfFaults" | "triggers" | "reached" | "withoutRight" | "scheduledClients" | "conduct" | "decisions" | "detours" | "exceptions" | "workloadVersion">> & {
+type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, "draw" | "claims"> & Partial<Pick<SimulatedSystem<T>, "goals" | "goalsOfFaults" | "triggers" | "reached" | "withoutRight" | "scheduledClients" | "conduct" | "decisions" | "detours" | "exceptions" | "workloadVersion" | "drawsBulk">> & {
   readonly plain?: PlainConstants<T["constants"]>;
 };
 type Sizes = {
@@ -8264,6 +8430,7 @@ interface SnapshotParts<S> {
   readonly rebased?: (state: S, clock: ClockAtSave) => S;
   readonly restored: (initial: S, then: readonly NodeThen<S>[], was: WrittenCluster, lost: readonly string[]) => E.Either<string, Beginning<S>>;
   readonly bumpRevision?: (state: S, count: number) => S | undefined;
+  readonly fromPeer?: (initial: S, ofPeer: S) => S;
   readonly portable?: PortableSnapshots<S>;
 }
 interface SnapshotPosition {
@@ -8444,6 +8611,8 @@ interface StepInvariant<S> {
 }
 interface StepIo<M, W> {
   readonly me: EndPoint;
+  readonly links?: Links | undefined;
+  readonly durability?: (() => () => boolean) | undefined;
   receiveAll(countMax: number): readonly Packet<M>[];
   receive(): Packet<M> | undefined;
   clock(): number;
@@ -8456,6 +8625,8 @@ interface StepIo<M, W> {
 interface StepIoParts<M> {
   readonly me: EndPoint;
   readonly inbox: Pick<Inbox<M>, "shift" | "putBack">;
+  readonly links?: Links | undefined;
+  readonly durableStep?: (() => number) | undefined;
   readonly codec: Codec<M>;
   readonly nowMs: () => number;
   readonly ghost: boolean;
@@ -8482,6 +8653,8 @@ declare class StepScope<M, A> {
   #private;
   now: number;
   answeredBytes: number;
+  links?: Links | undefined;
+  durability?: (() => () => boolean) | undefined;
   constructor(cluster: Cluster$host);
   begin(io: StepIo<M, A>, now: number): void;
   sendToAll(message: M): void;
@@ -8497,6 +8670,7 @@ declare class StepScope$ironkv {
   now: number;
   hasQuota: boolean;
   begin(io: ScopeIo, now: number): void;
+  get links(): ScopeIo["links"];
   send(target: EndPoint, message: KvMessage): void;
   record(action: KvAction): void;
   touch(component: WholeComponent$ironkv): void;
@@ -8603,7 +8777,14 @@ interface StoredMessages {
     readonly decode: MessageDecoder;
   }>;
 }
-interface Stream<M> {
+interface Stream {
+  readonly next: Cursor | null;
+  readonly sentBytes: number;
+  readonly receivedBytes: number;
+  readonly idleEpochs: number;
+  readonly isInstalled: boolean;
+}
+interface Stream$transformers<M> {
   readonly acknowledged: number;
   readonly unacknowledged: readonly M[];
   readonly resendAtMs: number;
@@ -8626,7 +8807,7 @@ type Streamed<M> = {
 interface StreamedState<S, M> {
   readonly inner: S;
   readonly me: EndPoint;
-  readonly streams: PersistentMap<EndPoint, Stream<M>>;
+  readonly streams: PersistentMap<EndPoint, Stream$transformers<M>>;
   readonly received: PersistentMap<EndPoint, number>;
   readonly confirmed: PersistentMap<EndPoint, number>;
 }
@@ -8659,6 +8840,7 @@ declare class SuiteFailure extends Error {
 interface SuiteOptions extends Partial<Omit<SuiteBudget, "seed">> {
   readonly seed?: number | undefined;
   readonly lightRuns?: number | undefined;
+  readonly searchSteps?: number | undefined;
   readonly regressions?: string | undefined;
   readonly saveRegressions?: boolean | undefined;
   readonly goals?: readonly string[] | undefined;
@@ -8757,7 +8939,7 @@ interface SystemDefinition<T extends HostTypes> {
     readonly state?: NodeDefinition<T>["health"];
   };
   readonly handOver?: Hosted<T>["handOver"];
-  readonly restore?: Hosted<T>["restore"];
+  readonly restore?: ((host: T["host"], state: T["state"], sharesStores?: boolean) => void) | undefined;
   readonly understudy?: (me: EndPoint, from: T["state"]) => ProtocolRunner<T["constants"], T["state"], T["message"]>;
 }
 type SystemLookup = (name: string) => StoredMessages | undefined | Promise<StoredMessages | undefined>;
@@ -8885,6 +9067,7 @@ interface TableComponent<H, S> {
   readonly hostSize: (host: H) => number;
   readonly protocol: (state: S) => MapValue<string | number, unknown>;
   readonly copiedFrom?: PersistentComponent<H, S>;
+  readonly adopt?: (host: H, key: string | number, value: unknown) => void;
 }
 type TableComponent$ironkv = "table" | "ends" | "sessions" | "peers" | "peers.unacked" | "held" | "shards" | "versions";
 type TableState = TableValue | readonly Held$ironkeel[];
@@ -8928,6 +9111,7 @@ interface TemporaryMode<D> {
   isRenewedBy?(step: D): boolean;
   periodMs(step: D): number;
   periods?(step: D): number;
+  readonly waitsForTransit?: boolean;
 }
 interface Tenant<M> {
   onPacket(source: EndPoint, message: M, nowMs: number): void;
@@ -9001,6 +9185,7 @@ interface TlaCheckOptions {
   readonly config?: string;
   readonly configText?: string;
   readonly libraries?: readonly string[];
+  readonly stored?: boolean;
   readonly translate?: boolean;
   readonly property?: string;
   readonly print?: (line: string) => void;
@@ -9056,6 +9241,7 @@ interface TlaProofOptions {
   readonly assume?: string | undefined;
   readonly text?: string | undefined;
   readonly libraries?: readonly string[] | undefined;
+  readonly stored?: boolean | undefined;
   readonly translate?: boolean | undefined;
   readonly effort?: number | undefined;
   readonly timeLimitMs?: number | undefined;
@@ -9143,7 +9329,7 @@ declare class Transfer {
   constructor(application: AnyApplication, cluster: Cluster$host, scope: ServiceScope, executor: Executor);
   onCatchUpRequest(sender: EndPoint, { opn }: Message<"catchUpRequest">): void;
   onCatchUpSupply(sender: EndPoint, { opn, batches, opsComplete }: Message<"catchUpSupply">): void;
-  onStateRequest(sender: EndPoint, { opn, at }: Message<"stateRequest">): void;
+  onStateRequest(sender: EndPoint, { opn, at, offset }: Message<"stateRequest">): void;
   onStatePiece(sender: EndPoint, message: Message<"statePiece">): ExecutedState | undefined;
   reported(sender: EndPoint, opsComplete: number): void;
   isAhead(replica: EndPoint): void;
@@ -9180,6 +9366,7 @@ declare class Transport<M> {
   readonly me: EndPoint;
   readonly inbox: Inbox<M>;
   readonly counters: NetworkCounters;
+  readonly links?: Links | undefined;
   constructor(socket: SocketAsPromised, me: EndPoint, options: TransportOptions<M>, bound?: readonly BoundSocket[]);
   useRelays(): void;
   relayFor(nodes: () => readonly EndPoint[]): void;
@@ -9194,6 +9381,7 @@ declare class Transport<M> {
   get pending(): number;
   get heldBytes(): number;
   get unacknowledgedBytes(): number;
+  get transferMs(): number | undefined;
   windowTo(target: EndPoint): PeerQueue["window"] | undefined;
   onMessages(callback: () => void): void;
   onAside(callback: (source: EndPoint, message: Uint8Array) => void): void;
@@ -9605,6 +9793,7 @@ interface WatchedStep<W> {
   readonly events: readonly StepEvent[];
   readonly actions: readonly W[];
   readonly threw: boolean;
+  readonly hints?: Hints;
 }
 declare class Watermarks {
   segments: number[];
@@ -9635,12 +9824,18 @@ interface WireBounds {
   readonly keyBytes: number;
   readonly valueBytes: number;
 }
+type WithContext<State, Args, Context, Result> = (state: State, args: Args, context: Context) => Result;
 type WithGroups<O> = Omit<O, "hosts" | "groups"> & {
   readonly groups: GroupMembers;
 };
 interface WithHistory {
   readonly raft: RaftHistory;
 }
+type WithKept<Calls, OldCalls, Kept> = [
+  Kept
+] extends [
+  never
+] ? Calls : Calls & Extract<Pick<OldCalls, Kept & keyof OldCalls>, ServiceCalls>;
 type WithOptional<T, Names> = [
   Names
 ] extends [
@@ -9660,6 +9855,7 @@ interface WithSystemOptions {
 type WithText<C> = C extends Uint8Array ? BytesOrText : C extends object ? {
   readonly [Field in keyof C]: WithText<C[Field]>;
 } : C;
+type WithoutContext<State, Args, Result> = ((state: State, args: Args) => Result) | (WithContext<State, Args, undefined, Result> & (<_>(state: State, args: Args) => Result)) | (WithContext<State, Args, undefined, Result> & (<_>(state: State, args: Args, context: undefined) => Result));
 type Workload = "a" | "b" | "c" | "d" | "e" | "f";
 declare class WormHost implements Host<WormMessage, ActionRecord> {
   #private;
@@ -9901,7 +10097,7 @@ declare const askStatus: (options: ClientOptions$ironrsm, timeoutMs: number) => 
 declare const askStatus$ironkv: (given: ClientOptions | WithGroups<ClientOptions>, timeoutMs: number) => Promise<E.Either<string, readonly HostStatus[]>>;
 declare const askedOf: (words: readonly string[]) => string;
 declare const askedToCatchUp: <S extends ServiceReplica>(s: S, target: EndPoint) => Effect<S>;
-declare const askingToJoin: (s: ServiceReplica) => readonly Packet<ServiceMessage>[];
+declare const askingToJoin: (s: ServiceReplica, isBehind?: boolean) => readonly Packet<ServiceMessage>[];
 declare const askingUsers: <M, Asked, Answer>(random: Random, options: DrawOptions, asking: AskingWords<M, Asked, Answer>) => AskingUsers<M>;
 declare const assign: (f: Data, key: Data, value: Data) => Data;
 declare const async: NetworkSemantics;
@@ -9960,11 +10156,27 @@ declare const body: t.TypeC<{
     }>,
     t.PartialC<{
       tier: t.LiteralC<"light">;
+      episodes: t.TypeC<{
+        requests: t.ArrayC<t.TypeC<{
+          client: t.StringC;
+          seqno: t.NumberC;
+          asked: t.StringC;
+          transmission: t.NumberC;
+        }>>;
+      }>;
       changes: t.BooleanC;
       handOvers: t.BooleanC;
       settledSends: t.BooleanC;
       systemOptions: t.UnknownRecordC;
       protocolVersion: t.Type<number, number, unknown>;
+      link: t.TypeC<{
+        rttMs: t.NumberC;
+        mbit: t.NumberC;
+        queueMs: t.NumberC;
+        lossPercent: t.NumberC;
+        reorderPercent: t.NumberC;
+        valueBytes: t.Type<number, number, unknown>;
+      }>;
       strengths: t.RecordC<t.StringC, t.NumberC>;
       mutations: t.ArrayC<t.TypeC<{
         at: t.Type<number, number, unknown>;
@@ -10288,7 +10500,8 @@ declare const durableBlocks: (disk: Disk, path: string, offset: number, salt?: s
 declare const elementsOf: (set: Data) => readonly Data[];
 declare function encodeCommand(command: KvCommand): Uint8Array;
 declare function encodeCommand(command: LegacyKvCommand): Uint8Array;
-declare const encodeSessions: ({ time, sessions: s, membership }: Encoded, window: number) => Uint8Array;
+declare const encodeSessionParts: (state: Encoded, window: number) => ByteParts;
+declare const encodeSessions: (state: Encoded, window: number) => Uint8Array;
 declare const endPoint: (text: string) => EndPoint;
 declare const engineSchema: <P extends {
   readonly tag: string;
@@ -10974,7 +11187,194 @@ declare const ironkvProtocol: ActionProtocol<Configuration$ironkv, HostState, Kv
 declare const ironkvRefinement: HostRefinement<KvTypes>;
 declare const ironkvReplicated: TypedSystem<ReplicatedKvTypes>;
 declare const ironrsm: typeof ironrsm$ironrsm & DefinitionMembers<RsmTypes>;
-declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, ReplicaHost, Replica, {
+declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration<ParametersIn<{
+  readonly logLengthMax: readonly [
+    4096,
+    2,
+    65536,
+    "operations that the log may hold above the truncation point"
+  ];
+  readonly voteBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes voted for and not truncated above which no request is proposed",
+    "own"
+  ];
+  readonly batchRequestsMax: readonly [
+    256,
+    1,
+    4096,
+    "requests in one batch",
+    "own"
+  ];
+  readonly batchBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of one batch; a single request may exceed it",
+    "own"
+  ];
+  readonly requestBytesMax: readonly [
+    1114112,
+    16,
+    number,
+    "bytes of one request's value"
+  ];
+  readonly requestsHeldMax: readonly [
+    65536,
+    1,
+    number,
+    "requests held for execution; more are ignored, and asked again",
+    "own"
+  ];
+  readonly heldBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of requests held, above which long ones are ignored",
+    "own"
+  ];
+  readonly sessionsMax: readonly [
+    10000,
+    1,
+    number,
+    "sessions that live at once; a further one replaces an idle one, or waits",
+    "changes"
+  ];
+  readonly sessionIdleMs: readonly [
+    60000,
+    0,
+    604800000,
+    "unused for longer, by the log's clock, a session may be replaced",
+    "changes"
+  ];
+  readonly sessionShare: readonly [
+    2500,
+    1,
+    number,
+    "sessions that one key may have; a further one ends its least recently used",
+    "changes"
+  ];
+  readonly sessionWindow: readonly [
+    1024,
+    1,
+    4096,
+    "seqnos above its floor that a session may use"
+  ];
+  readonly replyBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of replies kept for retries; beyond, those of idle sessions go",
+    "changes"
+  ];
+  readonly pipelineMax: readonly [
+    4,
+    1,
+    1024,
+    "operations proposed and not yet executed, above which batches fill",
+    "own"
+  ];
+  readonly receiveMax: readonly [
+    256,
+    1,
+    65536,
+    "packets that a host takes in one step, beside one of each other replica",
+    "own"
+  ];
+  readonly resendOpsMax: readonly [
+    16,
+    1,
+    1024,
+    "2a's sent again in one progress check",
+    "own"
+  ];
+  readonly retainOpsMax: readonly [
+    65536,
+    1,
+    number,
+    "executed batches kept for replicas that lag",
+    "own"
+  ];
+  readonly retainBytesMax: readonly [
+    number,
+    0,
+    number,
+    "bytes of executed batches that are kept for replicas that lag",
+    "own"
+  ];
+  readonly catchUpOpsMax: readonly [
+    1024,
+    1,
+    65536,
+    "batches in one supply to a replica that lags",
+    "own"
+  ];
+  readonly catchUpBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of batches in one supply to a replica that lags",
+    "own"
+  ];
+  readonly pieceBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of one piece of a state that is transferred",
+    "own"
+  ];
+  readonly transferTriesMax: readonly [
+    8,
+    1,
+    1000,
+    "how often a piece is asked for again before the transfer is begun anew",
+    "own"
+  ];
+  readonly heartbeatPeriodMs: readonly [
+    50,
+    5,
+    60000,
+    "between two heartbeats",
+    "own"
+  ];
+  readonly quietHeartbeatPeriodMs: readonly [
+    500,
+    5,
+    600000,
+    "between two heartbeats where nothing is outstanding",
+    "own"
+  ];
+  readonly viewTimeoutMs: readonly [
+    500,
+    20,
+    600000,
+    "an epoch: a request that outlives the next one makes a replica suspect the view",
+    "own"
+  ];
+  readonly viewTimeoutMsMax: readonly [
+    10000,
+    20,
+    3600000,
+    "the longest epoch, after views that brought nothing forward",
+    "own"
+  ];
+  readonly retransmitPeriodMs: readonly [
+    100,
+    5,
+    60000,
+    "between two progress checks; doubled while they bring nothing forward",
+    "own"
+  ];
+  readonly retransmitPeriodMsMax: readonly [
+    1000,
+    5,
+    600000,
+    "the longest time between two progress checks",
+    "own"
+  ];
+}>>, ReplicaHost, Replica, {
   readonly tag: "open";
   readonly token: number;
   readonly ordered: boolean;
@@ -11032,6 +11432,7 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
   readonly tag: "stateRequest";
   readonly opn: number;
   readonly at: Cursor;
+  readonly offset?: number;
 } | {
   readonly tag: "statePiece";
   readonly opn: number;
@@ -11039,6 +11440,7 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
   readonly bytes: Uint8Array;
   readonly next: Cursor | null;
   readonly digest: Uint8Array;
+  readonly offset?: number;
 } | {
   readonly tag: "stateDigest";
   readonly opn: number;
@@ -11047,6 +11449,7 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
   readonly tag: "join";
   readonly configuration: number;
   readonly life: number;
+  readonly isBehind?: boolean;
 } | {
   readonly tag: "change";
   readonly configuration: number;
@@ -13499,13 +13902,13 @@ declare const seqNum$transformers: <T extends ActionTypes & SystemTypes>(system:
 declare const seqnoAfter: (seqno: number) => number;
 declare const sequenceOf: (items: readonly Data[]) => Data;
 declare const serve: (configFile: string | URL, options: EmbeddedOptions) => Promise<EmbeddedNode>;
-declare const service: <State, Args, Returns, Timed = unknown, Old = unknown>(declaration: ServiceDeclaration<State, Args, Returns, Timed, Old>) => ServiceApi<State, {
+declare const service: <State, Args, Returns, Timed = unknown, Old = unknown, OldCalls = unknown, Kept extends string = never>(declaration: ServiceDeclaration<State, Args, Returns, Timed, Old, OldCalls, Kept>) => ServiceApi<State, WithKept<{
   [K in keyof Args]: {
     args: Merged<ValuesOf<Args[K]>>;
     input?: InputsOf<Args[K]>;
     result: ResultAt<Returns, K>;
   };
-}>;
+}, OldCalls, Kept>>;
 declare const serviceAudit: <T extends EngineTypes & {
   readonly specStep: RsmStep;
 }>() => Pick<AuditedSystem<T>, "clientMessages" | "requestsIn">;
@@ -13684,6 +14087,10 @@ declare const simulationOf: <T extends SystemTypes>(system: SimulatedSystem<T>) 
 declare const simulationOf$checks: <T extends SystemTypes>(system: SimulatedSystem<T>) => Simulation;
 declare const singleton: (key: Data, value: Data) => Data;
 declare const sizeOf: (f: Data) => number;
+declare const sliceOfParts: ({ head, tail }: ByteParts, offset: number, bytesMax: number) => {
+  readonly bytes: Uint8Array;
+  readonly hasMore: boolean;
+};
 declare const sometimes: <S>(name: string, predicate: (state: S) => boolean) => StateProperty<S>;
 declare const spaceCount = 64;
 declare const spaceOf: (segment: number) => number;
@@ -14228,6 +14635,7 @@ declare const storageGoals: {
   readonly truncate: "damaged end of a WAL detected";
   readonly rejoin: "new incarnation after lost storage";
 };
+declare const storedReplica: <T extends EngineTypes>() => HostRefinement<T>["trace"];
 declare function struct<F extends PlainFields>(fields: F): Inline<Merged<ValuesOf<F>>>;
 declare function struct<F extends Fields>(fields: F): Inline<ObjectOf<F>> & Accepting<InputsOf<F>>;
 declare const subSeq: (s: Data, from: Data, to: Data) => Data;
@@ -19893,6 +20301,7 @@ declare namespace entry_ironkeel_replication_protocol {
   export { decide };
   export { decodeSessions };
   export { dropped };
+  export { encodeSessionParts };
   export { encodeSessions };
   export { execute };
   export { expectsNewcomer };
@@ -19950,6 +20359,7 @@ declare namespace entry_ironkeel_replication_refinement {
   export { serviceNodes };
   export { serviceRefinement };
   export { serviceSnapshots };
+  export { storedReplica };
 }
 export { entry_ironkeel_replication_refinement as "ironkeel/replication/refinement" };
 declare namespace entry_ironkeel_replication_shared {
@@ -20026,6 +20436,7 @@ declare namespace entry_ironkeel_replication_shared {
   export { sessionIdsMax };
   export { sessionsCodec };
   export { sessionsSchema };
+  export { sliceOfParts };
   export { stampOf };
   export { tickPeriodMs };
   export { tickSilenceMsMax };

@@ -37,7 +37,7 @@ export const usedHeapBytes = (): number => getHeapStatistics().used_heap_size;
 
 let collector: { readonly gc: (() => void) | undefined } | undefined;
 
-/** Runs a full collection. It does nothing if V8 ignores the flag at run time, and callers then count garbage as live. */
+/** Runs a full collection. If V8 ignores the flag at run time, it does nothing, and callers count garbage as live. */
 export const collectGarbage = (): void => {
   if (collector === undefined) {
     setFlagsFromString('--expose-gc');

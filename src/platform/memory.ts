@@ -17,8 +17,8 @@ const lowestOf = (limits: readonly (string | number | undefined)[]): number =>
   Math.min(...limits.map((limit) => (Number(limit) > 0 ? Number(limit) : Infinity)));
 
 /**
- * The lowest limit of this process's cgroup and its ancestors, or `Infinity`. Node's own figure, `reportedBytes`, is not
- * enough: it misses the ancestors, and under cgroup v1 it may be a reservation, which limits nothing.
+ * The lowest limit of this process's cgroup and its ancestors, or `Infinity`. Node's own figure, `reportedBytes`, is
+ * not enough: it misses the ancestors, and under cgroup v1 it may be a reservation, which limits nothing.
  */
 export const containerBytes = (
   read: ReadText = readText,

@@ -272,19 +272,8 @@ class Run<T extends SystemTypes> {
   }
 
   async open(): Promise<void> {
-    const {
-      system,
-      options,
-      cluster,
-      steering,
-      participants,
-      start,
-      isDurable,
-      isLight,
-      canRestore,
-      checks,
-      strengths,
-    } = this.#setup;
+    const { system, options, cluster, steering, participants, start } = this.#setup;
+    const { isDurable, isLight, canRestore, checks, strengths } = this.#setup;
     const sizes = drawTransportSizes(options.seed);
     const byDefault = cluster.handsOver === true && system.definition.handOver !== undefined;
     const { handOvers = byDefault } = {

@@ -37,7 +37,7 @@ type ContextAt<Timed, K> = K extends keyof Timed ? (unknown extends Timed[K] ? u
 type WithContext<State, Args, Context, Result> = (state: State, args: Args, context: Context) => Result;
 
 /**
- * A request that is not timed gets no third argument. It may still declare a third parameter: with a default, whose type
+ * A request that is not timed gets no third argument. It may still have a third parameter: with a default, whose type
  * it then has, or without one, as `undefined`. TypeScript takes no parameter types from a pair of a plain and a generic
  * signature, unless one is too short to apply. So the second member types only a required third parameter, and the last
  * one accepts that function.

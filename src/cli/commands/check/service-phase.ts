@@ -35,9 +35,10 @@ export const servicePhase = (api: AnyService, command: string, seed: number, tim
     doubts: [explosion ?? search.doubt ?? []].flat(),
     fields: { requests, sequences, cutShort },
   };
-  const violation = E.isLeft(verdict) ? verdict.left : search.finding?.violation;
-  if (violation === undefined) return phase;
+  // The API report does not look into an Either. It would otherwise trace the evidence of every check, and never end.
+  const outcome = E.isRight(verdict) && search.finding ? E.left(search.finding.violation) : verdict;
+  if (E.isRight(outcome)) return phase;
   const replay = search.finding ? `${command} --seed ${search.finding.seed}` : command;
-  const found = { ...violation, check: 'INV' as const, replay };
+  const found = { ...outcome.left, check: 'INV' as const, replay };
   return { ...phase, finding: { found, headline: violationHeadline(found), lines: evidenceLines(found) } };
 };

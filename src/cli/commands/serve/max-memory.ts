@@ -6,8 +6,8 @@ import { UsageError } from '../../../system/tools/outcome.js';
 const bytesMin = 64 * 1024;
 
 /**
- * `Mi` as in Kubernetes, and `mb` as in Redis and Docker, are powers of 1024. A bare `m` is refused, because those three
- * disagree about it.
+ * `Mi` as in Kubernetes, and `mb` as in Redis and Docker, are powers of 1024. A bare `m` is refused, because those
+ * three disagree about it.
  */
 const sizeForm = /^(\d+(?:_\d{3})*)(?:(\.\d+)? ?([kmgt])(?:ib|i|b)|(?: ?b| )?)$/i;
 
