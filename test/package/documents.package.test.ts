@@ -77,6 +77,7 @@ const otherThings = [
   'sessionsMax',
   'spreadTrim',
   'timeoutMs',
+  'upTo',
   'workloadVersion',
 ];
 

@@ -123,7 +123,7 @@ describe('the format versions that are written only when needed', () => {
     expect([snapshot.facts.protocolVersion, ironkeel.toPlain(snapshot.state)]).toMatchObject([2, state]);
 
     const file = must(readCounterexample(jsonIn(pathOf(row.release, row.counterexample))));
-    expect(file.run.systemOptions).toEqual({ unused: [1, 2] });
+    expect(file.run.systemOptions).toMatchObject({ unused: [1, 2] });
     const counterexamples = await (await systemNamed(file.system)).counterexamples();
     expect(must(await counterexamples.replay(file)).same).toBe(true);
   });

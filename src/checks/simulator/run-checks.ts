@@ -93,6 +93,11 @@ export class RunChecks<T extends SystemTypes> {
     return this.#found !== undefined;
   }
 
+  /** Whether the run will fail at its end, because a host reported its health wrongly. */
+  get hasWrongReport(): boolean {
+    return this.#brokenObligation?.code === 'TOLD_WRONG';
+  }
+
   /** A host's state after its last durable step. */
   readonly stateOf = (host: EndPoint): T['state'] => this.judge.cluster.hosts.get(host) as T['state'];
 

@@ -443,7 +443,7 @@ class Run<T extends SystemTypes> {
     this.checks.activity.checksLiveness = progress !== undefined;
     if (progress === undefined) return;
     yield* this.#awaitProgress(progress);
-    if (this.checks.hasFailed || simulatorVersionOf(this.#setup.options) < 3) return;
+    if (this.checks.hasFailed || this.checks.hasWrongReport || simulatorVersionOf(this.#setup.options) < 3) return;
     const ready = readiness(this.#lifecycle.running.running, (host) => this.#nodes.get(host)?.health, progress);
     yield* this.#awaitProgress(ready, this.#liveness);
     const { agreement } = this.#quotas;

@@ -41,7 +41,9 @@ const boundsUntilReport = <D extends { readonly after: unknown }>(mode: Temporar
   const nothing = { action: 'none', sent: [], received: undefined, source: undefined, hearsMajority: false };
   const idle = edited(step, { ...nothing, before: step.after });
   const boundMs = mode.periodMs(idle) * (mode.periods?.(idle) ?? 1);
-  const readings = Array.from({ length: 400 }, (_, i) => (i * boundMs) / 200);
+  // Each period tolerates a few late steps, so a bound of many periods needs more readings.
+  const perBound = Math.max(200, 40 * (mode.periods?.(idle) ?? 1));
+  const readings = Array.from({ length: 2 * perBound }, (_, i) => (i * boundMs) / perBound);
   return (overdueAt(mode, idle, readings) ?? Infinity) / boundMs;
 };
 
