@@ -90,7 +90,7 @@ describe('the status of a cluster of IronKV', () => {
     expect(code).toBe(1);
     expect(told).toMatchObject({ ok: false, contested: [{ lo: '', hi: null, hosts: ['a', 'b'] }], unserved: [] });
     expect(stderr).toMatch(
-      /^ironkeel: the keys from [^\n]* are each claimed by two hosts \(among a, b\)\. [^\n]*: stop them, [^\n]*\.\n$/,
+      /^ironkeel: 2 clusters have the name [^\n]*\nironkeel: the keys from [^\n]* are each claimed by two hosts \(among a, b\)\. [^\n]*: stop them, [^\n]*\.\n$/,
     );
     const shown = await bench.run('status', '--config', config);
     expect(shown.stdout).toMatch(/claimed twice from +to +by\s+[^\n]* a, b\n/);
