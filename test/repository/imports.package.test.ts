@@ -136,6 +136,7 @@ const breaches = [
       ['audit', 'audit-stands-on-the-simulator', '../../cli/b.js'],
       ['counterexamples', 'counterexamples-stands-on-the-simulator', '../../cli/b.js'],
       ['scenarios', 'scenarios-stand-on-counterexamples', '../../cli/b.js'],
+      ['episodes', 'episodes-stands-on-the-simulator', '../../cli/b.js'],
       ['suite', 'suite-stands-on-the-simulator', '../../cli/b.js'],
     ] as const
   ).map(([room, rule, to]) => [`${room} looks up`, `src/checks/${room}/a.ts`, imports(to), rule] as const),
