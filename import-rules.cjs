@@ -31,7 +31,7 @@ module.exports = {
       to: {
         reachable: true,
         path: '(^|/)(node_modules/ironkeel/dist|dist)/src/',
-        pathNot: '(^|/)dist/src/(host|network|spec|key-value)/',
+        pathNot: '(^|/)dist/src/(host|network|platform|spec|key-value)/',
       },
     },
     {
