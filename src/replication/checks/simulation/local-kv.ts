@@ -28,28 +28,28 @@ const watchOfExpiredKeys: readonly KvOperation[] = [
 const piecesMax = 100;
 
 /** The copy that a state transfer makes. If the transfer fails, the model finds the copy incomplete. */
-const transferred = (state: KvState, bytesMax: number): KvState => {
-  let copy = kv.initial;
-  let piece = kv.piece(state, null, bytesMax);
+const transferred = (application: typeof kv, state: KvState, bytesMax: number): KvState => {
+  let copy = application.initial;
+  let piece = application.piece(state, null, bytesMax);
   for (let left = piecesMax; piece !== undefined && left > 0; left--) {
-    const joined = kv.join(copy, piece.bytes);
+    const joined = application.join(copy, piece.bytes);
     if (E.isLeft(joined)) break;
     copy = joined.right;
-    piece = piece.next === null ? undefined : kv.piece(state, piece.next, bytesMax);
+    piece = piece.next === null ? undefined : application.piece(state, piece.next, bytesMax);
   }
   return copy;
 };
 
 /** Runs random commands, and passes each step to `model` for checking. */
-export const runLocalKv = (random: Random, model: KvModelCheck): void => {
-  let before: KvState = kv.upgraded(kv.initial);
-  if (random.chance(0.5)) before = kv.quota.set(before, random.pick([600, 1e9]));
+export const runLocalKv = (random: Random, model: KvModelCheck, application: typeof kv = kv): void => {
+  let before: KvState = application.upgraded(application.initial);
+  if (random.chance(0.5)) before = application.quota.set(before, random.pick([600, 1e9]));
   let timeMs = 0;
   for (const command of [...Array.from({ length: commands }, () => anyOperation(random)), ...watchOfExpiredKeys]) {
     const whole = operationCodec.encode(command);
     const operation = random.chance(0.02) ? whole.subarray(0, -1) : whole;
-    const from = random.chance(0.1) ? transferred(before, random.pick([1, 30])) : before;
-    const { state: after, reply } = kv.apply(from, operation, timeMs);
+    const from = random.chance(0.1) ? transferred(application, before, random.pick([1, 30])) : before;
+    const { state: after, reply } = application.apply(from, operation, timeMs);
     model.observe({ before, after, operations: [operation], replies: [reply], timeMs });
     before = after;
     timeMs += random.pick([0, 1, 50]);
@@ -57,16 +57,16 @@ export const runLocalKv = (random: Random, model: KvModelCheck): void => {
 };
 
 /** Commits transactions just before, at and after the expiry of a key that they watch, and that is still stored. */
-export const commitOnExpiringKeys = (model: KvModelCheck): void => {
+export const commitOnExpiringKeys = (model: KvModelCheck, application: typeof kv = kv): void => {
   const ttlMs = 100;
   const run = (before: KvState, command: KvOperation, timeMs: number): KvState => {
     const operation = operationCodec.encode(command);
-    const { state: after, reply } = kv.apply(before, operation, timeMs);
+    const { state: after, reply } = application.apply(before, operation, timeMs);
     model.observe({ before, after, operations: [operation], replies: [reply], timeMs });
     return after;
   };
   const sets = keys.map((key) => ({ tag: 'setWithTtl', key, value: key, when: 'always', ttlMs }) as const);
-  const filled = run(kv.upgraded(kv.initial), { tag: 'all', expected: [], commands: sets }, 0);
+  const filled = run(application.upgraded(application.initial), { tag: 'all', expected: [], commands: sets }, 0);
   const watched = run(filled, { tag: 'versions', keys }, 0);
   // The sweep before a write removes only some of the expired keys, so it leaves one of these two.
   for (const key of [...keys.slice(0, 1), ...keys.slice(-1)]) {
