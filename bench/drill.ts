@@ -3,8 +3,12 @@
  * nodes while a client writes. It fails if an acknowledged write is lost (docs/performance.md, "The drill").
  * `npm run bench -- drill --store raft --values 5000`.
  */
+
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { startMeter } from './drill/meter.js';
+import { probed, startMeter } from './drill/meter.js';
+import { fillReplyCache } from './drill/replies.js';
 import { backUp, killLeader, replace, restore, timeoutMs, upgrade } from './drill/steps.js';
 import { stores, upperHalf } from './drill/stores.js';
 import { Writes } from './drill/writes.js';
@@ -20,34 +24,62 @@ const { values: flags } = parseArgs({
     mbit: { type: 'string', default: '1000' },
     // A commit, the path of a build's bin/ironkeel.js, or `none`.
     from: { type: 'string', default: lastRelease },
+    // Runs the store on another engine.
+    system: { type: 'string' },
+    // A memory limit in MiB, which no node may reach. A key-value store then also gets a full reply cache.
+    memory: { type: 'string', default: 'Infinity' },
+    // A regular expression for the names of steps to leave out.
+    skip: { type: 'string', default: '^$' },
+    // A directory for the nodes' logs.
+    logs: { type: 'string' },
+    'node-options': { type: 'string', default: '' },
   },
 });
 const store = stores[flags.store];
 if (store === undefined) throw new Error(`--store must be one of ${Object.keys(stores).join(', ')}`);
 const values = Number(flags.values ?? store.values);
 const link = { rttMs: Number(flags.rtt), mbit: Number(flags.mbit) };
-if (!(Number.isInteger(values) && values > 0 && link.rttMs >= 0 && link.mbit > 0))
-  throw new Error('--values, --rtt and --mbit must be positive numbers');
+const limitMiB = Number(flags.memory);
+if (!(Number.isInteger(values) && values > 0 && link.rttMs >= 0 && link.mbit > 0 && limitMiB > 0))
+  throw new Error('--values, --rtt, --mbit and --memory must be positive numbers');
 const earlierBin =
   flags.from === 'none' ? undefined : flags.from.endsWith('.js') ? flags.from : earlierBuild(flags.from).bin;
 
 isolate();
-const cluster = await LinkedCluster.create({ ...store.cluster, link });
+const cluster = await LinkedCluster.create({
+  ...store.cluster,
+  system: flags.system ?? store.cluster.system,
+  link,
+  wrap: () => probed(limitMiB, flags['node-options']),
+});
+const isSkipped = (name: string): boolean => new RegExp(flags.skip).test(name);
+const stepsAboveLimit: string[] = [];
+
+const saveLogs = (): void => {
+  if (flags.logs === undefined) return;
+  mkdirSync(flags.logs, { recursive: true });
+  for (const { id, log } of cluster.nodes) writeFileSync(join(flags.logs, `${id}.log`), log);
+};
+setInterval(saveLogs, 5000).unref();
+process.on('exit', saveLogs);
 
 const print = (name: string, ...cells: readonly (string | number)[]): void =>
   console.log(name.padEnd(20) + cells.map((cell) => ` ${cell}`.padStart(12)).join(''));
 
 const step = async (name: string, work: () => Promise<unknown>, load?: Writes): Promise<void> => {
+  if (isSkipped(name)) return;
   const [sinceMs, views, stop] = [performance.now(), cluster.views, startMeter(cluster)];
   const working = work();
   const pauseMs = await load?.during(() => working);
   const remark = await working;
-  const { cpuMs, peakMiB } = stop();
+  const { cpuMs, peakMiB, stallMs } = stop();
+  if (peakMiB >= limitMiB) stepsAboveLimit.push(name);
   const seconds = [performance.now() - sinceMs, cpuMs].map((ms) => (ms / 1000).toFixed(1));
   print(
     name,
     ...seconds,
     pauseMs?.toFixed(0) ?? '',
+    stallMs,
     cluster.views - views,
     peakMiB,
     ...(typeof remark === 'string' ? [remark] : []),
@@ -59,14 +91,30 @@ const moveHalf = async (): Promise<void> => {
   await cluster.ironkeel(['client', '--timeout', `${timeoutMs}`, 'shard', upperHalf, '', 'g2']).succeeded();
 };
 
+const quotaUsed = async (): Promise<string> => {
+  const leader = await cluster.leader();
+  const share =
+    (await leader.metric('ironkeel_store_used_bytes')) / (await leader.metric('ironkeel_store_quota_bytes'));
+  return `${Math.round(100 * share)}% of the quota`;
+};
+
+const cacheReplies = async (clusterName: string, load: Writes): Promise<void> => {
+  if (Number.isFinite(limitMiB) && store.cluster.application === 'kv')
+    await step('cache replies', () => fillReplyCache(cluster, clusterName).then(quotaUsed), load);
+};
+
 try {
   for (const node of cluster.nodes) node.bin = earlierBin ?? node.bin;
   await cluster.start();
   const writes = new Writes(await store.connect(cluster), store.valueBytes);
-  print('step', 'seconds', 'CPU s', 'pause ms', 'new views', 'peak MiB');
-  await step('fill', () => writes.fill(values), writes);
+  print('step', 'seconds', 'CPU s', 'pause ms', 'stall ms', 'new views', 'peak MiB');
+  // Release 0.4.0 takes in less than 1 MB per second at 30 ms, so the earlier build is filled without the delay.
+  if (earlierBin !== undefined) await cluster.network.linkAll({ ...link, rttMs: 0 });
+  await step('fill', () => writes.fill(values).then(quotaUsed), writes);
+  await cluster.network.linkAll(link);
   // The upgrade comes first, so that the other steps test this build.
   if (earlierBin !== undefined) await step('upgrade', () => upgrade(cluster), writes);
+  await cacheReplies('links', writes);
   await step('kill the leader', () => killLeader(cluster), writes);
   await step('replace a node', () => replace(cluster), writes);
   for (const side of ['sender', 'receiver'] as const)
@@ -83,10 +131,14 @@ try {
   await step('restore', () => restore(cluster));
   writes.acknowledged.splice(backedUp);
   writes.client = await store.connect(cluster);
-  await step('replace a node', () => replace(cluster), writes);
-  await step('verify', () => writes.verify());
+  if (!isSkipped('restore')) await cacheReplies('restored', writes);
+  await step('replace again', () => replace(cluster), writes);
+  await step('verify again', () => writes.verify());
   await writes.client.close();
-  console.log('Every acknowledged write was read back.');
+  if (stepsAboveLimit.length > 0) throw new Error(`a node reached ${limitMiB} MiB in: ${stepsAboveLimit.join(', ')}`);
+  if (!isSkipped('verify')) console.log('Every acknowledged write was read back.');
 } finally {
   await cluster.close();
 }
+// The clients of the cached replies are still open.
+process.exit();
