@@ -30,7 +30,7 @@ import { type MemberView, memberHealth, membershipStatusBy } from './refinement/
 import { groupSnapshots } from './refinement/groups/snapshots.js';
 import type { ReplicatedTypes } from './refinement/groups/types.js';
 import { groupVersions, innerVersions, startVersionOf } from './refinement/groups/versions.js';
-import { wholeImage } from './refinement/groups/whole-image.js';
+import { wholeImage, wholeImageOf } from './refinement/groups/whole-image.js';
 import { raftStepInvariants } from './refinement/invariants.js';
 import { snapshotTransfers } from './refinement/stored.js';
 import { groupConstants, innerCluster, parametersWith } from './shared/groups/configuration.js';
@@ -49,7 +49,7 @@ export interface ReplicatedOptions<T extends SystemTypes, H = unknown> {
   readonly first?: readonly string[];
   /** Actions whose witnesses the leader chooses and logs. Every member takes the others with their own witnesses. */
   readonly chosen?: readonly string[];
-  /** How a host's state is sent to a member that is far behind; by default whole, as JSON. */
+  /** How a host's state is sent to a member that is far behind; by default as JSON. */
   readonly image?: StateImage<T['state']>;
   /** Loads imperative code for the replicated host. Without it, members run the inner protocol as their machine. */
   readonly machine?: () => Promise<HostedMachine<T['constants'], T['state'], T['message'], H>>;
@@ -183,6 +183,7 @@ const innerOf = (parts: InnerParts, options: ReplicatedOptions<SystemTypes>): In
     isRead: options.isRead ?? (() => false),
     firstInputs: (seed) => (protocol.boot === undefined ? upgrades : [protocol.boot(seed), ...upgrades]),
     image: options.image ?? wholeImage(storedInner(parts)),
+    ...((options.image ?? options.machine) === undefined && { plain: { ...storedInner(parts), wholeImageOf } }),
     first: options.first ?? [],
     chosen: options.chosen ?? [],
     hasLeft: (state) => returning?.hasLeft(state) === true,

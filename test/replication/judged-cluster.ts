@@ -1,10 +1,10 @@
-/** Three judged replicas of the key-value store in one process. They step together, and a packet takes one round. */
+/** Three judged replicas in one process. They step together, and a packet takes one round. */
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import { E, type EndPoint, endPoint, type HostTypes, Inbox, type SystemDefinition } from '../../src/index.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { operationCodec } from '../../src/replication/shared/applications/kv.js';
-import { joined, protocolVersion, type ServiceMessage } from '../../src/replication/shared/messages.js';
+import { joined, protocolVersion } from '../../src/replication/shared/messages.js';
 import { bootSource } from '../../src/spec/boot.js';
 import { natMax } from '../../src/spec/nat.js';
 import type { Packet } from '../../src/spec/packet.js';
@@ -14,7 +14,7 @@ type Message = HostTypes['message'];
 
 export const roundMs = 50;
 export const replicas = [1, 2, 3].map((n) => endPoint(`10.0.0.${n}:1`));
-const client = endPoint('10.0.0.9:1');
+export const client = endPoint('10.0.0.9:1');
 const links = { isSendingTo: () => false, hasBacklog: () => false, isArrivingFrom: () => false };
 
 const right = <A>(result: E.Either<unknown, A>): A => {
@@ -22,13 +22,16 @@ const right = <A>(result: E.Either<unknown, A>): A => {
   return result.right;
 };
 
-/** A cluster of `engine` at the current protocol version, with one open session. */
-export const judgedCluster = async (engine: string, parameters: Readonly<Record<string, number>>) => {
-  const definition = (await (await systemNamed(engine))?.definition()) as unknown as SystemDefinition<HostTypes>;
+/** A cluster of any system, which has had the time to elect a leader. */
+export const judgedNodes = (
+  definition: SystemDefinition<HostTypes>,
+  parameters: Readonly<Record<string, number>>,
+  { application, group }: { readonly application?: string; readonly group?: string } = {},
+) => {
   const { codec, protocol } = definition.refinement;
-  const described = { nodes: replicas.map((address, i) => ({ id: `n${i}`, address })), application: 'kv', parameters };
+  const described = { nodes: replicas.map((address, i) => ({ id: `n${i}`, address, group })), application, parameters };
   const constants = right(definition.constants(described));
-  let [rounds, seqno] = [0, 0];
+  let rounds = 0;
   const nodes = replicas.map((me) => {
     const inbox = new Inbox<Message>(4096);
     const io = new PhasedStepIo<Message, never>({
@@ -51,7 +54,7 @@ export const judgedCluster = async (engine: string, parameters: Readonly<Record<
     const node = nodes.find(({ me }) => me === packet.target && !stopped.has(me));
     node?.inbox.push({ packet, bytes: codec.encode(packet.message) });
   };
-  const toAll = (source: EndPoint, message: ServiceMessage): void => {
+  const toAll = <M extends Message>(source: EndPoint, message: M): void => {
     for (const target of replicas) deliver({ source, target, message });
   };
   const run = (ms = roundMs): void => {
@@ -68,20 +71,29 @@ export const judgedCluster = async (engine: string, parameters: Readonly<Record<
       for (const packet of sent.slice(from)) deliver(packet);
     }
   };
-  const ask = (operation: Parameters<typeof operationCodec.encode>[0]): void => {
-    const value = joined([operationCodec.encode(operation)]);
-    toAll(client, { tag: 'request', session: 0, token: 1, seqno: ++seqno, floor: 1, until: natMax, value });
-  };
   for (const [seed, target] of replicas.entries())
     if (protocol.boot) deliver({ source: bootSource, target, message: protocol.boot(seed) });
   run(2000);
-  toAll(versionSource, { tag: 'upgrade', version: protocolVersion });
-  toAll(client, { tag: 'open', token: 1, ordered: false, opener: '' });
-  run(1000);
   const health = (address: EndPoint) => definition.health?.host?.(nodes[replicas.indexOf(address)]?.host as never);
   const isTransferring = (address: EndPoint): boolean => {
     const state = nodes[replicas.indexOf(address)]?.judge.state;
     return definition.refinement.trace.transfers?.without(state) !== state;
   };
-  return { isTransferring, nodes, stopped, sent, deliver, run, ask, health };
+  return { isTransferring, nodes, stopped, sent, deliver, run, toAll, health };
+};
+
+/** The key-value store on `engine` at the current protocol version, with one open session. */
+export const judgedCluster = async (engine: string, parameters: Readonly<Record<string, number>>) => {
+  const definition = (await (await systemNamed(engine))?.definition()) as unknown as SystemDefinition<HostTypes>;
+  const cluster = judgedNodes(definition, parameters, { application: 'kv' });
+  const { toAll, run } = cluster;
+  let seqno = 0;
+  const ask = (operation: Parameters<typeof operationCodec.encode>[0]): void => {
+    const value = joined([operationCodec.encode(operation)]);
+    toAll(client, { tag: 'request', session: 0, token: 1, seqno: ++seqno, floor: 1, until: natMax, value });
+  };
+  toAll(versionSource, { tag: 'upgrade', version: protocolVersion });
+  toAll(client, { tag: 'open', token: 1, ordered: false, opener: '' });
+  run(1000);
+  return { ...cluster, ask };
 };

@@ -137,3 +137,6 @@ export const wholeOrPieceOf =
     const fits = E.isRight(text) && Buffer.byteLength(text.right) <= wholeBytesMax;
     return fits ? { bytes: encoder.encode(text.right), next: null } : pieceOf(value, null, bytesMax);
   };
+
+/** Measures, splits and joins any storable value, for an engine that sends states without a format of their own. */
+export const valuePieces = { bytesOf: bytesOfValue, piece: pieceOf, join: joinPiece } as const;

@@ -1,4 +1,6 @@
 /** `ironkeel/replication/shared`: the messages, requests and parameters that an engine's host and protocol share. */
+
+export { valuePieces } from '../../protocol/values/pieces.js';
 export type { AnyApplication, Application } from './application.js';
 export {
   type Configuration,

@@ -12,13 +12,16 @@ import {
 import type { Image, MemberChange } from '../shared/core.js';
 import {
   type AppliedCodec,
+  type AppliedRecord,
   type Command,
   commandCodec,
   type Executable,
+  imageOfRecord,
   type MachineConstants,
   type MachineMessage,
   piecesOf,
   type Reply,
+  recordIn,
   type Usage,
 } from '../shared/machine.js';
 import type { Entry } from '../shared/messages.js';
@@ -56,9 +59,10 @@ export class MachineHost implements Host<MachineMessage, ActionRecord> {
     this.consensus = new Consensus(
       { me, founders: nodes, contacts: nodes, parameters },
       {
-        pieces: piecesOf(executable),
+        pieces: piecesOf(executable, codec),
         life: () => this.life,
-        capture: () => this.#capture(),
+        capture: () => imageOfRecord(codec, this.#record()),
+        plainState: () => this.#record(),
         install: (_, image) => this.#install(image),
       },
     );
@@ -147,19 +151,18 @@ export class MachineHost implements Host<MachineMessage, ActionRecord> {
     membership.promote(peer, change);
   }
 
-  #capture(): Image {
+  #record(): AppliedRecord {
     const replies = [...this.replies.keys()]
       .sort()
       .map((client) => [client, this.replies.get(client) as Reply] as const);
     const { app, time, count, usage } = this;
-    if (usage !== undefined) return { head: this.#codec.encode({ app: null, time, count, replies, usage }), app };
-    return { head: this.#codec.encode({ app, time, count, replies }), app: null };
+    return { app, time, count, replies, ...(usage && { usage }) };
   }
 
-  #install({ head, app }: Image): boolean {
-    const record = this.#codec.decode(head);
+  #install(image: Image): boolean {
+    const record = recordIn(this.#codec, image);
     if (record === undefined) return false;
-    this.app = record.usage === undefined ? record.app : app;
+    this.app = record.app;
     this.usage = record.usage;
     this.time = record.time;
     this.count = record.count;

@@ -27,6 +27,8 @@ export interface HostFront {
   /** The node's incarnation ID. */
   life(): number;
   capture(): Image;
+  /** The applied state as one immutable value, if `capture` would encode all of it in one step. */
+  plainState?(): unknown;
   /** Takes over the state after `index` entries. Returns false, and changes nothing, if the image is malformed. */
   install(index: number, image: Image): boolean;
   /** The data of a new leader's first entry; by default empty. */

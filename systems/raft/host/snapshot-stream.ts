@@ -1,6 +1,7 @@
 /** Which pieces of a snapshot a leader sends to one follower (README.md, "Compaction and snapshots"). */
 import { equalBytes } from '../../../src/host/index.js';
 import type { Cursor, Peered } from '../shared/messages.js';
+import { preferredCursor } from '../shared/split-image.js';
 
 /** A piece with its position. */
 export type Piece = Pick<Peered<'piece'>, 'at' | 'bytes' | 'next'>;
@@ -44,6 +45,7 @@ export class SnapshotStream {
   /** A pull acknowledges the pieces before `at`. Returns whether any of them was in flight. */
   acknowledge(at: Cursor, nowMs: number): boolean {
     const all = this.#inFlight;
+    if (isExpected(preferredCursor(this.#next), at)) this.#next = at;
     const count = isExpected(this.#next, at) ? all.length : all.findIndex((piece) => isExpected(piece.at, at));
     if (count <= 0) return false;
     for (const { length } of all.splice(0, count)) this.receivedBytes += length;
@@ -56,7 +58,7 @@ export class SnapshotStream {
   rewind(at: Cursor): void {
     this.#inFlight = [];
     this.#next = at;
-    if (at.tag === 'head') this.receivedBytes = at.offset;
+    if (at.tag === 'head') this.receivedBytes = Math.min(this.receivedBytesMax, at.offset);
   }
 
   /** Up to `count` further pieces, as far as the window allows. */

@@ -4,6 +4,14 @@ import { E, type EndPoint } from '../../../src/host/index.js';
 import { sliceOfParts } from '../../../src/replication/shared/index.js';
 import { catchUpFactor, compactionEntries, joinedHead, snapshotIdleTimeouts } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peered } from '../shared/messages.js';
+import {
+  isSplit,
+  isWorthSplitting,
+  joinedApp,
+  preferredCursor,
+  splitImage,
+  splitPieceAt,
+} from '../shared/split-image.js';
 import { actions } from './actions.js';
 import type { Replication } from './replication.js';
 import type { Follower, ReceivedSnapshot, SentSnapshot, Server } from './server.js';
@@ -48,8 +56,10 @@ export class Snapshots {
     const s = this.#server;
     if (s.outbound !== null && s.outbound.index >= s.log.base) return;
     if (!peers.some(({ mode }) => mode === 'snapshot')) return;
-    s.record(actions.takeSnapshot);
-    const { head, tail, app } = s.front.capture();
+    const state = s.front.plainState?.();
+    const splits = isWorthSplitting(state);
+    s.record(splits ? { ...actions.takeSnapshot, witness: true } : actions.takeSnapshot);
+    const { head, tail, app } = splits ? splitImage(state) : s.front.capture();
     const lastTerm = s.log.termAt(s.applied) as number;
     s.outbound = { index: s.applied, lastTerm, config: s.log.configs[0] as Config, head, ...(tail && { tail }), app };
     for (const { mode, address } of peers) if (mode === 'snapshot') this.#replication.offer(address);
@@ -118,6 +128,10 @@ export class Snapshots {
   #pieceAt(at: Cursor): Piece | undefined {
     const { parameters, front } = this.#server;
     const outbound = this.#server.outbound as SentSnapshot;
+    if (isSplit(outbound)) {
+      const piece = splitPieceAt(front.pieces, outbound, at, parameters.pieceBytesMax);
+      return piece && { at, ...piece };
+    }
     if (at.tag === 'head') {
       const { bytes, hasMore } = sliceOfParts(outbound, at.offset, parameters.pieceBytesMax);
       return {
@@ -175,9 +189,10 @@ export class Snapshots {
     const s = this.#server;
     const { inbound } = s;
     if (inbound === null || inbound.index !== index || !isExpected(inbound.at, at)) return;
-    if (at.tag === 'head') s.inbound = { ...inbound, at: next, head: [...inbound.head, new Uint8Array(bytes)] };
+    if (at.tag === 'head')
+      s.inbound = { ...inbound, at: preferredCursor(next), head: [...inbound.head, new Uint8Array(bytes)] };
     else {
-      const joined = s.front.pieces.join(inbound.app, bytes);
+      const joined = joinedApp(s.front.pieces, inbound, bytes);
       // Not simulated: only a faulty peer fails this check.
       s.inbound = E.isLeft(joined) ? null : { ...inbound, at: next, app: joined.right };
     }

@@ -13,6 +13,7 @@ import {
 } from '../../../src/protocol/index.js';
 import type { Image, Pieces } from '../shared/core.js';
 import { type Cursor, type Peered, type PeerMessage, peerTags } from '../shared/messages.js';
+import { splitImage } from '../shared/split-image.js';
 import {
   campaignBegun,
   campaigning,
@@ -61,6 +62,8 @@ export interface Front<S extends WithRaft> {
   readonly piecesOf: (s: S) => Pieces;
   /** The applied state. Equal states must give equal bytes. */
   readonly capture: (s: S) => Image;
+  /** The applied state as one value, if a leader may send it as a split image. */
+  readonly plainState?: (s: S) => unknown;
   /** `s` with the state after `index` entries; `undefined` if the image is malformed. */
   readonly install: (s: S, index: number, image: Image) => S | undefined;
   /** The applied entries up to this index must not be sent to another server, which could not execute them. */
@@ -158,7 +161,7 @@ export const coreActions = <S extends WithRaft, M>(front: Front<S>): CoreActions
       state: withRaft(front.reboot?.(s) ?? s, rebooted(contextOf(s), s.raft, booted)),
       sends: [],
     })),
-    // The witnesses of `receive` and `checkQuorum` are optional, because earlier WALs have none.
+    // The witnesses of `receive`, `checkQuorum` and `takeSnapshot` are optional, because earlier WALs have none.
     receive: onAt(peerTags, (s, packet, nowMs, cursors?: readonly Cursor[]) =>
       lifted(s, received(contextOf(s), s.raft, packet, nowMs, piecesOf(s), cursors)),
     ),
@@ -186,9 +189,11 @@ export const coreActions = <S extends WithRaft, M>(front: Front<S>): CoreActions
     compact: choosing((s) => compactionTargets(contextOf(s), s.raft, front.baseMin?.(s))).when((s, base) =>
       lifted(s, compacted(s.raft, base)),
     ),
-    takeSnapshot: when((s) =>
-      needsSnapshot(s.raft) ? lifted(s, snapshotTaken(contextOf(s), s.raft, front.capture(s))) : undefined,
-    ),
+    takeSnapshot: when((s, splits?: boolean) => {
+      if (!needsSnapshot(s.raft)) return undefined;
+      const state = splits === true ? front.plainState?.(s) : undefined;
+      return lifted(s, snapshotTaken(contextOf(s), s.raft, state === undefined ? front.capture(s) : splitImage(state)));
+    }),
   };
   // The compiler cannot see that a type parameter includes Raft's messages.
   return { deciding, sending } as unknown as CoreActions<S, M>;

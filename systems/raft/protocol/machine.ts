@@ -16,13 +16,16 @@ import {
 import type { MemberChange, Pieces } from '../shared/core.js';
 import {
   type AppliedCodec,
+  type AppliedRecord,
   type ClientMessage,
   commandCodec,
   type Executable,
+  imageOfRecord,
   type MachineConstants,
   type MachineMessage,
   piecesOf,
   type Reply,
+  recordIn,
   type Usage,
 } from '../shared/machine.js';
 import type { Entry } from '../shared/messages.js';
@@ -66,19 +69,23 @@ const contextOf = ({ me, life, constants }: Server): Context => ({
 
 const withRaft = (s: Server, raft: Raft): Server => ({ ...s, raft });
 
+const recordOf = ({ machine: { app, time, count, replies, usage } }: Server): AppliedRecord => ({
+  app,
+  time,
+  count,
+  replies: [...replies].sort(([a], [b]) => (a < b ? -1 : 1)),
+  ...(usage && { usage }),
+});
+
 const frontOf = (codec: AppliedCodec, pieces: Pieces): Front<Server> => ({
   contextOf,
   withRaft,
   piecesOf: () => pieces,
-  capture: ({ machine }) => {
-    const record = { ...machine, replies: [...machine.replies].sort(([a], [b]) => (a < b ? -1 : 1)) };
-    if (machine.usage === undefined) return { head: codec.encode(record), app: null };
-    return { head: codec.encode({ ...record, app: null }), app: machine.app };
-  },
-  install: (s, _, { head, app }) => {
-    const record = codec.decode(head);
-    if (record === undefined) return undefined;
-    return { ...s, machine: { ...record, ...(record.usage && { app }), replies: PersistentMap.of(record.replies) } };
+  capture: (s) => imageOfRecord(codec, recordOf(s)),
+  plainState: recordOf,
+  install: (s, _, image) => {
+    const record = recordIn(codec, image);
+    return record && { ...s, machine: { ...record, replies: PersistentMap.of(record.replies) } };
   },
 });
 
@@ -153,7 +160,7 @@ export const machineProtocol = <A>(
   codec: AppliedCodec,
 ): ActionProtocol<MachineConstants, MachineServer<A>, MachineMessage, ActionStep<MachineMessage>> => {
   const { onAt, when, choosing } = actionsOf<Server, MachineMessage>();
-  const { deciding, sending: all } = coreActions<Server, MachineMessage>(frontOf(codec, piecesOf(executable)));
+  const { deciding, sending: all } = coreActions<Server, MachineMessage>(frontOf(codec, piecesOf(executable, codec)));
   // No leader is ever removed from a cluster whose nodes are fixed.
   const { abdicate: _, ...sending } = all;
   const init = (constants: MachineConstants, me: EndPoint): Server => ({

@@ -4,6 +4,7 @@ import { E, type EndPoint, equalBytes } from '../../../src/protocol/index.js';
 import { sliceOfParts } from '../../../src/replication/shared/index.js';
 import { catchUpFactor, compactionEntries, type Image, joinedHead, type Pieces } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peered } from '../shared/messages.js';
+import { isSplit, joinedApp, preferredCursor, splitPieceAt } from '../shared/split-image.js';
 import { hasEntry } from './follower.js';
 import { offersTo, stableIndex, withoutCompacted } from './leader.js';
 import { compactedTo, emptyLogAt, termAt } from './log.js';
@@ -92,6 +93,7 @@ const pieceAt = (
   bytesMax: number,
   pieces: Pieces,
 ): Pick<Peered<'piece'>, 'bytes' | 'next'> | undefined => {
+  if (isSplit(outbound)) return splitPieceAt(pieces, outbound, at, bytesMax);
   if (at.tag === 'head') {
     const { bytes, hasMore } = sliceOfParts(outbound, at.offset, bytesMax);
     return { bytes, next: hasMore ? { tag: 'head', offset: at.offset + bytesMax } : { tag: 'app', after: null } };
@@ -128,8 +130,9 @@ const isSameCursor = (a: Cursor, b: Cursor): boolean => {
 export const onPiece = (c: Context, r: Raft, source: EndPoint, m: Peered<'piece'>, pieces: Pieces): Effect => {
   const { inbound } = r;
   if (inbound?.index !== m.index || inbound.at === null || !isSameCursor(inbound.at, m.at)) return silent(r);
-  if (m.at.tag === 'head') return pulling(c, r, source, { ...inbound, at: m.next, head: [...inbound.head, m.bytes] });
-  const app = pieces.join(inbound.app, m.bytes);
+  if (m.at.tag === 'head')
+    return pulling(c, r, source, { ...inbound, at: preferredCursor(m.next), head: [...inbound.head, m.bytes] });
+  const app = joinedApp(pieces, inbound, m.bytes);
   // Not simulated: only a faulty peer fails this check.
   if (E.isLeft(app)) return silent({ ...r, inbound: null });
   return pulling(c, r, source, { ...inbound, at: m.next, app: app.right });

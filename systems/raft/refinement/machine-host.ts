@@ -3,7 +3,9 @@ import type { EndPoint } from '../../../src/protocol/index.js';
 import { type Component, type PersistentComponent, table } from '../../../src/refinement/index.js';
 import { MachineHost } from '../host/machine-host.js';
 import type { MachineServer } from '../protocol/machine.js';
+import type { Image } from '../shared/core.js';
 import type { AppliedCodec, Executable, MachineConstants } from '../shared/machine.js';
+import { isSplit } from '../shared/split-image.js';
 import { coreComponents, restoreCore } from './components.js';
 import { coreHealth } from './health.js';
 import { runningService } from './machine-service.js';
@@ -17,8 +19,18 @@ const app: PersistentComponent<MachineHost, Server> = {
   protocol: (s) => s.machine.app,
 };
 
+const shapedLike = (outbound: Image | null, state: unknown): unknown =>
+  outbound !== null && isSplit(outbound) ? { app: state } : state;
+
+/** The machine's state, at the place where the snapshot that is being sent has it. */
+const snapshotSource: typeof app = {
+  ...app,
+  host: (h) => shapedLike(h.consensus.server.outbound, h.app),
+  protocol: (s) => shapedLike(s.raft.outbound, s.machine.app),
+};
+
 const components: readonly Component<MachineHost, Server>[] = [
-  ...coreComponents<MachineHost, Server>(app),
+  ...coreComponents<MachineHost, Server>(snapshotSource),
   {
     kind: 'whole',
     name: 'machine',

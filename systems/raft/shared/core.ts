@@ -69,6 +69,8 @@ export interface Pieces {
     bytesMax: number,
   ): { readonly bytes: Uint8Array; readonly next: Uint8Array | null } | undefined;
   join(app: unknown, bytes: Uint8Array): E.Either<string, unknown>;
+  /** Converts the state of a split image (split-image.ts) to the image that a follower of release 0.4.0 reads. */
+  unsplit?(state: unknown): Image;
 }
 
 /** A membership change that a state machine asks for. */

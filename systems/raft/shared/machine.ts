@@ -13,8 +13,9 @@ import {
   schema,
   type TypeOf,
 } from '../../../src/host/index.js';
-import { coreParameterTable, type Pieces } from './core.js';
+import { coreParameterTable, type Image, type Pieces } from './core.js';
 import { type PeerMessage, peerFields } from './messages.js';
+import { isSplit } from './split-image.js';
 
 const requestBytesMax = 64 * 1024;
 const replyBytesMax = 1024 * 1024;
@@ -86,7 +87,6 @@ export interface Executable<A> {
 
 /** The applied state, as a snapshot carries it. */
 export interface AppliedRecord {
-  /** Null if there is a `usage`: the state then follows in pieces. */
   readonly app: unknown;
   readonly usage?: Usage;
   readonly time: number;
@@ -108,12 +108,23 @@ export const noPieces: Pieces = {
   join: () => E.right(null),
 };
 
-/** A service's state follows the head in pieces, but only from protocol version 2 on. */
-export const piecesOf = ({ serviceLimits: limits }: Executable<unknown>): Pieces =>
-  limits === undefined
-    ? noPieces
-    : {
-        initial: null,
-        piece: (app, after, bytesMax) => (app === null ? noPieces : limits).piece(app, after, bytesMax),
-        join: (app, bytes) => (bytes.length === 0 ? noPieces : limits).join(app, bytes),
-      };
+/** A service's state follows the head in pieces, but only from protocol version 2 on, when it has a `usage`. */
+export const imageOfRecord = (codec: AppliedCodec, record: AppliedRecord): Image =>
+  record.usage === undefined
+    ? { head: codec.encode(record), app: null }
+    : { head: codec.encode({ ...record, app: null }), app: record.app };
+
+/** The applied state in a received image; `undefined` if it is malformed. */
+export const recordIn = (codec: AppliedCodec, image: Image): AppliedRecord | undefined => {
+  if (isSplit(image)) return image.app as AppliedRecord;
+  const record = codec.decode(image.head);
+  return record?.usage === undefined ? record : { ...record, app: image.app };
+};
+
+export const piecesOf = ({ serviceLimits: limits }: Executable<unknown>, codec: AppliedCodec): Pieces => ({
+  initial: null,
+  piece: (app, after, bytesMax) =>
+    (limits === undefined || app === null ? noPieces : limits).piece(app, after, bytesMax),
+  join: (app, bytes) => (limits === undefined || bytes.length === 0 ? noPieces : limits).join(app, bytes),
+  unsplit: (record) => imageOfRecord(codec, record as AppliedRecord),
+});

@@ -2,6 +2,7 @@
 import type { DecisionRule } from '../../../../src/checks/index.js';
 import { equalValues } from '../../../../src/refinement/index.js';
 import { termIn } from '../../refinement/history.js';
+import { preferredCursor } from '../../shared/split-image.js';
 import { contains, isFromVoter, type RaftStep, sentOf } from './journal.js';
 
 const installs = ({ action, before, after }: RaftStep): boolean => action === 'install' && before.log !== after.log;
@@ -55,7 +56,7 @@ export const snapshotRules: readonly DecisionRule<RaftStep>[] = [
       if (is === null || (is === was && journal === previous)) return false;
       const isNext =
         m?.tag === 'piece'
-          ? journal === previous && equalValues([m.index, m.at, m.next], [was?.index, was?.at, is.at])
+          ? journal === previous && equalValues([m.index, m.at, preferredCursor(m.next)], [was?.index, was?.at, is.at])
           : is.head.length === 0 && equalValues(is.at, { tag: 'head', offset: 0 });
       return !(isNext && journal.offers.has(is.index)) && { index: is.index, from: was?.at, to: is.at };
     },

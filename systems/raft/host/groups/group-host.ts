@@ -8,7 +8,7 @@ import {
   type StepIo,
 } from '../../../../src/host/index.js';
 import { type Group, type GroupConstants, groupOf } from '../../shared/groups/constants.js';
-import { clockEntry, collecting } from '../../shared/groups/entries.js';
+import { clockEntry } from '../../shared/groups/entries.js';
 import type { HostMachine, InnerMessages, MachineIo } from '../../shared/groups/machine.js';
 import type { InnerMessage, Relay, ReplicatedMessage, TimedAppend } from '../../shared/groups/messages.js';
 import type { Peered, PeerMessage } from '../../shared/messages.js';
@@ -97,9 +97,10 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
     const consensus = new Consensus(
       { me, founders: group.founders, contacts: group.nodes, parameters },
       {
-        pieces: collecting(replica.machine.piece),
+        pieces: replica.pieces,
         life: () => this.life,
         capture: () => replica.capture(),
+        plainState: () => replica.plainState(),
         install: (_, image) => replica.install(image),
         firstEntry: () => this.#firstEntry(),
       },

@@ -1,12 +1,20 @@
 /** A member's copy of the replicated host: it applies entries and answers reads (GROUPS.md, "Entries"). */
 import { E, type EndPoint, groupNameOf, versionSource } from '../../../../src/host/index.js';
-import type { Image } from '../../shared/core.js';
+import type { Image, Pieces } from '../../shared/core.js';
 import type { Group, GroupConstants } from '../../shared/groups/constants.js';
 import { type Directory, type Routes, routesOf, withRoster } from '../../shared/groups/directory.js';
-import { batchCodec, bootSeedOf, headCodec } from '../../shared/groups/entries.js';
-import type { HostMachine, InnerMessages, MachineIo } from '../../shared/groups/machine.js';
+import {
+  batchCodec,
+  bootSeedOf,
+  collecting,
+  groupImage,
+  headCodec,
+  type PlainMachine,
+} from '../../shared/groups/entries.js';
+import type { HostMachine, InnerMessages, MachineIo, ValueMachine } from '../../shared/groups/machine.js';
 import type { InnerMessage, Relay, ReplicatedMessage } from '../../shared/groups/messages.js';
 import type { Entry } from '../../shared/messages.js';
+import { isSplit } from '../../shared/split-image.js';
 
 /** What a replica does to its node. */
 export interface ReplicaEffects extends Pick<MachineIo<InnerMessage>, 'touch'> {
@@ -88,19 +96,41 @@ export class Replica<H extends HostMachine<InnerMessage>> {
     return this.machine.answer(source, message);
   }
 
-  capture(): Image {
-    const { time, started, directory } = this;
-    const { head, app } = this.machine.capture();
-    return { head: new Uint8Array(headCodec.encode({ time, started, directory, inner: head })), app };
+  get pieces(): Pieces {
+    return collecting(this.machine.piece, this.#storedForm?.wholeImageOf);
   }
 
-  install({ head, app }: Image): boolean {
-    const decoded = headCodec.decode(head);
-    if (E.isLeft(decoded) || !this.machine.install(decoded.right.inner, app as readonly Uint8Array[])) return false;
-    this.time = decoded.right.time;
-    this.started = decoded.right.started;
-    this.directory = decoded.right.directory;
+  capture(): Image {
+    return groupImage(this, this.machine.capture());
+  }
+
+  plainState(): PlainMachine | undefined {
+    const { time, started, directory } = this;
+    return this.#storedForm && { time, started, directory, inner: this.#storedForm.capture() };
+  }
+
+  install(image: Image): boolean {
+    const installed = this.#installInner(image);
+    if (installed === undefined) return false;
+    this.time = installed.time;
+    this.started = installed.started;
+    this.directory = installed.directory;
     return true;
+  }
+
+  get #storedForm(): ValueMachine['storedForm'] {
+    return (this.machine as ValueMachine).storedForm;
+  }
+
+  #installInner(image: Image): PlainMachine | undefined {
+    if (isSplit(image)) {
+      const state = image.app as PlainMachine;
+      this.#storedForm?.install(state.inner);
+      return this.#storedForm && state;
+    }
+    const decoded = headCodec.decode(image.head);
+    if (E.isLeft(decoded)) return undefined;
+    return this.machine.install(decoded.right.inner, image.app as readonly Uint8Array[]) ? decoded.right : undefined;
   }
 
   #send(target: EndPoint, message: InnerMessage): void {

@@ -35,6 +35,12 @@ export interface StateImage<S> {
 export interface Inner extends InnerMessages {
   readonly protocol: ActionProtocol<unknown, unknown, InnerMessage, ActionStep<InnerMessage>>;
   readonly image: StateImage<unknown>;
+  /** The stored form of a state, for split images. Absent if the system brings its own image or machine. */
+  readonly plain?: {
+    readonly strip: (state: unknown) => unknown;
+    readonly restore: (own: unknown, stored: unknown) => unknown;
+    readonly wholeImageOf: (stored: unknown) => Image;
+  };
   /** Actions that also precede the inputs of each entry, and that are no reason for an entry by themselves. */
   readonly first: readonly string[];
   /** Actions whose witnesses the leader chooses and logs. */

@@ -9,8 +9,9 @@ import {
   uncheckedProtocolOf,
 } from '../../../../src/protocol/index.js';
 import { type GroupConstants, groupOf } from '../../shared/groups/constants.js';
-import { clockEntry, collecting, headCodec } from '../../shared/groups/entries.js';
+import { clockEntry, collecting, groupImage, headCodec, type PlainMachine } from '../../shared/groups/entries.js';
 import type { ReplicatedMessage, TimedAppend } from '../../shared/groups/messages.js';
+import { isSplit } from '../../shared/split-image.js';
 import { coreActions, type Front } from '../core.js';
 import { clockAfter, initRaft, measuredBy, measuring, type Raft } from '../state.js';
 import { clockActionIn, type Inner } from './entries.js';
@@ -31,8 +32,8 @@ const firstEntry = (inner: Inner, { machine }: Member, r: Raft, nowMs: number): 
 };
 
 const frontOf = (system: Inner): Front<Member> => {
-  const { image } = system;
-  const pieces = collecting(image.piece);
+  const { image, plain } = system;
+  const pieces = collecting(image.piece, plain?.wholeImageOf);
   return {
     contextOf: (s) => {
       const c = contextOf(s);
@@ -40,11 +41,14 @@ const frontOf = (system: Inner): Front<Member> => {
     },
     withRaft,
     piecesOf: () => pieces,
-    capture: ({ machine: { inner, time, started, directory } }) => {
-      const { head, app } = image.capture(inner);
-      return { head: new Uint8Array(headCodec.encode({ time, started, directory, inner: head })), app };
-    },
+    capture: ({ machine }) => groupImage(machine, image.capture(machine.inner)),
+    plainState: ({ machine: { inner, time, started, directory } }): PlainMachine | undefined =>
+      plain && { time, started, directory, inner: plain.strip(inner) },
     install: (s, _, { head, app }) => {
+      if (isSplit({ head, app })) {
+        const { inner, ...rest } = app as PlainMachine;
+        return plain && { ...s, machine: { inner: plain.restore(s.machine.inner, inner), ...rest } };
+      }
       const decoded = headCodec.decode(head);
       if (E.isLeft(decoded)) return undefined;
       const { time, started, directory } = decoded.right;

@@ -6,13 +6,14 @@ import type { EndPoint } from '../../../../src/protocol/index.js';
 import { type Inner, InnerRun, planFor, readAnswered, wantsEntry } from '../../protocol/groups/entries.js';
 import type { Image, Pieces } from '../../shared/core.js';
 import type { LoggedAction, Plan } from '../../shared/groups/entries.js';
-import type { HostMachine, MachineIo } from '../../shared/groups/machine.js';
+import type { MachineIo, ValueMachine } from '../../shared/groups/machine.js';
 import type { InnerMessage } from '../../shared/groups/messages.js';
 
 /** The inner protocol as a `HostMachine`. */
-export class ProtocolMachine implements HostMachine<InnerMessage> {
+export class ProtocolMachine implements ValueMachine {
   state: unknown;
   readonly piece: Pieces['piece'];
+  readonly storedForm: ValueMachine['storedForm'];
   readonly #inner: Inner;
   readonly #me: EndPoint;
   readonly #io: MachineIo<InnerMessage>;
@@ -23,6 +24,14 @@ export class ProtocolMachine implements HostMachine<InnerMessage> {
   constructor(inner: Inner, constants: unknown, me: EndPoint, io: MachineIo<InnerMessage>) {
     this.state = inner.protocol.init(constants, me);
     this.piece = inner.image.piece;
+    const { plain } = inner;
+    this.storedForm = plain && {
+      capture: () => plain.strip(this.state),
+      install: (stored) => {
+        this.state = plain.restore(this.state, stored);
+      },
+      wholeImageOf: plain.wholeImageOf,
+    };
     this.#inner = inner;
     this.#me = me;
     this.#io = io;

@@ -2,11 +2,18 @@
 import { E } from '../../../../src/protocol/index.js';
 import { fromPlain, type HostRefinement, type HostTypes, toPlain } from '../../../../src/refinement/index.js';
 import type { StateImage } from '../../protocol/groups/entries.js';
+import type { Image } from '../../shared/core.js';
 import { noPieces } from '../../shared/machine.js';
+
+/** The image of a state that is already in its stored form. */
+export const wholeImageOf = (stored: unknown): Image => ({
+  head: new TextEncoder().encode(JSON.stringify(toPlain(stored))),
+  app: null,
+});
 
 /** The image of states that are stored as `stored` says. */
 export const wholeImage = (stored: HostRefinement<HostTypes>['trace']): StateImage<unknown> => ({
-  capture: (state) => ({ head: new TextEncoder().encode(JSON.stringify(toPlain(stored.strip(state)))), app: null }),
+  capture: (state) => wholeImageOf(stored.strip(state)),
   piece: noPieces.piece,
   restore: (own, head) => {
     try {

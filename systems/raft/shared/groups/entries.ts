@@ -11,7 +11,7 @@ import {
   type Schema,
   schema,
 } from '../../../../src/host/index.js';
-import type { Pieces } from '../core.js';
+import type { Image, Pieces } from '../core.js';
 import { peerWireMax } from '../messages.js';
 import { groupsMax } from './constants.js';
 import type { InnerMessage } from './messages.js';
@@ -90,11 +90,23 @@ export const headCodec: Codec<SnapshotHead> = codecOf(
   ),
 );
 
+/** The state of a split image: the fields of the head, with the inner state as checkpoints store it. */
+export interface PlainMachine extends Omit<SnapshotHead, 'inner'> {
+  readonly inner: unknown;
+}
+
+/** The image of a group, from that of its inner host. */
+export const groupImage = ({ time, started, directory }: Omit<SnapshotHead, 'inner'>, { head, app }: Image): Image => ({
+  head: new Uint8Array(headCodec.encode({ time, started, directory, inner: head })),
+  app,
+});
+
 /** A receiver collects the pieces of a snapshot as they are. The inner system reads them when it installs it. */
-export const collecting = (piece: Pieces['piece']): Pieces => ({
+export const collecting = (piece: Pieces['piece'], wholeImageOf?: (stored: unknown) => Image): Pieces => ({
   initial: [],
   piece,
   join: (pieces, bytes) => E.right([...(pieces as readonly Uint8Array[]), new Uint8Array(bytes)]),
+  ...(wholeImageOf && { unsplit: (state: PlainMachine) => groupImage(state, wholeImageOf(state.inner)) }),
 });
 
 /** The seed of the inner host's `boot`: the same for all members of a group, and different for each group. */

@@ -65,3 +65,15 @@ export interface HostMachine<M> {
   /** The active version of its protocol. A system that declares `versions.inGroups` must report it. */
   readonly version?: number | undefined;
 }
+
+/** A machine whose state may be a protocol value, which a leader can then send as a split image. */
+export interface ValueMachine extends HostMachine<InnerMessage> {
+  readonly storedForm?:
+    | {
+        /** The state as checkpoints store it. */
+        readonly capture: () => unknown;
+        readonly install: (stored: unknown) => void;
+        readonly wholeImageOf: (stored: unknown) => Image;
+      }
+    | undefined;
+}
