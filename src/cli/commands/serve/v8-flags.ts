@@ -5,7 +5,7 @@
 import { availableParallelism } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
-/** The V8 of Node 20, on which the settings were measured. Later versions have another compiler and other flags. */
+/** The V8 of Node 20, on which the settings were measured. They do not pay on Node 24. */
 const engineVersion = '11.3.';
 
 /**
