@@ -29,13 +29,8 @@ type Measure = (load: Load) => Promise<Figure>;
 
 const warmUpSeconds = 14;
 
-const roundSeconds = 1.5;
-
-/** The rows that the README quotes run long enough to include checkpoints. */
-const headlineSeconds = 15;
-
-const titleOf = (title: string, seconds: number | undefined): string =>
-  seconds === headlineSeconds ? `${title}, ${seconds} s` : title;
+/** Long enough to include checkpoints. */
+const roundSeconds = 15;
 
 const loadOf = ({ scale }: Report, change: Partial<Load>): Load => {
   const load: Load = { op: 'set', clients: 64, connections: 64, warmUpSeconds: 0.4, seconds: roundSeconds, ...change };
@@ -47,12 +42,11 @@ const besideEtcd = (report: Report, ours: Measure, etcd: EtcdServers) => {
   const add = (title: string, change: Partial<Load>, rounds?: number): Promise<void> => {
     const load = loadOf(report, change);
     const measure = async (): Promise<Pair> => ({ ours: await ours(load), peer: await etcdFigure(etcd, load) });
-    return report.add({ title: titleOf(title, change.seconds), peer: 'etcd', unit: '/s' }, measure, rounds);
+    return report.add({ title, peer: 'etcd', unit: '/s' }, measure, rounds);
   };
-  const addWarm = async (title: string, op: Load['op'], warmUp: number, seconds: number): Promise<void> => {
-    for (const connections of [8, 64]) await ours(loadOf(report, { op, connections, seconds: warmUp / 2 }));
-    await add(`${title}, 64 connections`, { op, seconds });
-    if (!report.headlineOnly) await add(`${title}, 8 connections`, { op, connections: 8 });
+  const addWarm = async (title: string, op: Load['op'], warmUp: number): Promise<void> => {
+    await ours(loadOf(report, { op, seconds: warmUp }));
+    await add(title, { op });
   };
   return { add, addWarm };
 };
@@ -73,12 +67,11 @@ const besideRedis = (
   using(redisServer(true), async (redis) => {
     for (const [name, { op, pipeline, requests }] of Object.entries(redisLoads)) {
       if (report.headlineOnly && name !== headline) continue;
-      const seconds = name === headline ? headlineSeconds : 0;
       const load = { op, pipeline, requests: Math.ceil(report.scale * requests) };
       await measureCommands(port, pids, { ...load, requests: (name === 'SET' ? 3 : 1) * load.requests });
-      await report.add({ title: titleOf(`${title}, ${name}`, seconds), peer: 'Redis', unit: '/s' }, async () => ({
-        ours: await measureCommands(port, pids, load, report.scale * seconds),
-        peer: await measureCommands(redis.port(), [redis.pid()], load, report.scale * seconds),
+      await report.add({ title: `${title}, ${name}`, peer: 'Redis', unit: '/s' }, async () => ({
+        ours: await measureCommands(port, pids, load, report.scale * roundSeconds),
+        peer: await measureCommands(redis.port(), [redis.pid()], load, report.scale * roundSeconds),
       }));
     }
   });
@@ -89,11 +82,12 @@ const ironrsm: Comparison = (report) =>
   EtcdCluster.using(true, (etcd) =>
     usingEngine('ironrsm', { resp: true }, async (measure, cluster) => {
       const { add, addWarm } = besideEtcd(report, measure, etcd);
-      await add('IronRSM, writes in the first 5 s, 64 connections', { warmUpSeconds: 0, seconds: 5 }, 1);
-      await addWarm('IronRSM, writes', 'set', warmUpSeconds - 5, headlineSeconds);
-      await add('IronRSM, writes, one client', { clients: 1, connections: 1, seconds: headlineSeconds });
+      await add('IronRSM, writes in the first 5 s', { warmUpSeconds: 0, seconds: 5 }, 1);
+      await addWarm('IronRSM, writes', 'set', warmUpSeconds - 5);
+      await add('IronRSM, writes, one client', { clients: 1, connections: 1 });
       if (report.headlineOnly) return;
-      await addWarm('IronRSM, reads', 'get', 3, roundSeconds);
+      await add('IronRSM, writes, 8 connections', { connections: 8 });
+      await addWarm('IronRSM, reads', 'get', 3);
       await besideRedis(report, 'IronRSM, Redis gateway', (await findLeader(cluster)).respPort ?? 0, pidsOf(cluster));
       await report.add({ title: '`ironkeel client get`', peer: '`node -e 0`', unit: 'ms' }, () =>
         measureClientGet(cluster),
@@ -105,15 +99,15 @@ const ironrsm: Comparison = (report) =>
     }),
   );
 
-const writesBesideEtcd = (report: Report, title: string, measure: Measure, seconds: number): Promise<void> =>
+const writesBesideEtcd = (report: Report, title: string, measure: Measure): Promise<void> =>
   EtcdCluster.using(true, (etcd) =>
-    besideEtcd(report, measure, etcd).addWarm(`${title}, writes`, 'set', warmUpSeconds, seconds),
+    besideEtcd(report, measure, etcd).addWarm(`${title}, writes`, 'set', warmUpSeconds),
   );
 
 const engine =
-  (title: string, system: string, seconds = roundSeconds, check: CheckLevel = 'inline'): Comparison =>
+  (title: string, system: string, check: CheckLevel = 'inline'): Comparison =>
   (report) =>
-    usingEngine(system, { check }, (measure) => writesBesideEtcd(report, title, measure, seconds));
+    usingEngine(system, { check }, (measure) => writesBesideEtcd(report, title, measure));
 
 const etcdGateway: Comparison = (report) => {
   const options = { name: 'report', system: 'ironrsm', application: 'etcd', nodes: 3, check: 'inline' } as const;
@@ -121,7 +115,7 @@ const etcdGateway: Comparison = (report) => {
   return usingCluster(starting, (cluster) => {
     const ports = cluster.nodes.map((node) => node.log().findLast(({ event }) => event === 'ready')?.etcd);
     const servers = { urls: ports.map((port) => `http://127.0.0.1:${port}`), pids: pidsOf(cluster) };
-    return writesBesideEtcd(report, 'IronRSM, etcd gateway', (load) => etcdFigure(servers, load), headlineSeconds);
+    return writesBesideEtcd(report, 'IronRSM, etcd gateway', (load) => etcdFigure(servers, load));
   });
 };
 
@@ -132,11 +126,11 @@ export const headlineComparisons: readonly string[] = ['ironrsm', 'etcd', 'unjud
 export const comparisons: Readonly<Record<string, Comparison>> = {
   ironrsm,
   etcd: etcdGateway,
-  unjudged: engine('IronRSM, `--check off`', 'ironrsm', headlineSeconds, 'off'),
+  unjudged: engine('IronRSM, `--check off`', 'ironrsm', 'off'),
   raft: engine('Raft', 'raft'),
   wormpaxos: engine('WormPaxos', 'wormpaxos'),
   groups: engine('Replicated IronKV, one group', 'ironkv-replicated'),
-  raftkvs: engine('raftkvs', join(packageRoot, 'examples/mpcal/raftkvs/cluster.yaml'), headlineSeconds),
+  raftkvs: engine('raftkvs', join(packageRoot, 'examples/mpcal/raftkvs/cluster.yaml')),
   ironkv: (report) =>
     using(ironkeelServer('ironkv', true), (host) =>
       besideRedis(report, 'IronKV, one host', host.port(), [host.pid()], 'SET'),
