@@ -79,6 +79,9 @@ const objectionWords = (
   }[why];
 };
 
+/** How often a new node is asked before it counts as not running. */
+const surveysMax = 5;
+
 /**
  * Throws if the new node has a remaining member's address, does not run, or has an address that members cannot read.
  */
@@ -87,7 +90,11 @@ const assertCanJoin = async (office: AdminClient, address: EndPoint, remove: End
   const word = idOf(office, address);
   const conflict = await addressConflict(config, [...told.members.filter((member) => member !== remove), address]);
   if (conflict !== undefined) throw refused(conflict);
-  const survey = await surveyNodes(config, answerTimeoutMs);
+  const place = config.nodes.findIndex((node) => node.address === address);
+  let survey = await surveyNodes(config, answerTimeoutMs);
+  // A node that joins a restored cluster is silent while it loads the initial state that it has copied.
+  for (let i = 1; i < surveysMax && E.isRight(survey) && survey.right.conditions[place] === undefined; i++)
+    survey = await surveyNodes(config, answerTimeoutMs);
   if (E.isLeft(survey)) throw new UsageError(`Cannot open a client socket: ${survey.left}.`);
   // Until the cluster has left version 1, a member may run a build that cannot decode the change, and would stall.
   const mayHaveOldBuilds =
@@ -96,7 +103,7 @@ const assertCanJoin = async (office: AdminClient, address: EndPoint, remove: End
     throw new UsageError(
       `${word} has the address ${address}, but the cluster still uses protocol version 1, whose builds may know only IPv4 addresses. Upgrade every node and remove --hold-version first.`,
     );
-  if (survey.right.conditions[config.nodes.findIndex((node) => node.address === address)] === undefined)
+  if (survey.right.conditions[place] === undefined)
     throw new UsageError(
       `${word} does not answer at ${address}, so nothing was changed. Start it first, with ironkeel serve --join or --in-memory. If it is still loading its data, try again.`,
     );
