@@ -24,6 +24,8 @@ export type HistoryVerdict =
       readonly model?: string;
       /** The number of answered requests of each operation that was called. */
       readonly completed?: Readonly<Record<string, number>>;
+      /** The history has no result, so the report does not list it as checked. By default, `completed` decides. */
+      readonly isEmpty?: boolean;
     }
   | { readonly answer: 'not'; readonly violation: Violation }
   | { readonly answer: 'unknown'; readonly why: string };

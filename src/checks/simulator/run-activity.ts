@@ -67,7 +67,8 @@ export class RunActivity<T extends SystemTypes> {
     const { runsProtocol, refinement: ofHosts } = this.#system.definition;
     const history = this.history?.answer === 'linearizable' ? this.history : undefined;
     // A history without a reply is linearizable under any model.
-    const isEmpty = history?.completed !== undefined && Object.values(history.completed).every((count) => count === 0);
+    const counts = history?.completed && Object.values(history.completed);
+    const isEmpty = history?.isEmpty ?? counts?.every((count) => count === 0) ?? false;
     return {
       checked: {
         'host refinement': runsProtocol !== true,

@@ -52,7 +52,7 @@ export class EntryHistory implements ClientHistory<Message> {
       const evidence = { entry, place, lastPlace: placeOf.get(entry), lastEntry: entryAt.get(place) };
       return { answer: 'not', violation: { code: 'NOT_LINEARIZABLE', rule, evidence } };
     }
-    return { answer: 'linearizable' };
+    return { answer: 'linearizable', isEmpty: this.#claims.length === 0 };
   }
 }
 

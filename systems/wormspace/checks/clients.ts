@@ -33,12 +33,14 @@ const resultOf = (call: Call, outcome: Outcome): Result => {
 export class RegisterHistory implements ClientHistory<WormMessage> {
   #state = monitor.init;
   #count = 0;
+  #hasResult = false;
 
   /** Records a call, and returns the function that records its result. */
   called(call: Call): (result: Result) => void {
     const key = String(this.#count++);
     this.#state = monitor.called(this.#state, key, call);
     return (result) => {
+      this.#hasResult ||= result.is !== 'unknown';
       this.#state = monitor.returned(this.#state, key, result);
     };
   }
@@ -52,7 +54,7 @@ export class RegisterHistory implements ClientHistory<WormMessage> {
 
   judge(): HistoryVerdict {
     const { broken, isUndecided } = this.#state;
-    if (broken === null) return { answer: 'linearizable' };
+    if (broken === null) return { answer: 'linearizable', isEmpty: !this.#hasResult };
     if (isUndecided) return { answer: 'unknown', why: 'the monitor of the registers ran out of its budget' };
     const rule = 'the outcomes that clients report are those of write-once registers';
     return { answer: 'not', violation: { code: 'NOT_LINEARIZABLE', rule, evidence: { ...broken } } };

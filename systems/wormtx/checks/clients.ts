@@ -62,7 +62,7 @@ export class TxHistory implements ClientHistory<Message> {
       const rule = 'a client submits a transaction under one number, and reports its decision';
       return { answer: 'not', violation: { code: 'NOT_LINEARIZABLE', rule, evidence: { changes, numbers, report } } };
     }
-    return { answer: 'linearizable' };
+    return { answer: 'linearizable', isEmpty: [...this.#reports.values()].every((report) => report === 'unknown') };
   }
 }
 

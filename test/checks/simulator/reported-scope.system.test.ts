@@ -2,6 +2,9 @@
 import { expect, it } from 'vitest';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { ironrsm } from '../../../systems/ironrsm/index.js';
+import { wormlog } from '../../../systems/wormlog/system.js';
+import { wormspace } from '../../../systems/wormspace/system.js';
+import { wormtx } from '../../../systems/wormtx/system.js';
 import { runOf } from '../../transformers/runs.js';
 
 const system = await ironrsm.simulated();
@@ -26,6 +29,17 @@ it('does not list linearizability if no request was answered', async () => {
   };
   expect((await simulate(withoutLiveness, { ...run, steps: 1 })).checked?.linearizability).toBe(false);
 });
+
+it.each(Object.entries({ wormspace, wormlog, wormtx }))(
+  '%s lists linearizability only with results',
+  async (_, worm) => {
+    const simulated = await worm.simulated();
+    const withoutLiveness = { ...simulated, draw: (...args) => ({ ...simulated.draw(...args), progress: undefined }) };
+    const isListed = async (steps: number) =>
+      (await simulate(withoutLiveness, runOf(1, [], { steps }))).checked?.linearizability;
+    expect([await isListed(1), await isListed(600)]).toEqual([false, true]);
+  },
+);
 
 it('does not list linearizability for a timed service, whose calls are not recorded', async () => {
   const jobs = await ironrsm.simulated('./examples/jobs/jobs-v1.ts');
