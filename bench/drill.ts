@@ -7,6 +7,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { electionsIn } from './drill/elections.js';
 import { probed, startMeter } from './drill/meter.js';
 import { fillReplyCache } from './drill/replies.js';
 import { backUp, killLeader, replace, restore, timeoutMs, upgrade } from './drill/steps.js';
@@ -68,7 +69,7 @@ const print = (name: string, ...cells: readonly (string | number)[]): void =>
 
 const step = async (name: string, work: () => Promise<unknown>, load?: Writes): Promise<void> => {
   if (isSkipped(name)) return;
-  const [sinceMs, views, stop] = [performance.now(), cluster.views, startMeter(cluster)];
+  const [sinceMs, elections, stop] = [performance.now(), electionsIn(cluster), startMeter(cluster)];
   const working = work();
   const pauseMs = await load?.during(() => working);
   const remark = await working;
@@ -80,7 +81,7 @@ const step = async (name: string, work: () => Promise<unknown>, load?: Writes): 
     ...seconds,
     pauseMs?.toFixed(0) ?? '',
     stallMs,
-    cluster.views - views,
+    electionsIn(cluster) - elections,
     peakMiB,
     ...(typeof remark === 'string' ? [remark] : []),
   );
@@ -107,7 +108,7 @@ try {
   for (const node of cluster.nodes) node.bin = earlierBin ?? node.bin;
   await cluster.start();
   const writes = new Writes(await store.connect(cluster), store.valueBytes);
-  print('step', 'seconds', 'CPU s', 'pause ms', 'stall ms', 'new views', 'peak MiB');
+  print('step', 'seconds', 'CPU s', 'pause ms', 'stall ms', 'elections', 'peak MiB');
   // Release 0.4.0 takes in less than 1 MB per second at 30 ms, so the earlier build is filled without the delay.
   if (earlierBin !== undefined) await cluster.network.linkAll({ ...link, rttMs: 0 });
   await step('fill', () => writes.fill(values).then(quotaUsed), writes);

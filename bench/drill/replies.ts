@@ -24,5 +24,6 @@ export const fillReplyCache = async ({ nodes }: LinkedCluster, name: string): Pr
     { tag: 'increment', key: 'visits', by: 1 },
     { tag: 'get', key: 'page' },
   ] as const;
-  for (let i = 0; i < clientCount; i++) orThrow(await new KvClient(socket.another()).all(commands, options));
+  const call = async (): Promise<unknown> => orThrow(await new KvClient(socket.another()).all(commands, options));
+  for (let i = 0; i < clientCount; i += 3) await Promise.all([call(), call(), call()]);
 };
