@@ -50,7 +50,7 @@ const wasOverwritten = (file: AppendedFile): boolean => {
   }
 };
 
-/** Watches the directory itself, and the identity, checkpoints and WAL files that the node writes through `disk`. */
+/** Watches the directory itself, and the identity, checkpoints and WAL files that the node opens through `disk`. */
 export class DirectoryWatch {
   /** The node must use this disk. It refuses to create, rename or remove files in a directory that was replaced. */
   readonly disk: Disk;
@@ -70,7 +70,11 @@ export class DirectoryWatch {
     this.disk = {
       ...disk,
       open: (path, how) => {
-        if (how === 'r') return disk.open(path, how);
+        if (how === 'r') {
+          // A node that continues the recovered WAL still needs the files that it read.
+          if (!this.#inodes.has(resolve(path))) this.#remember(resolve(path));
+          return disk.open(path, how);
+        }
         this.#assertIntact();
         const fd = disk.open(path, how);
         if (this.#remember(resolve(path)) && how === 'wx')

@@ -59,7 +59,7 @@ export class DurableNode<T extends HostTypes> {
   /** What recovery found out about the node's clock. */
   readonly recoveredClock: Omit<StoredClock, 'anchor'>;
   readonly #parts: DurableParts<T>;
-  /** The recovered state, held until `begin` has checkpointed it. */
+  /** The recovered state, held until `begin` has made it durable. */
   #first: T['state'] | undefined;
   #records: JournalWriter<T['action']> | undefined;
   #lastStep = 0;
@@ -106,7 +106,7 @@ export class DurableNode<T extends HostTypes> {
   }
 
   /**
-   * Opens this process's WAL, checkpoints any recovered state and deletes older files. Idempotent. Call it before the
+   * Opens this process's WAL, after the recovered one or after a new checkpoint. Idempotent. Call it before the
    * node stores a bootstrap record or takes a step. A `Left` is the rest of an error sentence; no data is lost.
    */
   begin(): E.Either<string, DurableNode<T>> {
@@ -115,14 +115,16 @@ export class DurableNode<T extends HostTypes> {
     const fileBytesMax = Number.MAX_SAFE_INTEGER; // The WAL rotates at each checkpoint, not by size.
     try {
       const limits = { fileBytesMax, heldBytesMax, preallocatedBytes };
-      const identity = {
+      const own = {
         ...this.#parts.identity,
         life: this.store.life,
         ...versionField(this.store.writtenVersion),
         ...(this.#parts.userState && { hasStateDigests: true }),
       };
+      const continues = this.store.inherit(own);
+      const identity = continues ? { ...own, followsStep: this.store.recovered.step } : own;
       const writer = new JournalWriter({ disk, directory, identity, actionText, ...limits, durable: true });
-      this.store.begin(writer, this.#first ?? definition.refinement.protocol.init(constants, me));
+      if (!continues) this.store.begin(writer, this.#first ?? definition.refinement.protocol.init(constants, me));
       this.#records = writer;
       this.#first = undefined;
       return E.right(this);
@@ -182,7 +184,8 @@ export class DurableNode<T extends HostTypes> {
   rest(): void {
     const { state } = this.#parts.keeper;
     try {
-      if (state !== undefined && this.#lastStep > 0) this.store.rest(this.#writer, this.#lastStep, state);
+      if (state !== undefined && (this.#lastStep > 0 || this.store.hasInherited))
+        this.store.rest(this.#writer, this.#lastStep, state);
     } catch (error) {
       this.#notWritten(error);
     }

@@ -2,12 +2,18 @@
  * A node's durable storage: its identity, a checkpoint, and a WAL of every step since
  * (docs/adr/0014-wal-recovery.md). On restart, the node replays those steps through its protocol.
  */
+
 import { join } from 'node:path';
 import type { BootstrapRecord, Term } from '../bootstrap/messages.js';
 import type { WalPosition } from '../bootstrap/rollback-witness.js';
 import { refusalWords } from '../host/directories.js';
-import type { Disk } from '../host/disk.js';
-import { type JournalHeader, JournalWriteError, type JournalWriter } from '../host/journal/index.js';
+import { type Disk, isSystemError } from '../host/disk.js';
+import {
+  type JournalHeader,
+  type JournalIdentity,
+  JournalWriteError,
+  type JournalWriter,
+} from '../host/journal/index.js';
 import type { StepRecord } from '../host/step/step-io.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { reverted, versionField, writtenVersion } from '../refinement/versions.js';
@@ -21,11 +27,13 @@ import {
   withVersions,
   writeIdentity,
 } from './identity.js';
+import { makeDurable, mayContinue, sizesFrom } from './inherited-wal.js';
 import type { StoredClock } from './node-clock.js';
 import type { Replay } from './replay.js';
 import { SnapshotWriter, writeSnapshot } from './state-file.js';
 import type { StorageProblem } from './storage-problem.js';
 import {
+  allowsContinuedWal,
   type FollowedParts,
   headerIn,
   isBefore,
@@ -33,6 +41,7 @@ import {
   type Place,
   pinProblem,
   placeOfFile,
+  type ReplayedWal,
   recoveredFrom,
   type StateHead,
   stateFile,
@@ -71,6 +80,9 @@ export class NodeStore<T extends HostTypes> {
   #stateAtMs = 0;
   #recoveredVersion: number | undefined;
   #recovered = noPosition;
+  #recoveredWal: ReplayedWal | undefined;
+  /** The WAL bytes that earlier processes wrote since the last checkpoint. */
+  #inheritedBytes = 0;
 
   /** Reads and checks nothing; `open` does that for a directory that may exist. */
   constructor(parts: StoreParts<T>, identity: Identity) {
@@ -168,7 +180,36 @@ export class NodeStore<T extends HostTypes> {
     this.#lastMs = recovered.right.lastMs;
     this.#recoveredVersion = recovered.right.version;
     this.#recovered = recovered.right.position;
+    this.#recoveredWal = recovered.right.wal;
     return E.right(recovered.right.state);
+  }
+
+  /**
+   * Prepares the recovered files for a new WAL with `identity` that continues them. Returns `false` if the caller must
+   * use `begin` instead. A small state gets a checkpoint, which is cheap and shortens the next replay.
+   */
+  inherit(identity: Omit<JournalIdentity, 'incarnation'>): boolean {
+    const wal = this.#recoveredWal;
+    if (wal === undefined || !allowsContinuedWal(this.#parts, this.#identity)) return false;
+    try {
+      if (!mayContinue(this.#parts, wal, identity)) return false;
+      const { stateBytes, walBytes } = sizesFrom(this.#parts, wal.first);
+      if (stateBytes + walBytes < this.#recordBytesMax) return false;
+      makeDurable(this.#parts, wal.last);
+      this.#forgetBefore(wal.first);
+      this.#stateBytes = stateBytes;
+      this.#inheritedBytes = walBytes;
+      return true;
+    } catch (error) {
+      // The disk may still have room for a checkpoint. If that fails too, it reports the error.
+      if (isSystemError(error)) return false;
+      throw error;
+    }
+  }
+
+  /** Whether the WAL since the last checkpoint includes files of earlier processes. */
+  get hasInherited(): boolean {
+    return this.#inheritedBytes > 0;
   }
 
   /** After a restart, durably checkpoints `state` and deletes the older files. Does nothing on the first start. */
@@ -205,7 +246,7 @@ export class NodeStore<T extends HostTypes> {
     for (const event of events) if (event.tag === 'clock') this.#lastMs = event.timeMs;
     const since = {
       stateBytes: this.#stateBytes,
-      recordBytes: writer.fileBytes,
+      recordBytes: this.#inheritedBytes + writer.fileBytes,
       passedMs: this.#lastMs - this.#stateAtMs,
     };
     if (this.#isWriting || !(this.#isRequested || isCheckpointDue(since, this.#recordBytesMax))) return;
@@ -215,6 +256,7 @@ export class NodeStore<T extends HostTypes> {
     if (withoutTransfers(this.#parts, now) !== now && mayAwaitTransfer(since, this.#recordBytesMax)) return;
     const place = { incarnation: writer.incarnation, file: writer.turnPage(step) };
     this.#isRequested = false;
+    this.#inheritedBytes = 0;
     this.#isWriting = true;
     this.#stateAtMs = this.#lastMs;
     this.#write(place, now, (error) => {

@@ -73,7 +73,7 @@ export interface FollowedParts<T extends HostTypes> extends RecordsParts {
   readonly me: EndPoint;
   /** Whether the node may be running, and appending to the WAL. */
   readonly mayRun?: boolean;
-  /** Stores transfers like any other state. Only the runs of earlier simulator versions set it. */
+  /** Stores transfers like any other state, and checkpoints at each start. Only earlier simulator versions set it. */
   readonly keepsTransfers?: boolean | undefined;
   /** If set, a WAL whose state digests do not match is replayed and reported here, instead of being refused. */
   readonly onStateChanged?: ((message: string) => void) | undefined;
@@ -85,6 +85,20 @@ export const withoutTransfers = <T extends HostTypes>(
   state: T['state'],
 ): T['state'] => (keepsTransfers === true ? state : (definition.refinement.trace.transfers?.without(state) ?? state));
 
+/** Whether a start may continue the WAL of the previous start, in the directory of `identity`. */
+export const allowsContinuedWal = <T extends HostTypes>(
+  { definition, keepsTransfers }: FollowedParts<T>,
+  identity: Identity,
+): boolean =>
+  keepsTransfers !== true && versionsIn(identity).pinned >= (definition.refinement.trace.continuesWalSince ?? Infinity);
+
+/** The first and the last of the WAL files that were replayed, and the header of the last start among them. */
+export interface ReplayedWal {
+  readonly first: Place;
+  readonly last: Place;
+  readonly header: JournalHeader;
+}
+
 /** The result of recovery. */
 export interface Recovered<S> {
   /** `undefined` if there is no checkpoint and the node never took a step. */
@@ -95,6 +109,7 @@ export interface Recovered<S> {
   readonly version: number | undefined;
   /** The end of the WAL. */
   readonly position: WalPosition;
+  readonly wal?: ReplayedWal | undefined;
 }
 
 /** The position of a node that has no WAL. */
@@ -286,21 +301,35 @@ const ofNow = <T extends HostTypes>(
   );
 };
 
-/** The state after the steps from `place` on. `checkpoint` is the checkpoint at `place`, if any. */
+/** The first WAL file of the next start, if that start continued from `end` without a checkpoint. */
+const continuationOf = (parts: RecordsParts, end: WalPosition): E.Either<StorageProblem, Place | undefined> => {
+  const place = { incarnation: end.start + 1, file: 1 };
+  const path = journalAt(parts, place);
+  const header = headerOf(parts, path);
+  if (E.isLeft(header)) return header;
+  const step = header.right?.followsStep;
+  if (step === undefined) return E.right(undefined);
+  if (step === end.step) return E.right(place);
+  return E.left(damaged(`${path} follows step ${step}, but the WAL before it ends at step ${end.step}`));
+};
+
+/** The state after the steps from `place` on. `checkpoint` is the state at `place`, unless that is the initial one. */
 const replayed = <T extends HostTypes>(
   parts: FollowedParts<T>,
   identity: Identity,
   replay: Replay,
   place: Place,
   checkpoint: Checkpoint | undefined,
+  first = place,
 ): E.Either<StorageProblem, Recovered<T['state']>> => {
   const recovered = (
     state: unknown,
     lastMs: number,
     version: number,
     position: WalPosition,
+    wal?: ReplayedWal,
   ): E.Either<string, Recovered<T['state']>> =>
-    E.map((now: T['state']) => ({ state: withoutTransfers(parts, now), lastMs, version, position }))(
+    E.map((now: T['state']) => ({ state: withoutTransfers(parts, now), lastMs, version, position, wal }))(
       ofNow(parts, replay, state),
     );
   const header = headerAt(parts, identity, place);
@@ -315,14 +344,22 @@ const replayed = <T extends HostTypes>(
   try {
     const last = runThrough(parts, replay, reader, initial, checkpoint?.nowMs ?? 0);
     if (E.isLeft(last)) return last;
-    const stray = parts.mayRun === true ? undefined : strayAfter(parts, journalPlace(reader.path) ?? place);
-    if (stray !== undefined) return missing(join(parts.directory, stateFile(stray)));
     const { state, lastMs } = last.right;
-    const isNew = checkpoint === undefined && reader.steps === 0;
     const position = { start: place.incarnation, step: reader.steps };
+    const next = allowsContinuedWal(parts, identity) ? continuationOf(parts, position) : E.right(undefined);
+    if (E.isLeft(next)) return next;
+    if (next.right !== undefined) {
+      const restarted = replay.refinement.trace.transfers?.without(state) ?? state;
+      const reached = { state: restarted, nowMs: lastMs, protocolVersion: version };
+      return replayed(parts, identity, replay, next.right, reached, first);
+    }
+    const wal = { first, last: journalPlace(reader.path) ?? place, header: header.right };
+    const stray = parts.mayRun === true ? undefined : strayAfter(parts, wal.last);
+    if (stray !== undefined) return missing(join(parts.directory, stateFile(stray)));
+    const isNew = checkpoint === undefined && reader.steps === 0;
     return isNew
       ? E.right({ state: undefined, lastMs, version, position })
-      : recovered(state, lastMs, version, position);
+      : recovered(state, lastMs, version, position, wal);
   } finally {
     reader.close();
   }

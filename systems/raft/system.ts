@@ -15,6 +15,7 @@ import type { ReplicaTypes } from './refinement/replica-types.js';
 import { storedServer } from './refinement/stored.js';
 import { coreMistakes } from './shared/core.js';
 import { defaultParameters, parameterTable, raftSchema } from './shared/replica.js';
+import { streamingVersion } from './shared/streaming.js';
 import { raft } from './transformer.js';
 
 const nodes = serviceNodes<ReplicaTypes>({
@@ -40,7 +41,7 @@ export const raftSystem = systemOf<ReplicaTypes>({
     },
   }),
   ...nodes,
-  stored: storedServer(nodes.fixed),
+  stored: { ...storedServer(nodes.fixed), continuesWalSince: streamingVersion },
   returning: {
     ...nodes.returning,
     newcomers: (s) => keyedPeers(membershipOf(s), configOf(s.raft), s.raft.introduced),

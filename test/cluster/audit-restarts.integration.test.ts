@@ -1,8 +1,10 @@
 /** Audits of real nodes that stop, crash and lose their disks. */
-import { cpSync, readdirSync, rmSync } from 'node:fs';
+
+import { cpSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { sized } from '../campaign-size.js';
 import { Bench, lastJson, logLines, type Running } from '../cli/command-line.js';
 import { command, RawClient } from '../redis/raw-client.js';
 import { end } from './durable-clusters.js';
@@ -89,6 +91,40 @@ it('passes three replicas through a crash, a clean stop, a lost disk and a damag
   expect(result.requests).toBeGreaterThanOrEqual(100);
   expect(result.rows).toMatchObject([...'aabbbcc'].map((node) => ({ node, steps: expect.toSatisfy((n) => n > 0) })));
 });
+
+it.each(sized(['ironrsm'], ['ironrsm', 'raft']))(
+  'passes %s when both sides of a state transfer are killed, and continue their WALs',
+  { timeout: 240_000 },
+  async (system) => {
+    const parameters = '{ pieceBytesMax: 16384, retainBytesMax: 65536 }';
+    const config = await bench.cluster(3, `system: ${system}\napplication: kv\nparameters: ${parameters}\n`);
+    const startAll = () => Promise.all([journaled(config, 'a'), journaled(config, 'b'), journaled(config, 'c')]);
+    const [a, b, c] = await startAll();
+    const isUpgraded = (id: string): boolean => /"agreed": ?[5-9]/.test(readFileSync(at(`${id}/node.json`), 'utf8'));
+    while (![...'abc'].every(isUpgraded)) await sleep(50);
+    await end([c], 'SIGKILL');
+    await increment(a, 1);
+    const client = clientOf(a);
+    for (let i = 0; i < 300; i++) {
+      client.socket.write(command('SET', `key${i}`, 'x'.repeat(16_000)));
+      expect(await client.line()).toBe('+OK');
+    }
+    client.socket.destroy();
+    const flags = ['--config', config, '--node', 'c', '--data-dir', at('c'), '--journal', at('journals')];
+    const receiver = bench.start('serve', ...flags);
+    while ((statSync(at('journals/c.2.000001.journal'), { throwIfNoEntry: false })?.size ?? 0) < 300_000)
+      await sleep(2);
+    await end([receiver, a, b], 'SIGKILL');
+    // The second start replays the transfer and the steps after its loss.
+    for (const value of [2, 3]) {
+      const nodes = await startAll();
+      expect(await increment(nodes[2], 1)).toBe(value);
+      expect(readdirSync(at('a'))).not.toContain(`state.${value}.1`);
+      await end(nodes, 'SIGKILL');
+    }
+    expect(await audit()).toMatchObject({ code: 0, found: [], notKnown: [] });
+  },
+);
 
 it('finds acknowledged writes that were lost when an older copy of a data directory was put back', async () => {
   const config = await bench.cluster(1);

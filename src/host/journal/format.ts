@@ -152,6 +152,8 @@ export interface JournalIdentity {
   readonly life?: number;
   /** Only in the audit journal of a durable node. Releases that do not know this field ignore it. */
   readonly recovery?: Recovery;
+  /** Only in a WAL that began without a checkpoint: the last step of the previous start's WAL, which it continues. */
+  readonly followsStep?: number;
   /** Only in a WAL whose steps have state digests. Releases that do not know this field ignore it. */
   readonly hasStateDigests?: boolean;
   /** The version of the system's protocol whose rules the steps follow; absent: 1. */

@@ -103,5 +103,10 @@ export interface HostRefinement<T extends HostTypes> {
       /** Builds with a lower protocol version kept transfers across a restart. The audit needs to know that. */
       readonly droppedSince?: number;
     };
+    /**
+     * The protocol version from which a restart may continue the WAL without a checkpoint. Releases up to 0.4.0 take
+     * such a directory for damaged, so no build on them may support this version.
+     */
+    readonly continuesWalSince?: number;
   };
 }

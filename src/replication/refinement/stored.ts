@@ -17,4 +17,5 @@ const without = <S extends ServiceReplica>(s: S): S => {
 export const storedReplica = <T extends EngineTypes>(): HostRefinement<T>['trace'] => ({
   ...storedWithout<T>(['constants']),
   transfers: { without, droppedSince: streamingVersion },
+  continuesWalSince: streamingVersion,
 });
