@@ -68,12 +68,9 @@ export const backUp = async (cluster: LinkedCluster): Promise<void> => {
 export const restore = async (cluster: LinkedCluster): Promise<void> => {
   for (const node of cluster.nodes) await node.stop('SIGKILL');
   cluster.configure('restored');
-  for (const node of cluster.nodes) {
-    node.wipe();
-    await cluster
-      .ironkeel(['snapshot', 'restore', '--node', node.id, '--data-dir', node.dataDir, 'backup'])
-      .succeeded();
-  }
+  for (const node of cluster.nodes) node.wipe();
+  const commands = cluster.nodes.map(({ id, dataDir }) => ['snapshot', 'restore', '--node', id, '--data-dir', dataDir]);
+  await Promise.all(commands.map((words) => cluster.ironkeel([...words, 'backup']).succeeded()));
   for (const node of cluster.nodes) node.start();
   await allReady(cluster);
 };
