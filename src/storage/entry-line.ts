@@ -21,6 +21,8 @@ const escapedZero = '\\u0000';
 const beforeValue = Buffer.from('",{"#bytes":"');
 const afterValue = Buffer.from('"}]\n');
 
+const { slice: base64Slice, write: base64Write } = textMethods('base64');
+
 /** Whether JSON writes this character as it is, in one byte. */
 const isSimple = (code: number): boolean => code >= 0x20 && code < 0x7f && code !== quote && code !== backslash;
 
@@ -65,14 +67,15 @@ export class LineBuffer {
     this.#addSimple(']\n');
   }
 
-  /** Adds `plainText(value)`. Records, numbers, simple strings and short byte strings are written directly. */
+  /** Adds `plainText(value)`. Records, numbers, simple strings and byte strings are written directly. */
   #addValue(value: unknown): void {
     if (typeof value === 'string' && value.length <= shortBytesMax) this.#addString(value);
     else if (typeof value === 'boolean' || Number.isFinite(value)) this.#addSimple(`${value}`);
-    else if (value instanceof Uint8Array && value.length <= shortBytesMax) {
+    else if (value instanceof Uint8Array) {
       this.#addSimple('{"#bytes":"');
       this.#reserve(encodedLength(value.length));
-      this.#length = encodeBase64(value, this.#bytes, this.#length);
+      if (value.length <= shortBytesMax) this.#length = encodeBase64(value, this.#bytes, this.#length);
+      else this.#length += this.#bytes.write(base64Slice.call(value, 0, value.length), this.#length, 'latin1');
       this.#addSimple('"}');
     } else if (isRecord(value)) this.#addRecord(value);
     else this.addText(plainText(value));
@@ -166,8 +169,15 @@ const hasAt = (text: Buffer, at: number, part: Buffer): boolean => {
   return true;
 };
 
-/** The entry of a line with a short byte string under a simple key; `undefined` for any other line. */
-const readShortEntry = (
+/** The bytes of `text`; `undefined` unless it is canonical Base64. */
+const decodeText = (text: string, allocate: Allocate): Uint8Array | undefined => {
+  const bytes = allocate(Buffer.byteLength(text, 'base64'));
+  base64Write.call(bytes, text, 0, bytes.length);
+  return base64Slice.call(bytes, 0, bytes.length) === text ? bytes : undefined;
+};
+
+/** The entry of a line with a byte string under a simple key; `undefined` for any other line. */
+const readBytesEntry = (
   text: Buffer,
   start: number,
   end: number,
@@ -185,12 +195,14 @@ const readShortEntry = (
   while (isSimple(text[keyEnd] as number)) keyEnd++;
   const valueStart = keyEnd + beforeValue.length;
   const valueEnd = end - afterValue.length;
-  if (valueEnd - valueStart > encodedLength(shortBytesMax)) return undefined;
   if (!hasAt(text, keyEnd, beforeValue) || !hasAt(text, valueEnd, afterValue)) return undefined;
   const key = text.toString('latin1', keyStart, keyEnd);
   if (3 * (valueEnd - valueStart) <= 4 * stringBytesMax && takesText?.(map) === true)
     return [map, key, atob(text.toString('latin1', valueStart, valueEnd)), true];
-  const value = decodeBase64(text, valueStart, valueEnd, allocate);
+  const value =
+    valueEnd - valueStart <= encodedLength(shortBytesMax)
+      ? decodeBase64(text, valueStart, valueEnd, allocate)
+      : decodeText(text.toString('latin1', valueStart, valueEnd), (length) => new Uint8Array(length));
   return value && [map, key, value];
 };
 
@@ -201,15 +213,11 @@ export const readValue = (plain: unknown): unknown => {
   return value.right;
 };
 
-const { slice: base64Slice, write: base64Write } = textMethods('base64');
-
 /** As `readValue`, but a byte string gets its memory from `allocate`. */
 const readField = (plain: object, allocate: Allocate): unknown => {
   const text = (plain as PlainObject)['#bytes'];
   if (typeof text !== 'string' || Object.keys(plain).length > 1) return readValue(plain);
-  const bytes = allocate(Buffer.byteLength(text, 'base64'));
-  base64Write.call(bytes, text, 0, bytes.length);
-  return base64Slice.call(bytes, 0, bytes.length) === text ? bytes : readValue(plain);
+  return decodeText(text, allocate) ?? readValue(plain);
 };
 
 /** As `readValue`, but converts a record in place. */
@@ -230,8 +238,8 @@ export const readEntry = (
   allocate: Allocate,
   takesText?: TakesText,
 ): Entry => {
-  const short = readShortEntry(text, start, end, allocate, takesText);
-  if (short !== undefined) return short;
+  const ofBytes = readBytesEntry(text, start, end, allocate, takesText);
+  if (ofBytes !== undefined) return ofBytes;
   const [map, key, plain] = JSON.parse(text.toString('utf8', start, end)) as Entry;
   return [map, key, readRecord(plain, allocate)];
 };

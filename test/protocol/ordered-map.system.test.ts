@@ -202,3 +202,19 @@ describe('an ordered map', () => {
     }
   });
 });
+
+test('a draft that appends ascending keys builds the same tree as single insertions', () => {
+  const keys = fc.uniqueArray(text, { maxLength: 400, size: 'max' });
+  const property = fc.property(keys, fc.nat(), fc.nat(), text, (unsorted, split, interrupt, other) => {
+    const low = unsorted.toSorted();
+    const high = low.splice(split % (low.length + 1));
+    high.splice(interrupt % (high.length + 1), 0, other);
+    const before = OrderedMap.of(low.map((key) => [key, -1]));
+    const after = before.withMutations((draft) => {
+      for (const [i, key] of high.entries()) draft.set(key, i);
+    });
+    expect(after).toEqual(high.reduce((map, key, i) => map.set(key, i), before));
+    expect([...before]).toEqual(low.map((key) => [key, -1]));
+  });
+  fc.assert(property, { seed: 1, numRuns: sized(200, 3000) });
+});

@@ -51,3 +51,13 @@ it.each([true, false])('shares the values of a restored host only if the judge a
   expect(E.isRight(comparison.full(host, state))).toBe(true);
   expect(host.get('k')?.value === state.get('k')?.value).toBe(shares);
 });
+
+it('each version finds exactly its own writes in a long list of deferred ones', () => {
+  const versions = [new SharedOrderedMap<number>()];
+  for (let i = 0; i < 100; i++) versions.push((versions[i] as SharedOrderedMap<number>).set(`k${i}`, i));
+  for (const count of [40, 20, 100, 70]) {
+    const map = versions[count]?.set('branch', count);
+    expect(versions.map((_, i) => map?.get(`k${i}`))).toEqual(versions.map((_, i) => (i < count ? i : undefined)));
+    expect([map?.get('branch'), versions[count]?.get('branch')]).toEqual([count, undefined]);
+  }
+});

@@ -2,7 +2,9 @@
  * Typed message definitions, each compiled to a codec of its own. Messages decode straight into the store's own
  * representation, and the decoder bounds their nesting.
  */
+
 import protobuf, { type Long, type Reader } from 'protobufjs/minimal.js';
+import { textMethods } from '../../platform/byte-text.js';
 import { EtcdError, errors } from './errors.js';
 import { intSize, natSize, writeInt, writeNat } from './varint.js';
 
@@ -81,6 +83,28 @@ export const asBuffer = (array: Uint8Array): Buffer =>
 
 const numberOf = ({ low, high }: Long): number => high * 2 ** 32 + (low >>> 0);
 
+/** A number below 2^28 is read without the two objects that `int64` allocates. */
+const readInt = (reader: Reader): number => {
+  const { buf, pos, len } = reader;
+  for (let i = 0, value = 0; i < 4 && pos + i < len; i++) {
+    const byte = buf[pos + i] as number;
+    value |= (byte & 127) << (7 * i);
+    if (byte >= 128) continue;
+    reader.pos += i + 1;
+    return value;
+  }
+  return numberOf(reader.int64());
+};
+
+const { slice: latin1Slice } = textMethods('latin1');
+
+const readKey = (reader: Reader): string => {
+  const length = reader.uint32();
+  // This throws if the input ends earlier.
+  reader.skip(length);
+  return latin1Slice.call(reader.buf, reader.pos - length, reader.pos);
+};
+
 /** A 64-bit integer as a decimal. */
 export const decimalOf = ({ low, high, unsigned }: Long): string =>
   String(high === 0 ? low >>> 0 : (BigInt(unsigned ? high >>> 0 : high) << 32n) + BigInt(low >>> 0));
@@ -90,7 +114,7 @@ export const int: Kind<number> = scalar(
   { type: 'int64' },
   varint,
   0,
-  (r) => numberOf(r.int64()),
+  readInt,
   (tag, value) => natSize(tag) + intSize(value),
   (into, at, tag, value) => writeInt(into, writeNat(into, at, tag), value),
 );
@@ -146,7 +170,7 @@ export const key: Kind<string> = scalar(
   { type: 'key' },
   delimited,
   '',
-  (r) => asBuffer(r.bytes()).toString('latin1'),
+  readKey,
   (tag, { length }) => delimitedSize(tag, length),
   (into, from, tag, value) => {
     const at = writeHead(into, from, tag, value.length);

@@ -32,7 +32,8 @@ const checkTxn = ({ compare, success, failure }: TxnRequest, allowed: number): v
     if (compareTargets[target] === undefined || compareResults[result] === undefined) throw errors.invalidCompare;
   }
   for (const operation of [...success, ...failure]) {
-    const kinds = Object.values(operation).filter((request) => request !== undefined).length;
+    let kinds = 0;
+    for (const kind in operation) if (operation[kind as keyof Operation] !== undefined) kinds++;
     if (kinds !== 1) throw kinds === 0 ? errors.keyNotFound : errors.malformed;
     check(operation, allowed - count);
   }

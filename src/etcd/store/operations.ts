@@ -106,9 +106,17 @@ function* runTxn(revision: Revision, txn: TxnRequest, plan: Plan, budget: Budget
   const { draft } = revision;
   const succeeded = plan.succeeded.has(txn);
   const chunks: Part[] = [txnResponse.encode({ succeeded })];
-  const respond = (kind: keyof Operation, body: Parts): void => {
+  const response = (kind: keyof Operation, body: Parts): Parts => {
     const header = headerOnly.encode({ header: kind === 'txn' ? {} : { revision: draft.revision } });
-    for (const chunk of nested(txnResponsesField, nested(operationFields[kind], [header, ...body]))) chunks.push(chunk);
+    return nested(txnResponsesField, nested(operationFields[kind], [header, ...body]));
+  };
+  // All puts have the same revision, so those without a previous value have the same response.
+  let plainPut: Uint8Array | undefined;
+  const respond = (kind: keyof Operation, body: Parts): void => {
+    if (kind === 'put' && body.length === 0) {
+      plainPut ??= Buffer.concat(response(kind, []) as Chunks);
+      chunks.push(plainPut);
+    } else for (const chunk of response(kind, body)) chunks.push(chunk);
   };
   for (const { range, put, deleteRange, txn: inner } of succeeded ? txn.success : txn.failure) {
     if (range) settleRange(revision, range);
@@ -137,7 +145,7 @@ export function* execute(draft: Draft, operation: Operation, budget: Budget): Wo
   for (const { put } of plan.operations) {
     if (put === undefined) continue;
     settleRange(revision, { key: put.key, rangeEnd: '' });
-    checkPrevious(put, draft.live.get(put.key));
+    if (put.ignoreValue || put.ignoreLease) checkPrevious(put, draft.live.get(put.key));
     checkLease(draft, put);
   }
   for (const { range } of plan.operations) if (range) checkRevision(draft, range.revision);

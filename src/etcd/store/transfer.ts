@@ -4,7 +4,7 @@ import type { Piece } from '../../replication/shared/application.js';
 import { E } from '../../spec/prelude.js';
 import { attempt, EtcdError, errors } from '../api/errors.js';
 import { type KeyValue, keyValue } from '../api/messages.js';
-import { bool, bytes, int, type Kind, key, list, message, text } from '../api/protobuf.js';
+import { bool, bytes, int, type Kind, key, list, message, nested, text } from '../api/protobuf.js';
 import { stored } from './history.js';
 import { type EtcdState, type Lease, storeVersion } from './state.js';
 
@@ -60,43 +60,57 @@ const valueKinds: Readonly<Record<MapName, Kind<unknown>>> = {
   gateways: text,
 };
 
-const tables = Object.entries(valueKinds).map(([name, kind]) => ({
-  name: name as MapName,
-  entry: message({ key: [1, key], value: [2, kind] }),
-}));
+const [partsField, entriesField] = [3, 2];
+
+/** The tag of an entry: its field, and the wire type of a message. */
+const entryTag = (entriesField << 3) | 2;
+
+const tables = Object.entries(valueKinds).map(([name, kind]) => {
+  const entry = message({ key: [1, key], value: [2, kind] });
+  return { name: name as MapName, entry, part: message({ entries: [entriesField, list(entry)] }) };
+});
+
+/** A part begins with its table, which decides the type of its entries. */
+const partHead = message({ table: [1, int] });
 
 const cursor = message({ table: [1, int], rank: [2, int] });
 
 const pieceMessage = message({
   version: [1, int],
   scalars: [2, scalars],
-  parts: [3, list(message({ table: [1, int], entries: [2, list(bytes)] }))],
+  parts: [partsField, list(bytes)],
 });
 
 /** See `Application.piece`. */
 export const piece = (state: EtcdState, after: Uint8Array | null, bytesMax: number): Piece | undefined => {
   const start = attempt(() => cursor.decode(after ?? bytes.absent));
   if (start instanceof EtcdError || tables[start.table] === undefined) return undefined;
-  const parts: { table: number; entries: Uint8Array[] }[] = [];
-  const encoded = (): Uint8Array => pieceMessage.encode({ version: storeVersion, scalars: state, parts });
-  let length = 0;
+  const chunks = [pieceMessage.encode({ version: storeVersion, scalars: state })];
+  let entries = Buffer.allocUnsafe(1024);
+  let next: Uint8Array | null = null;
+  let [length, end] = [0, 0];
   for (const [table, { name, entry }] of tables.entries()) {
-    if (table < start.table) continue;
-    const entries: Uint8Array[] = [];
-    parts.push({ table, entries });
+    if (table < start.table || next !== null) continue;
+    const partStart = end;
     // The cursor is a rank, because a key can be longer than a cursor may be.
     let rank = table === start.table ? start.rank : 0;
     const first = state[name].keyAt(rank);
-    for (const [at, value] of first === undefined ? [] : state[name].entriesFrom(first)) {
-      const one = entry.encode({ key: at, value });
-      if (length > 0 && length + one.length > bytesMax)
-        return { bytes: encoded(), next: cursor.encode({ table, rank }) };
-      entries.push(one);
-      length += one.length + 4;
+    for (const pair of first === undefined ? [] : state[name].entriesFrom(first)) {
+      const one = { key: pair[0], value: pair[1] };
+      const size = entry.encodedLength(one);
+      if (length > 0 && length + size > bytesMax) {
+        next = cursor.encode({ table, rank });
+        break;
+      }
+      // The tag and the length take at most six bytes.
+      if (end + size + 6 > entries.length) entries = Buffer.concat([entries], 2 * end + size + 6);
+      end = entry.write(entries, end, entryTag, one);
+      length += size + 4;
       rank++;
     }
+    chunks.push(...nested(partsField, [partHead.encode({ table }), entries.subarray(partStart, end)]));
   }
-  return { bytes: encoded(), next: null };
+  return { bytes: Buffer.concat(chunks), next };
 };
 
 const joined = (before: EtcdState, encoded: Uint8Array): E.Either<string, EtcdState> => {
@@ -106,11 +120,10 @@ const joined = (before: EtcdState, encoded: Uint8Array): E.Either<string, EtcdSt
   const { outages, deletions, ...others } = { ...before, ...numbers };
   let state: EtcdState = { ...others, ...(outages && { outages }), ...(deletions && { deletions }) };
   for (const part of parts) {
-    const table = tables[part.table];
+    const table = tables[partHead.decode(part).table];
     if (table === undefined) throw errors.malformed;
     const map = (state[table.name] as OrderedMap<unknown>).withMutations((draft) => {
-      for (const one of part.entries) {
-        const entry = table.entry.decode(one);
+      for (const entry of table.part.decode(part).entries) {
         if (entry.value === undefined) throw errors.malformed;
         draft.set(entry.key, entry.value);
       }

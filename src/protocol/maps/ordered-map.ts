@@ -4,8 +4,8 @@
  * copies one per key. docs/adr/0003-persistent-map.md explains why they do not come from a library.
  */
 import { MapValue } from './map-value.js';
-import { Edit, Leaf, leafFor, type Node, positionIn, sizeOf } from './ordered-map/node.js';
-import { insert, ofAscending, remove, update } from './ordered-map/update.js';
+import { Edit, highestKey, Leaf, leafFor, type Node, positionIn, sizeOf } from './ordered-map/node.js';
+import { concatenated, insert, ofAscending, remove, update } from './ordered-map/update.js';
 import { diffTrees, equalTrees, keyAtRank, leavesFrom, rankOf } from './ordered-map/walk.js';
 
 /** The mutable view that `withMutations` provides. Any use after that call throws. */
@@ -165,10 +165,18 @@ export class OrderedMap<V> extends MapValue<string, V> {
 /** The root of a new empty map. No edit owns it, so it never changes. */
 const emptyRoot: Node<never> = new Leaf<never>(undefined, [], []);
 
+/** A draft with fewer writes than this does not look for ascending keys. */
+const bulkWritesMin = 8;
+
 class Draft<V> implements OrderedDraft<V> {
   /** `undefined` once the draft is finished. */
   private root: Node<V> | undefined;
   private readonly edit = new Edit();
+  private writes = 0;
+  /** No key is above this one. `undefined` if that is not known. */
+  private highest: string | undefined;
+  /** Ascending entries above those of `root`. A state transfer adds thousands, and each insertion would copy a leaf. */
+  private appended: { readonly keys: string[]; readonly values: V[] } | undefined;
 
   constructor(root: Node<V>) {
     this.root = root;
@@ -176,7 +184,13 @@ class Draft<V> implements OrderedDraft<V> {
 
   set(key: string, value: V): void {
     if (value === undefined) throw new TypeError(`the value at ${key} is undefined`);
-    this.root = insert(this.live(), key, value, this.edit);
+    if (++this.writes > bulkWritesMin) this.highest ??= highestKey(this.live());
+    if (this.highest !== undefined && key > this.highest) {
+      this.highest = key;
+      this.appended ??= { keys: [], values: [] };
+      this.appended.keys.push(key);
+      this.appended.values.push(value);
+    } else this.root = insert(this.live(), key, value, this.edit);
   }
 
   delete(key: string): void {
@@ -185,17 +199,23 @@ class Draft<V> implements OrderedDraft<V> {
 
   update(key: string, change: (value: V | undefined) => V | undefined): void {
     this.root = update(this.live(), key, change, this.edit);
+    this.highest = undefined;
   }
 
   /** Ends the draft; from now on nothing changes its nodes. */
   finish(): Node<V> {
     const root = this.live();
     this.root = undefined;
+    this.highest = undefined;
     return root;
   }
 
   private live(): Node<V> {
     if (this.root === undefined) throw new Error('this map draft cannot be used after withMutations has returned');
+    if (this.appended !== undefined) {
+      this.root = concatenated(this.root, ofAscending(this.appended.keys, this.appended.values));
+      this.appended = undefined;
+    }
     return this.root;
   }
 }

@@ -10,6 +10,9 @@ import { hashOf } from './persistent-map/hash.js';
 /** Bounds the list of writes that a lookup scans. */
 const deferredMax = 512;
 
+/** A lookup in a longer list first asks a filter with this many slots. */
+const [unfilteredMax, filterSlots] = [16, 4096];
+
 /** A write that is not in the tree yet, linked to the earlier ones. */
 class Write<V> {
   readonly key: string;
@@ -18,6 +21,8 @@ class Write<V> {
   readonly count: number;
   /** Computed by the first lookup. Keys often have long common prefixes, which make them slow to compare. */
   hash: number | undefined;
+  /** Marks the hashes of this write and the earlier ones. Later writes share it, and add their marks. */
+  filter: Uint8Array | undefined;
 
   constructor(key: string, value: V, earlier: Write<V> | undefined) {
     this.key = key;
@@ -26,6 +31,20 @@ class Write<V> {
     this.count = (earlier?.count ?? 0) + 1;
   }
 }
+
+/** If this is false, no write up to `last` has a key with this hash. */
+const mayHaveHash = <V>(last: Write<V>, hash: number): boolean => {
+  if (last.count <= unfilteredMax) return true;
+  let marked: Write<V> | undefined = last;
+  while (marked !== undefined && marked.filter === undefined) marked = marked.earlier;
+  const filter = marked?.filter ?? new Uint8Array(filterSlots);
+  for (let write: Write<V> | undefined = last; write !== undefined && write !== marked; write = write.earlier) {
+    write.hash ??= hashOf(write.key);
+    filter[write.hash & (filterSlots - 1)] = 1;
+    write.filter = filter;
+  }
+  return filter[hash & (filterSlots - 1)] === 1;
+};
 
 /**
  * An `OrderedMap` that defers each `set` until an operation other than `get` or `has` needs the tree. The judge
@@ -70,8 +89,9 @@ export class SharedOrderedMap<V> extends OrderedMap<V> {
   }
 
   override get(key: string): V | undefined {
-    const hash = this.deferred && hashOf(key);
-    for (let write = this.deferred; write !== undefined; write = write.earlier) {
+    const hash = this.deferred === undefined ? 0 : hashOf(key);
+    const last = this.deferred !== undefined && mayHaveHash(this.deferred, hash) ? this.deferred : undefined;
+    for (let write = last; write !== undefined; write = write.earlier) {
       write.hash ??= hashOf(write.key);
       if (write.hash === hash && write.key === key) return write.value;
     }

@@ -124,6 +124,13 @@ export const lowestLeaf = <V>(node: Node<V>): Leaf<V> => {
   return at;
 };
 
+/** The highest key of a subtree, or '' if it is empty. */
+export const highestKey = <V>(node: Node<V>): string => {
+  let at = node;
+  while (isBranch(at)) at = at.children.at(-1) as Node<V>;
+  return at.keys.at(-1) ?? '';
+};
+
 /** The position of the first of ascending `keys` that is not below `key`. */
 export const positionIn = (keys: readonly string[], key: string): number => {
   let low = 0;

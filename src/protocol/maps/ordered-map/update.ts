@@ -8,6 +8,7 @@ import {
   criticalPlace,
   digitAt,
   type Edit,
+  highestKey,
   isBranch,
   Leaf,
   leafFor,
@@ -16,6 +17,7 @@ import {
   type Node,
   positionIn,
   rankIn,
+  sizeOf,
 } from './node.js';
 
 /** The ownership token of the current draft, or `undefined` outside a draft, where no node is changed in place. */
@@ -231,6 +233,37 @@ export const ofAscending = <V>(keys: string[], values: V[]): Node<V> => {
       nodes[i] = branch;
       unsplit.push(branch.children);
     }
+  }
+  return top[0] as Node<V>;
+};
+
+/** The subtrees of `node` by their digits at `place`. Its keys must not differ before that place. */
+const splitAt = <V>(node: Node<V>, place: number): Pick<Branch<V>, 'digits' | 'children'> => {
+  const digit = digitAt(lowestLeaf(node).keys[0] as string, place);
+  if (digit === digitAt(highestKey(node), place)) return { digits: 1 << digit, children: [node] };
+  return isBranch(node) ? node : cut(node, undefined);
+};
+
+/** Joins two trees, and builds only the nodes along their seam. `high` has keys, and all are above those of `low`. */
+export const concatenated = <V>(low: Node<V>, high: Node<V>): Node<V> => {
+  if (sizeOf(low) === 0) return high;
+  const top: Node<V>[] = [];
+  for (let siblings = top, rank = 0, a = low, b = high; ; ) {
+    const size = sizeOf(a) + sizeOf(b);
+    if (size <= leafKeysMax) {
+      siblings[rank] = joined([a, b] as Leaf<V>[], undefined);
+      break;
+    }
+    const place = criticalPlace(lowestLeaf(a).keys[0] as string, highestKey(b));
+    const [left, right] = [splitAt(a, place), splitAt(b, place)];
+    const sharesDigit = (left.digits & right.digits) !== 0;
+    const children = left.children.concat(right.children.slice(Number(sharesDigit)));
+    siblings[rank] = new Branch(undefined, place, left.digits | right.digits, children, size);
+    if (!sharesDigit) break;
+    siblings = children;
+    rank = left.children.length - 1;
+    a = children[rank] as Node<V>;
+    b = right.children[0] as Node<V>;
   }
   return top[0] as Node<V>;
 };
