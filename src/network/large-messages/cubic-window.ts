@@ -40,7 +40,7 @@ export class CubicWindow implements CongestionWindow {
     this.bytes = sizes.first;
   }
 
-  onSent({ atMs, bytes }: Sent, inFlightBytes: number, wasPaced: boolean): void {
+  onSent({ atMs, bytes }: Pick<Sent, 'atMs' | 'bytes'>, inFlightBytes: number, wasPaced: boolean): void {
     this.#usedBytes = Math.max(this.#usedBytes, inFlightBytes);
     if (this.roundTripMs <= burstMs) return;
     const bytesPerMs = ((this.#isInSlowStart ? 2 : 1.25) * this.bytes) / this.roundTripMs;

@@ -1,21 +1,12 @@
-/**
- * The receiving side of a copy of one node's files. It repeats lost requests, and slows down when datagrams are lost.
- */
+/** The receiving side of a copy of one node's files. */
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { drawNumber } from '../../bootstrap/draw.js';
 import type { MachineTime } from '../../host/real-time.js';
+import { realAfter } from '../../network/transport-time.js';
 import { E } from '../../spec/prelude.js';
-import {
-  type CopyMessage,
-  chunkBytes,
-  chunkPages,
-  copyMessageIn,
-  encodeCopyMessage,
-  listingType,
-  paddingBytes,
-  pageBytes,
-} from './copy-messages.js';
+import { ChunkReader, type RemoteFile } from './chunk-reader.js';
+import { type CopyMessage, copyMessageIn, encodeCopyMessage, listingType, paddingBytes } from './copy-messages.js';
 import { type CopyKind, copiedFiles } from './frozen-files.js';
 
 /** Why a node's files were not copied, as part of a sentence. */
@@ -24,9 +15,6 @@ export interface CopyFailure {
   /** The node did not answer, and so refused nothing. */
   readonly isSilent?: boolean;
 }
-
-/** Chunks in one round of requests, at most. */
-const windowMax = 64;
 
 const retryMs = 200;
 
@@ -38,7 +26,7 @@ export class NodeCopy {
   readonly #nonce = drawNumber();
   #opened: Extract<CopyMessage, { tag: 'opened' }> | undefined;
   #onMessage: (message: CopyMessage) => void = () => undefined;
-  #window = 2;
+  readonly #reader = new ChunkReader({ nowMs: () => performance.now(), after: realAfter });
 
   /** The copy fails if the node is silent for `timeoutMs`. */
   constructor(send: (bytes: Uint8Array) => void, timeoutMs: number, kind: CopyKind = 'open') {
@@ -55,21 +43,22 @@ export class NodeCopy {
 
   /** Makes the node freeze its files. This is the moment that the snapshot shows. */
   open(): Promise<CopyFailure | undefined> {
-    return this.#exchange(
-      () => this.#send({ tag: this.#kind, nonce: this.#nonce, padding: new Uint8Array(paddingBytes) }),
-      (message) => {
-        if (message.tag === 'opened') this.#opened = message;
-        return message.tag === 'opened';
-      },
-    );
+    const request = (): void =>
+      this.#send({ tag: this.#kind, nonce: this.#nonce, padding: new Uint8Array(paddingBytes) });
+    const ended = this.#until((message) => {
+      if (message.tag === 'opened') this.#opened = message;
+      return message.tag === 'opened';
+    }, request);
+    request();
+    return ended;
   }
 
   /** Writes the files into a new directory, and returns the node's clocks. Throws the errors of the local disk. */
   async download(directory: string): Promise<E.Either<CopyFailure, MachineTime>> {
-    const parts: Buffer[] = [];
-    const unlisted = await this.#fetch(0, this.#opened?.listingBytes ?? 0, (part) => parts.push(part));
+    const listing = Buffer.alloc(this.#opened?.listingBytes ?? 0);
+    const unlisted = await this.#fetch(0, listing.length, (part, position) => listing.set(part, position));
     if (unlisted !== undefined) return E.left(unlisted);
-    const json = E.tryCatch((): unknown => JSON.parse(Buffer.concat(parts).toString()), String);
+    const json = E.tryCatch((): unknown => JSON.parse(listing.toString()), String);
     if (
       E.isLeft(json) ||
       !listingType.is(json.right) ||
@@ -79,8 +68,8 @@ export class NodeCopy {
     mkdirSync(directory, { mode: 0o700 });
     for (const [i, { name, bytes }] of json.right.files.entries()) {
       const file = openSync(join(directory, name), 'wx', 0o600);
-      const failure = await this.#fetch(i + 1, bytes, (part) => {
-        for (let at = 0; at < part.length; ) at += writeSync(file, part, at);
+      const failure = await this.#fetch(i + 1, bytes, (part, position) => {
+        for (let at = 0; at < part.length; ) at += writeSync(file, part, at, part.length - at, position + at);
       }).finally(() => closeSync(file));
       if (failure !== undefined) return E.left(failure);
     }
@@ -93,59 +82,40 @@ export class NodeCopy {
     if (this.#opened !== undefined) this.#send({ tag: 'close', token: this.#opened.token });
   }
 
-  async #fetch(file: number, bytes: number, write: (part: Buffer) => void): Promise<CopyFailure | undefined> {
-    for (let position = 0; position < bytes; ) {
-      const part = Buffer.alloc(Math.min(bytes - position, this.#window * chunkBytes));
-      const failure = await this.#fill(part, file, position / pageBytes);
-      if (failure !== undefined) return failure;
-      write(part);
-      position += part.length;
-    }
-    return undefined;
-  }
-
-  async #fill(part: Buffer, file: number, firstPage: number): Promise<CopyFailure | undefined> {
+  async #fetch(file: number, bytes: number, write: RemoteFile['write']): Promise<CopyFailure | undefined> {
+    if (bytes <= 0) return undefined;
     const token = this.#opened?.token ?? 0;
-    const missing = new Set(Array.from({ length: Math.ceil(part.length / pageBytes) }, (_, i) => firstPage + i));
-    let rounds = 0;
-    const failure = await this.#exchange(
-      () => {
-        rounds++;
-        for (const chunk of new Set([...missing].map((page) => Math.floor(page / chunkPages))))
-          this.#send({ tag: 'read', token, file, chunk });
-      },
-      (message) => {
-        if (message.tag !== 'page' || message.file !== file) return false;
-        const at = (message.page - firstPage) * pageBytes;
-        if (message.bytes.length === Math.min(pageBytes, part.length - at) && missing.delete(message.page))
-          part.set(message.bytes, at);
-        return missing.size === 0;
-      },
-    );
-    this.#window = rounds > 1 ? Math.ceil(this.#window / 2) : Math.min(windowMax, this.#window + 1);
-    return failure;
+    const ended = this.#until((m) => m.tag === 'page' && m.file === file && this.#reader.take(m.page, m.bytes));
+    this.#reader.start({ bytes, write, request: (chunk) => this.#send({ tag: 'read', token, file, chunk }) });
+    return ended;
   }
 
-  /** Repeats `request` until `isDone` accepts a message. Silence is counted in retries, so a local stall is none. */
-  #exchange(request: () => void, isDone: (message: CopyMessage) => boolean): Promise<CopyFailure | undefined> {
-    return new Promise((resolve) => {
+  /** Waits until `isDone` accepts a message. Silence is counted in periods, so a local stall is none. */
+  #until(isDone: (message: CopyMessage) => boolean, retry?: () => void): Promise<CopyFailure | undefined> {
+    return new Promise((resolve, reject) => {
       let silentMs = 0;
       const finish = (failure?: CopyFailure): void => {
-        clearInterval(retry);
+        clearInterval(timer);
+        this.#reader.stop();
         this.#onMessage = () => undefined;
         resolve(failure);
       };
-      const retry = setInterval(() => {
+      const timer = setInterval(() => {
         silentMs += retryMs;
-        if (silentMs < this.#timeoutMs) request();
+        if (silentMs <= this.#timeoutMs) retry?.();
         else finish({ why: `no answer for ${this.#timeoutMs} ms`, isSilent: true });
       }, retryMs);
       this.#onMessage = (message) => {
-        retry.refresh();
-        if (message.tag === 'refused') finish({ why: message.why });
-        else if (isDone(message)) finish();
+        silentMs = 0;
+        try {
+          if (message.tag === 'refused') finish({ why: message.why });
+          else if (isDone(message)) finish();
+        } catch (error) {
+          // An error of the local disk belongs to the download, and not to the socket's handler.
+          reject(error);
+          finish();
+        }
       };
-      request();
     });
   }
 }
