@@ -16,7 +16,7 @@ export const answerMs = 100;
 /**
  * Tells a host that a retransmission or a timeout would be premature. No journal records a hint. A host may therefore
  * use one only to delay an enabled action, or to choose a witness that it records. Without hints, it must act as if
- * every answer were no. A change does not wake the host.
+ * every answer were no or 0. A change does not wake the host.
  */
 export interface Links {
   /** Whether bulk data is on its way to `peer`, or has only just arrived. False once the peer stops acknowledging. */
@@ -25,4 +25,6 @@ export interface Links {
   hasBacklog(peer: EndPoint): boolean;
   /** Whether a bulk message from `peer` is arriving, or has only just arrived. False once the peer stops sending. */
   isArrivingFrom(peer: EndPoint): boolean;
+  /** The bytes that the link to `peer` is known to carry in one round trip; 0 before any large message. */
+  windowBytes(peer: EndPoint): number;
 }

@@ -242,6 +242,7 @@ export class Transport<M> {
       isSendingTo: (peer) => this.#sender.stateOf(peer)?.isSending === true,
       hasBacklog: (peer) => this.#sender.stateOf(peer)?.hasBacklog === true,
       isArrivingFrom: (peer) => this.#receiver.isArrivingFrom(peer),
+      windowBytes: (peer) => this.windowTo(peer)?.bytes ?? 0,
     };
   }
 

@@ -135,8 +135,9 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     for (const [index, { source, message }] of packets.entries()) {
       if (message.tag === 'boot' && source === bootSource) this.#boot(index);
       else {
-        io.record(this.#received(index));
-        this.#process(source, message);
+        const witness = this.transfer.scaleFor(source, message);
+        io.record(witness === undefined ? this.#received(index) : { ...this.#received(index), witness });
+        this.#process(source, message, witness);
       }
     }
     this.#isUnfinished = !this.#scheduler.run();
@@ -200,7 +201,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     this.calls.clear();
   }
 
-  #process(source: EndPoint, m: PaxosMessage): void {
+  #process(source: EndPoint, m: PaxosMessage, scale?: number): void {
     const { cluster } = this.#service;
     if (m.tag === 'request' || m.tag === 'open' || m.tag === 'close' || m.tag === 'upgrade') this.#admit(source, m);
     else if (m.tag === 'change' && m.add === null && m.remove === null) this.#admit(source, m);
@@ -211,10 +212,10 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
       this.#service.sendStatus(source, m.nonce, { view: this.#view, leading: this.#serves, truncationPoint });
     } else if (source === cluster.me) {
       if (m.tag === 'registerReturn') this.#onReturn(m.id, m.result);
-    } else if (cluster.indexOf.has(source)) this.#processOfPeer(source, m);
+    } else if (cluster.indexOf.has(source)) this.#processOfPeer(source, m, scale);
   }
 
-  #processOfPeer(source: EndPoint, m: PaxosMessage): void {
+  #processOfPeer(source: EndPoint, m: PaxosMessage, scale?: number): void {
     if (m.tag === 'heartbeat') this.#onHeartbeat(source, m);
     else if (m.tag === 'clockRequest' || m.tag === 'clockReply') this.#onClock(source, m);
     else if (m.tag === 'written') this.#learn(m.opn, 'told', m.batch);
@@ -225,7 +226,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
       m.tag === 'stateRequest' ||
       m.tag === 'statePiece'
     ) {
-      if (!this.#service.onTransfer(source, m)) return;
+      if (!this.#service.onTransfer(source, m, scale)) return;
       for (const opn of this.slots.keys()) if (opn < this.executor.opsComplete) this.#setSlot(opn, undefined);
     }
   }

@@ -200,7 +200,7 @@ const heard = (s: Replica, source: EndPoint, sender: number, m: Heartbeat, nowMs
   return inEpoch({ ...state, transfer: service.positionReported(s.transfer, source, m.executed) }, m.epoch);
 };
 
-const process = (s: Replica, { source, message: m }: Packet<PaxosMessage>, nowMs: number): Step => {
+const process = (s: Replica, { source, message: m }: Packet<PaxosMessage>, nowMs: number, scale?: number): Step => {
   if (m.tag === 'request' || m.tag === 'open' || m.tag === 'close' || m.tag === 'upgrade')
     return admitted(s, source, m);
   if (m.tag === 'change') return m.add === null && m.remove === null ? admitted(s, source, m) : nothing(s);
@@ -230,7 +230,7 @@ const process = (s: Replica, { source, message: m }: Packet<PaxosMessage>, nowMs
     return { state, sends: [packetTo(s, source, { ...m, tag: 'clockReply', time })] };
   }
   if (m.tag === 'written') return nothing(learned(s, m.opn, { status: 'told', batch: m.batch }, nowMs));
-  const { state, sends } = service.processTransfer(s, source, m);
+  const { state, sends } = service.processTransfer(s, source, m, scale);
   const { opsComplete } = state.executor;
   return {
     state: opsComplete > s.executor.opsComplete ? { ...state, slots: service.below(s.slots, opsComplete) } : state,
@@ -399,8 +399,8 @@ const { when, at, onAt, onBoot, choosing } = actionsOf<Replica, PaxosMessage>();
 export const paxosProtocol = uncheckedProtocolOf('wormpaxos', init, {
   boot: onBoot((s, { nowMs }) => booted(s, nowMs)),
   // A replica that skipped `boot` would wait forever for calls that the layer below has forgotten.
-  process: onAt(anyKind, (s, packet, nowMs) =>
-    packet.message.tag === 'boot' && packet.source === bootSource ? undefined : process(s, packet, nowMs),
+  process: onAt(anyKind, (s, packet, nowMs, scale?: number) =>
+    packet.message.tag === 'boot' && packet.source === bootSource ? undefined : process(s, packet, nowMs, scale),
   ),
   decide: when(decided),
   execute: when(executed),

@@ -26,6 +26,7 @@ const follower = (arrivingUntilMs = 0) => {
   const links = {
     isSendingTo: () => false,
     hasBacklog: () => false,
+    windowBytes: () => 0,
     isArrivingFrom: () => node.nowMs < arrivingUntilMs,
   };
   const io = new PhasedStepIo<RsmMessage, ReplicaAction>({

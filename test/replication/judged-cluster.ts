@@ -15,7 +15,7 @@ type Message = HostTypes['message'];
 export const roundMs = 50;
 export const replicas = [1, 2, 3].map((n) => endPoint(`10.0.0.${n}:1`));
 export const client = endPoint('10.0.0.9:1');
-const links = { isSendingTo: () => false, hasBacklog: () => false, isArrivingFrom: () => false };
+const links = { isSendingTo: () => false, hasBacklog: () => false, windowBytes: () => 0, isArrivingFrom: () => false };
 
 const right = <A>(result: E.Either<unknown, A>): A => {
   if (E.isLeft(result)) throw new Error(JSON.stringify(result.left));

@@ -2,23 +2,30 @@
 import type { Links } from '../../network/links.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 
-/** The questions of one step that the transport answered with yes. Simulated answers do not change within a step. */
+/**
+ * The questions of one step that the transport answered with yes, or with the number that follows. Simulated answers do
+ * not change within a step.
+ */
 export type Hints = readonly string[];
 
-const answering = (answer: (question: keyof Links, peer: EndPoint) => boolean): Links => ({
-  isSendingTo: (peer) => answer('isSendingTo', peer),
-  hasBacklog: (peer) => answer('hasBacklog', peer),
-  isArrivingFrom: (peer) => answer('isArrivingFrom', peer),
+const answering = (answer: (question: keyof Links, peer: EndPoint) => number): Links => ({
+  isSendingTo: (peer) => answer('isSendingTo', peer) > 0,
+  hasBacklog: (peer) => answer('hasBacklog', peer) > 0,
+  isArrivingFrom: (peer) => answer('isArrivingFrom', peer) > 0,
+  windowBytes: (peer) => answer('windowBytes', peer),
 });
 
 /** Answers like `links`, and adds to `hints`. */
 export const recordingLinks = (links: Links, hints: string[]): Links =>
   answering((question, peer) => {
     const answer = links[question](peer);
-    if (answer) hints.push(`${question} ${peer}`);
-    return answer;
+    if (answer) hints.push(answer === true ? `${question} ${peer}` : `${question} ${peer} ${answer}`);
+    return Number(answer);
   });
 
 /** Answers from the hints of the current step. A host must treat the answer no like the absence of hints. */
 export const replayingLinks = (current: () => Hints | undefined): Links =>
-  answering((question, peer) => current()?.includes(`${question} ${peer}`) === true);
+  answering((question, peer) => {
+    const hint = current()?.find((each) => `${each} `.startsWith(`${question} ${peer} `));
+    return hint === undefined ? 0 : Number(hint.split(' ')[2] ?? 1);
+  });

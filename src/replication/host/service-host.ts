@@ -99,16 +99,16 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
 
   // Not simulated: Raft does not call this; other engines do.
   /** Consumes a message of state transfer from a known replica. Returns whether it installed a state. */
-  onTransfer(source: EndPoint, message: TransferMessage): boolean {
+  onTransfer(source: EndPoint, message: TransferMessage, scale = 1): boolean {
     switch (message.tag) {
       case 'catchUpRequest':
-        this.transfer.onCatchUpRequest(source, message);
+        this.transfer.onCatchUpRequest(source, message, scale);
         return false;
       case 'catchUpSupply':
         this.transfer.onCatchUpSupply(source, message);
         return false;
       case 'stateRequest':
-        this.transfer.onStateRequest(source, message);
+        this.transfer.onStateRequest(source, message, scale);
         return false;
       case 'statePiece': {
         const state = this.transfer.onStatePiece(source, message);

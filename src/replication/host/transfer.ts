@@ -25,6 +25,7 @@ import type { ExecutedState, Executor } from './executor.js';
 import { firstCursor, InboundState, isConsistent, isFollowedBy, isSameCursor } from './inbound-state.js';
 import { ownBytes } from './own-bytes.js';
 import type { ServiceScope } from './step-scope.js';
+import { SupplyScale } from './supply-scale.js';
 
 /** A state that is being sent. */
 export interface Outbound {
@@ -54,17 +55,30 @@ export class Transfer {
   readonly #cluster: Cluster;
   readonly #scope: ServiceScope;
   readonly #executor: Executor;
+  readonly #scale: SupplyScale;
 
   constructor(application: AnyApplication, cluster: Cluster, scope: ServiceScope, executor: Executor) {
     this.#application = application;
     this.#cluster = cluster;
     this.#scope = scope;
     this.#executor = executor;
+    this.#scale = new SupplyScale(scope);
     executor.isLogPinned = () => this.outbound.size > 0 && this.#isLogPinned();
   }
 
+  /** The witness of the `process` that consumes `message`, if the answer should not have its usual size. */
+  scaleFor(sender: EndPoint, message: { readonly tag: string }): number | undefined {
+    const m = message as ServiceMessage;
+    let scale = 1;
+    if (m.tag === 'catchUpRequest') scale = this.#scale.ofLog(sender, m.opn, this.#cluster.parameters.catchUpBytesMax);
+    else if (m.tag === 'stateRequest' && m.offset === undefined && this.outbound.has(sender))
+      scale = this.#scale.ofPiece(sender, m, this.#cluster.parameters.pieceBytesMax);
+    return scale === 1 ? undefined : scale;
+  }
+
   /** Sends the requested batches, or starts a state transfer if the log no longer has them. */
-  onCatchUpRequest(sender: EndPoint, { opn }: Message<'catchUpRequest'>): void {
+  onCatchUpRequest(sender: EndPoint, { opn }: Message<'catchUpRequest'>, scale = 1): void {
+    if (scale === 0) return;
     const executor = this.#executor;
     if (opn >= executor.opsComplete) {
       this.#movePin(sender, opn, opn);
@@ -80,10 +94,11 @@ export class Transfer {
     for (let n = opn; n < executor.opsComplete; n++) {
       const batch = executor.log.get(n) as Uint8Array;
       bytes += batch.length;
-      if (batches.length > 0 && (batches.length >= catchUpOpsMax || bytes > catchUpBytesMax)) break;
+      if (batches.length > 0 && (batches.length >= catchUpOpsMax || bytes > catchUpBytesMax * scale)) break;
       batches.push(batch);
     }
     this.#movePin(sender, opn, opn + batches.length);
+    this.#scale.supplied(sender, opn, batches);
     this.#send(sender, { tag: 'catchUpSupply', opn, batches, opsComplete: executor.opsComplete });
   }
 
@@ -99,14 +114,14 @@ export class Transfer {
   }
 
   /** A replica asks for the next piece of a state. */
-  onStateRequest(sender: EndPoint, { opn, at, offset }: Message<'stateRequest'>): void {
+  onStateRequest(sender: EndPoint, { opn, at, offset }: Message<'stateRequest'>, scale = 1): void {
     const outbound = this.outbound.get(sender);
     if (outbound === undefined || outbound.opn !== opn) return;
     if (outbound.stream !== undefined) {
       if (offset !== undefined) this.#continueStream(sender, outbound, outbound.stream, at, offset);
       return;
     }
-    const piece = this.#pieceOf(outbound, at);
+    const piece = this.#pieceOf(outbound, at, scale);
     if (piece === undefined) return;
     this.#refresh(sender, outbound);
     this.#send(sender, piece);
@@ -296,7 +311,7 @@ export class Transfer {
     this.#scope.touch('transfer.outboundApps', receiver);
   }
 
-  #pieceOf({ opn, app, sessions: head, tail }: Outbound, at: Cursor): Message<'statePiece'> | undefined {
+  #pieceOf({ opn, app, sessions: head, tail }: Outbound, at: Cursor, scale = 1): Message<'statePiece'> | undefined {
     const { pieceBytesMax } = this.#cluster.parameters;
     if (at.tag === 'sessions') {
       const { bytes, hasMore } = sliceOfParts({ head, tail }, at.offset, pieceBytesMax);
@@ -306,7 +321,7 @@ export class Transfer {
         : { tag: 'app', after: null };
       return { tag: 'statePiece', opn, at, bytes, next, digest: digestOf(bytes) };
     }
-    const piece = this.#application.piece(app, at.after, pieceBytesMax);
+    const piece = this.#application.piece(app, at.after, pieceBytesMax * scale);
     if (piece === undefined) return undefined;
     const { bytes } = piece;
     const next: Cursor | null = piece.next === null ? null : { tag: 'app', after: piece.next };

@@ -15,6 +15,7 @@ import {
   type Stream,
   shortPieceShare,
   streamingVersion,
+  supplyScaleMax,
   windowPieces,
 } from '../shared/streaming.js';
 import type { Machine } from './machine.js';
@@ -55,7 +56,13 @@ const withTransfer = <S extends ServiceReplica>(s: S, change: Partial<Transfer>)
 });
 
 /** The piece of an outbound state at a cursor, or `undefined` if the cursor is invalid. */
-const pieceAt = (s: ServiceReplica, o: Outbound, state: unknown, at: Cursor): Message<'statePiece'> | undefined => {
+const pieceAt = (
+  s: ServiceReplica,
+  o: Outbound,
+  state: unknown,
+  at: Cursor,
+  scale = 1,
+): Message<'statePiece'> | undefined => {
   const { app, parameters } = s.constants.configuration;
   const max = parameters.pieceBytesMax;
   const piece = (bytes: Uint8Array, next: Cursor | null): Message<'statePiece'> => ({
@@ -71,7 +78,7 @@ const pieceAt = (s: ServiceReplica, o: Outbound, state: unknown, at: Cursor): Me
     if (bytes.length === 0) return undefined;
     return piece(bytes, hasMore ? { tag: 'sessions', offset: at.offset + max } : { tag: 'app', after: null });
   }
-  const part = app.piece(state, at.after, max);
+  const part = app.piece(state, at.after, max * scale);
   if (part === undefined) return undefined;
   return piece(part.bytes, part.next === null ? null : { tag: 'app', after: part.next });
 };
@@ -133,7 +140,7 @@ const logRequested = <S extends ServiceReplica>(s: S, source: EndPoint, opn: num
   return withTransfer(s, { outbound: isLast ? outbound : outbound.set(source, rest), outboundApps });
 };
 
-const suppliedFromLog = (s: ServiceReplica, opn: number): Message<'catchUpSupply'> => {
+const suppliedFromLog = (s: ServiceReplica, opn: number, scale: number): Message<'catchUpSupply'> => {
   const { log, opsComplete } = s.executor;
   const { catchUpOpsMax, catchUpBytesMax } = s.constants.configuration.parameters;
   const batches: Uint8Array[] = [];
@@ -141,14 +148,14 @@ const suppliedFromLog = (s: ServiceReplica, opn: number): Message<'catchUpSupply
   for (let n = opn; n < opsComplete && batches.length < Math.max(catchUpOpsMax, 1); n++) {
     const batch = log.get(n) as Uint8Array;
     bytes += batch.length;
-    if (batches.length > 0 && bytes > catchUpBytesMax) break;
+    if (batches.length > 0 && bytes > catchUpBytesMax * scale) break;
     batches.push(batch);
   }
   return { tag: 'catchUpSupply', opn, batches, opsComplete };
 };
 
-const logSupplied = <S extends ServiceReplica>(s: S, source: EndPoint, opn: number): Effect<S> => {
-  const supply = suppliedFromLog(s, opn);
+const logSupplied = <S extends ServiceReplica>(s: S, source: EndPoint, opn: number, scale: number): Effect<S> => {
+  const supply = suppliedFromLog(s, opn, scale);
   const isLast = opn + supply.batches.length >= supply.opsComplete;
   return { state: logRequested(s, source, opn, isLast), sends: [packetTo(s, source, supply)] };
 };
@@ -157,10 +164,11 @@ const processCatchUpRequest = <S extends ServiceReplica>(
   s: S,
   source: EndPoint,
   { opn }: Message<'catchUpRequest'>,
+  scale: number,
 ): Effect<S> => {
   const { opsComplete, logStart } = s.executor;
   if (opn >= opsComplete) return nothing(logRequested(s, source, opn, true));
-  if (opn >= logStart) return logSupplied(s, source, opn);
+  if (opn >= logStart) return logSupplied(s, source, opn, scale);
   return stateOffered(s, source, opn);
 };
 
@@ -204,12 +212,13 @@ const processStateRequest = <S extends ServiceReplica>(
   s: S,
   source: EndPoint,
   m: Message<'stateRequest'>,
+  scale: number,
 ): Effect<S> => {
   const { outbound } = s.transfer;
   const o = outbound.get(source);
   if (o === undefined || o.opn !== m.opn) return nothing(s);
   if (o.stream !== undefined) return acknowledged(s, source, o, o.stream, m);
-  const piece = pieceAt(s, o, s.transfer.outboundApps.get(source), m.at);
+  const piece = pieceAt(s, o, s.transfer.outboundApps.get(source), m.at, scale);
   if (piece === undefined) return nothing(s);
   const state = o.fresh ? s : withTransfer(s, { outbound: outbound.set(source, { ...o, fresh: true }) });
   return { state, sends: [packetTo(s, source, piece)] };
@@ -317,21 +326,24 @@ export const inboundChecked = <S extends ServiceReplica>(s: S, i: Inbound): Effe
 
 /**
  * Consumes a message of state transfer from a known replica, and ignores other kinds. A state was installed if
- * `executor.opsComplete` grew.
+ * `executor.opsComplete` grew. `witness` multiplies the size of a supply or of an unstreamed piece. With 0, a request
+ * for batches counts as lost.
  */
 export const processTransfer = <S extends ServiceReplica>(
   s: S,
   source: EndPoint,
   message: { readonly tag: string },
+  witness = 1,
 ): Effect<S> => {
   const m = message as ServiceMessage;
+  const scale = witness > 1 ? Math.min(witness, supplyScaleMax) : 1;
   switch (m.tag) {
     case 'catchUpRequest':
-      return processCatchUpRequest(s, source, m);
+      return witness === 0 ? nothing(s) : processCatchUpRequest(s, source, m, scale);
     case 'catchUpSupply':
       return nothing(processCatchUpSupply(s, source, m));
     case 'stateRequest':
-      return processStateRequest(s, source, m);
+      return processStateRequest(s, source, m, scale);
     case 'statePiece':
       return processStatePiece(s, source, m);
     default:

@@ -7,6 +7,9 @@ export const streamingVersion = 5;
 /** A sender stays at most this many times `pieceBytesMax` ahead. One step may have to build that much. */
 export const windowPieces = 8;
 
+/** On a long link, a supply of batches or an unstreamed piece may have up to this many times its usual size. */
+export const supplyScaleMax = 8;
+
 /** The most pieces that answer one request, so that the number in flight doubles with each round trip. */
 export const piecesPerRequest = 2;
 

@@ -113,8 +113,9 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     if (this.#hasPutOff && packets.some(({ message: { tag } }) => tag !== '2a' && tag !== '2b')) this.#scheduler.run();
     for (let i = 0; i < packets.length; i++) {
       const packet = packets[i] as (typeof packets)[number];
-      io.record(this.#received(i));
-      this.#process(packet.source, packet.message);
+      const witness = this.transfer.scaleFor(packet.source, packet.message);
+      io.record(witness === undefined ? this.#received(i) : { ...this.#received(i), witness });
+      this.#process(packet.source, packet.message, witness);
     }
     this.#drain();
     this.#hasPutOff = this.#votesFirst(packets);
@@ -223,7 +224,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /** Consumes one packet. Ignores messages meant for clients, and replica messages from unknown senders. */
-  #process(source: EndPoint, message: RsmMessage): void {
+  #process(source: EndPoint, message: RsmMessage, scale?: number): void {
     switch (message.tag) {
       case 'open':
       case 'request':
@@ -249,13 +250,13 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
         break;
       default: {
         const sender = this.#cluster.indexOf.get(source);
-        if (sender !== undefined) this.#processOfMember(source, sender, message);
-        else if (this.members.outsiders.has(source)) this.#processOfOutsider(source, message);
+        if (sender !== undefined) this.#processOfMember(source, sender, message, scale);
+        else if (this.members.outsiders.has(source)) this.#processOfOutsider(source, message, scale);
       }
     }
   }
 
-  #processOfMember(source: EndPoint, sender: number, message: ReplicaMessage): void {
+  #processOfMember(source: EndPoint, sender: number, message: ReplicaMessage, scale?: number): void {
     switch (message.tag) {
       case '1a':
         this.acceptor.on1a(sender, message);
@@ -295,12 +296,12 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
         this.reads.onConfirmed(sender, message);
         break;
       default:
-        this.#processTransfer(source, message);
+        this.#processTransfer(source, message, scale);
     }
   }
 
   /** Handles a replica that is not a member of this configuration. Either side may be the one that is behind. */
-  #processOfOutsider(source: EndPoint, message: ReplicaMessage): void {
+  #processOfOutsider(source: EndPoint, message: ReplicaMessage, scale?: number): void {
     switch (message.tag) {
       case 'heartbeat':
         if (configurationOf(message.view) > this.members.current.configuration) this.transfer.isAhead(source);
@@ -313,7 +314,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       case 'catchUpSupply':
       case 'stateRequest':
       case 'statePiece':
-        this.#processTransfer(source, message);
+        this.#processTransfer(source, message, scale);
         break;
       default:
         break;
@@ -325,9 +326,9 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /** Any known replica may supply decided batches and states. */
-  #processTransfer(source: EndPoint, message: TransferMessage): void {
+  #processTransfer(source: EndPoint, message: TransferMessage, scale?: number): void {
     const before = this.members.current;
-    if (!this.#service.onTransfer(source, message)) return;
+    if (!this.#service.onTransfer(source, message, scale)) return;
     this.learner.dropBelow(this.executor.opsComplete);
     this.election.keepOwed();
     this.#enterConfiguration(before);

@@ -1,6 +1,7 @@
 /** Postpones a replica's timers while the data that they wait for is in transit (README.md, "What the host adds"). */
 import { Postponement } from '../../../src/host/postponement.js';
 import { bulkBytesMin, largeRequestBytes } from '../../../src/network/links.js';
+import type { InboundState } from '../../../src/replication/host/inbound-state.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Message } from '../shared/messages.js';
 import type { Election } from './election.js';
@@ -100,9 +101,21 @@ export class Transit {
 
   get #isReceiving(): boolean {
     const { transfer, executor } = this.#replica;
-    if (transfer.inbound !== undefined) return this.#isSupplying(transfer.inbound.supplier);
+    if (transfer.inbound !== undefined)
+      return !this.#mustRenew(transfer.inbound) && this.#isSupplying(transfer.inbound.supplier);
     const hasAsked = transfer.askedOpn === executor.opsComplete;
     return this.#isProposalArriving || (hasAsked && this.#cluster.others.some((peer) => this.#isSupplying(peer)));
+  }
+
+  /**
+   * Before protocol version 5, a supplier drops its state after an epoch without a request. The retries therefore go on
+   * while a piece arrives, further apart as they run out. The supplier's transport drops the copies.
+   */
+  #mustRenew({ offset, fresh, tries }: InboundState): boolean {
+    const { transferTriesMax, viewTimeoutMs } = this.#cluster.parameters;
+    if (offset !== undefined || tries >= transferTriesMax) return false;
+    const heldMs = this.#scope.now - this.#replica.timers.nextProgressCheckMs;
+    return fresh || heldMs >= (viewTimeoutMs / 2) * (tries / transferTriesMax);
   }
 
   /** A supply of the leader waits behind one pipeline of proposals. If more arrive, the request was probably lost. */

@@ -13,8 +13,8 @@ const reshaped = (before: Replica, { state, sends }: Effect): Effect => ({
 });
 
 /** Any known replica may supply decided batches and states. */
-export const processTransfer = (s: Replica, source: EndPoint, m: RsmMessage): Effect => {
-  const effect = reshaped(s, transfer.processTransfer(s, source, m));
+export const processTransfer = (s: Replica, source: EndPoint, m: RsmMessage, scale?: number): Effect => {
+  const effect = reshaped(s, transfer.processTransfer(s, source, m, scale));
   const { opsComplete } = effect.state.executor;
   if (opsComplete === s.executor.opsComplete) return effect;
   const slots = transfer.below(s.learner.slots, opsComplete);

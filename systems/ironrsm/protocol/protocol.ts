@@ -52,6 +52,7 @@ const processFromMember = (
   sender: number,
   { source, message: m }: Packet<RsmMessage>,
   now: number,
+  scale?: number,
 ): Effect => {
   switch (m.tag) {
     case '1a':
@@ -75,7 +76,7 @@ const processFromMember = (
     case 'confirmed':
       return nothing(processConfirmed(s, sender, m));
     default:
-      return processTransfer(s, source, m);
+      return processTransfer(s, source, m, scale);
   }
 };
 
@@ -87,8 +88,8 @@ const processJoin = (s: Replica, source: EndPoint, m: Message<'join'>): Effect =
  * Handles a packet from a known replica that is not a member. If the sender is in a later configuration, this replica
  * catches up from it. Otherwise a member answers its heartbeat or `join` with a heartbeat, so that it can catch up.
  */
-const processFromOutsider = (s: Replica, { source, message: m }: Packet<RsmMessage>): Effect => {
-  if (m.tag !== 'join' && m.tag !== 'heartbeat') return processTransfer(s, source, m);
+const processFromOutsider = (s: Replica, { source, message: m }: Packet<RsmMessage>, scale?: number): Effect => {
+  if (m.tag !== 'join' && m.tag !== 'heartbeat') return processTransfer(s, source, m, scale);
   const { configuration } = membershipOf(s);
   if ((m.tag === 'join' ? m.configuration : configurationOf(m.view)) > configuration)
     return nothing(newsHeard(s, source));
@@ -96,16 +97,16 @@ const processFromOutsider = (s: Replica, { source, message: m }: Packet<RsmMessa
   return { state, sends: isMember(s) ? [...sends, packetTo(s, source, heartbeatOf(s))] : sends };
 };
 
-const process = (s: Replica, packet: Packet<RsmMessage>, now: number): Effect => {
+const process = (s: Replica, packet: Packet<RsmMessage>, now: number, scale?: number): Effect => {
   const { source, message: m } = packet;
   if (m.tag === 'request' || m.tag === 'open' || m.tag === 'close') return processAdmitted(s, source, m);
   if (m.tag === 'read') return processRead(s, source, m);
   if (m.tag === 'statusRequest') return processStatusRequest(s, source, m.nonce);
   if (m.tag === 'change' || m.tag === 'upgrade') return processAdmitted(s, source, m);
   const sender = indexIn(s, source);
-  if (sender >= 0) return processFromMember(s, sender, packet, now);
+  if (sender >= 0) return processFromMember(s, sender, packet, now, scale);
   // A packet from an unknown sender is consumed without effect.
-  return isOutsider(s, source) ? processFromOutsider(s, packet) : nothing(s);
+  return isOutsider(s, source) ? processFromOutsider(s, packet, scale) : nothing(s);
 };
 
 const { when, at, onAt, choosing } = actionsOf<Replica, RsmMessage>();

@@ -38,8 +38,8 @@ export const answerPlants: readonly RsmPlant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
-      { file: library('protocol/transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
-      { file: library('host/transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
+      { file: library('protocol/transfer'), find: 'bytes > catchUpBytesMax * scale', replace: 'false' },
+      { file: library('host/transfer'), find: 'bytes > catchUpBytesMax * scale', replace: 'false' },
     ],
     hunt: defaults,
   },

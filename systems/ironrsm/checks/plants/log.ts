@@ -231,8 +231,8 @@ const stateTransfer: readonly RsmPlant[] = [
       },
       {
         file: hostFile,
-        find: 'if (!this.#service.onTransfer(source, message))',
-        replace: 'this.transfer.votes = this.acceptor.votes; if (!this.#service.onTransfer(source, message))',
+        find: 'if (!this.#service.onTransfer(source, message, scale))',
+        replace: 'this.transfer.votes = this.acceptor.votes; if (!this.#service.onTransfer(source, message, scale))',
       },
       {
         file: library('host/transfer'),
