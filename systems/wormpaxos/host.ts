@@ -39,6 +39,7 @@ import {
 } from '../../src/replication/shared/index.js';
 import { type Call, type Result, type Token, unsafeToken } from '../wormspace/public/shared.js';
 import { ClockTable } from './host/clocks.js';
+import { Transit } from './host/transit.js';
 import {
   addressAt,
   type ClockMessage,
@@ -92,6 +93,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
   readonly #parameters: Parameters;
   readonly #me: number;
   readonly #clocks: ClockTable;
+  readonly #transit: Transit;
   readonly #scheduler: Scheduler;
   readonly #received = processActions(false);
   #io = undefined as unknown as Io;
@@ -111,6 +113,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     this.control.peers = configuration.replicas.map(() => ({ executed: 0, heardAtMs: 0, suspected: false }));
     this.queue = new PositionQueue(service.cluster.sizes.queueUnusedMax, bytesOfRequest);
     this.#clocks = new ClockTable(this.control, configuration.replicas.length, this.#me, () => this.#keepsDeadlines);
+    this.#transit = new Transit(this.#parameters.pipelineMax);
     const inOrder = {
       decide: () => this.#decide(),
       execute: () => this.#execute(),
@@ -216,6 +219,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
   }
 
   #processOfPeer(source: EndPoint, m: PaxosMessage, scale?: number): void {
+    if (m.tag === 'written') this.#transit.onWritten(m.batch);
     if (m.tag === 'heartbeat') this.#onHeartbeat(source, m);
     else if (m.tag === 'clockRequest' || m.tag === 'clockReply') this.#onClock(source, m);
     else if (m.tag === 'written') this.#learn(m.opn, 'told', m.batch);
@@ -506,7 +510,8 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     const { control } = this;
     const nowMs = this.#nowMs;
     if (nowMs < control.heartbeatAtMs) return false;
-    this.#io.record({ action: 'heartbeat' });
+    const waits = this.#transit.holds(this.#isReceiving, nowMs);
+    this.#io.record(waits ? { action: 'heartbeat', witness: true } : { action: 'heartbeat' });
     const { suspectMs, heartbeatPeriodMs } = this.#parameters;
     control.peers = control.peers.map((peer, i) => ({
       ...peer,
@@ -522,10 +527,20 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     this.#clocks.update({ askedQueued: 0 });
     this.executor.comparison.heartbeat();
     this.#announce();
-    this.#catchUp();
+    if (!waits) this.#catchUp();
     for (const [opn, { status, batch }] of [...this.slots].sort(([a], [b]) => a - b))
       if (status === 'waiting') this.#write(opn, batch, null);
     return true;
+  }
+
+  /** Whether it has stalled, and bulk data is arriving. An unstreamed state lives only as long as requests come. */
+  get #isReceiving(): boolean {
+    const { inbound } = this.transfer;
+    const isArrivingFrom = (peer: EndPoint): boolean => this.#io.links?.isArrivingFrom(peer) === true;
+    if (this.control.executedAtHeartbeat !== this.executor.opsComplete) return false;
+    if (inbound !== undefined)
+      return inbound.offset !== undefined && !inbound.fresh && isArrivingFrom(inbound.supplier);
+    return this.#service.cluster.others.some(isArrivingFrom);
   }
 
   #announce(): void {

@@ -355,7 +355,8 @@ const caughtUp = (s: Replica): Step => {
   return frontier > opsComplete ? service.askedToCatchUp(s, service.addressOf(s, ahead)) : nothing(s);
 };
 
-const heartbeat = (before: Replica, nowMs: number): Step => {
+/** A replica that `waits` for data in transit asks for nothing. */
+const heartbeat = (before: Replica, nowMs: number, waits?: boolean): Step => {
   const { suspectMs, heartbeatPeriodMs } = parametersOf(before);
   const peers = before.control.peers.map((peer, i) => ({
     ...peer,
@@ -366,7 +367,7 @@ const heartbeat = (before: Replica, nowMs: number): Step => {
     s = { ...withControl(s, { ageAtMs: add(nowMs, suspectMs) }), transfer: service.outboundAged(s.transfer) };
   // The last `clockRequest` may have been lost.
   s = withControl(clocks.withClocks(s, { askedQueued: 0 }), { heartbeatAtMs: add(nowMs, heartbeatPeriodMs) });
-  let step = followedBy(announced(s, nowMs), caughtUp);
+  let step = followedBy(announced(s, nowMs), waits === true ? nothing : caughtUp);
   const waiting = [...s.slots].filter(([, { status }]) => status === 'waiting').sort(([a], [b]) => a - b);
   for (const [opn, { batch }] of waiting) step = followedBy(step, (state) => writing(state, opn, batch, null));
   return step;

@@ -121,7 +121,8 @@ export const wormpaxos: typeof stacked = systemOf({
   simulation: async (application) => {
     const { arbitraryOf } = await import('../../src/checks/index.js');
     const { definition: _definition, ...simulated } = await stacked.simulated(application);
-    return { ...simulated, strangers: arbitraryOf(currentWire), earlierStrangers: arbitraryOf(secondWire) };
+    const drawsBulk = application === undefined;
+    return { ...simulated, drawsBulk, strangers: arbitraryOf(currentWire), earlierStrangers: arbitraryOf(secondWire) };
   },
   capabilities: {
     ttls: { except: 'Keys expire, but may do so early when several replicas write at once.' },

@@ -15,7 +15,12 @@ type Message = HostTypes['message'];
 export const roundMs = 50;
 export const replicas = [1, 2, 3].map((n) => endPoint(`10.0.0.${n}:1`));
 export const client = endPoint('10.0.0.9:1');
-const links = { isSendingTo: () => false, hasBacklog: () => false, windowBytes: () => 0, isArrivingFrom: () => false };
+export const links = {
+  isSendingTo: () => false,
+  hasBacklog: () => false,
+  windowBytes: () => 0,
+  isArrivingFrom: () => false,
+};
 
 const right = <A>(result: E.Either<unknown, A>): A => {
   if (E.isLeft(result)) throw new Error(JSON.stringify(result.left));
@@ -82,8 +87,12 @@ export const judgedNodes = (
   return { isTransferring, nodes, stopped, sent, deliver, run, toAll, health };
 };
 
-/** The key-value store on `engine` at the current protocol version, with one open session. */
-export const judgedCluster = async (engine: string, parameters: Readonly<Record<string, number>>) => {
+/** The key-value store on `engine`, with one open session. */
+export const judgedCluster = async (
+  engine: string,
+  parameters: Readonly<Record<string, number>>,
+  version = protocolVersion,
+) => {
   const definition = (await (await systemNamed(engine))?.definition()) as unknown as SystemDefinition<HostTypes>;
   const cluster = judgedNodes(definition, parameters, { application: 'kv' });
   const { toAll, run } = cluster;
@@ -92,7 +101,7 @@ export const judgedCluster = async (engine: string, parameters: Readonly<Record<
     const value = joined([operationCodec.encode(operation)]);
     toAll(client, { tag: 'request', session: 0, token: 1, seqno: ++seqno, floor: 1, until: natMax, value });
   };
-  toAll(versionSource, { tag: 'upgrade', version: protocolVersion });
+  toAll(versionSource, { tag: 'upgrade', version });
   toAll(client, { tag: 'open', token: 1, ordered: false, opener: '' });
   run(1000);
   return { ...cluster, ask };

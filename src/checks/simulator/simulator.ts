@@ -306,6 +306,7 @@ class Run<T extends SystemTypes> {
         failsReads: simulatorVersionOf(options) >= 3,
         comparesAll: checks.includes('fullComparison'),
         agreedVersion: this.#upgrades ? undefined : this.#versions?.agreedVersion,
+        resequencer: () => this.#linkRun?.resequencerOf(me),
         onProcess: (process) => cluster.onProcess?.(process),
         onBegin: (host, birth) => this.#lifecycle.births.begins(host, birth),
         onReturn: (host, state) => {

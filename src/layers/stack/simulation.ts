@@ -55,7 +55,11 @@ const drawLower = (
   const cluster = lower.plain.describe(lower.draw(random, { ...optionsFor(stack, 'lower', options), nodes }).constants);
   // Nested stacks get different addresses, because each has another number of hosts above it.
   const ownAddress = (i: number): EndPoint => endPoint(`10.1.${upperHosts.length}.${i + 1}:7000`);
-  return { ...cluster, nodes: cluster.nodes.map((node, i) => ({ ...node, address: shared[i] ?? ownAddress(i) })) };
+  return {
+    ...cluster,
+    ...(options.bulk && { parameters: {} }),
+    nodes: cluster.nodes.map((node, i) => ({ ...node, address: shared[i] ?? ownAddress(i) })),
+  };
 };
 
 const observers = (

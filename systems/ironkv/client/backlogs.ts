@@ -16,6 +16,8 @@ export class Backlog {
   underWay = 0;
   /** The time of the first send since the host's last message, or `Infinity` if there was none. */
   silentSinceMs = Infinity;
+  /** The fastest reply so far, or `Infinity`. Unlike `pace`, it outlasts an outage or a long transfer. */
+  quickestMs = Infinity;
 
   constructor({ retryMs, retryMsMax }: RetryOptions, waiting = new WaitingQueue<Request<Command>>()) {
     this.pace = new CongestionControl(retryMs, retryMsMax);
@@ -77,7 +79,20 @@ export class Backlogs {
     const backlog = this.of(host);
     // The host was presumed down, so reset its congestion window. The outage says nothing about its speed now.
     if (nowMs >= this.#goneAtMs(backlog)) this.#byHost[host] = new Backlog(this.#options, backlog.waiting);
+    this.of(host).quickestMs = backlog.quickestMs;
     backlog.silentSinceMs = Infinity;
+  }
+
+  /** Records the latency of a reply. */
+  answeredAfter(host: number, ms: number): void {
+    const backlog = this.of(host);
+    backlog.quickestMs = Math.min(backlog.quickestMs, ms);
+  }
+
+  /** The delay before a first retry. A retry within the round trip would fetch a large value twice. */
+  firstWaitMs(host: number): number {
+    const { pace, quickestMs } = this.of(host);
+    return Math.max(pace.waitMs, quickestMs < Infinity ? Math.min(2 * quickestMs, this.#options.retryMsMax) : 0);
   }
 
   /** Takes a sendable request, preferring queued ones to `fresh`. Fresh requests for a busy host join its queue. */

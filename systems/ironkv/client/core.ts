@@ -161,7 +161,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       if (ordered) continue;
       const host = this.#targetOf(pending);
       charge(pending, this.#backlogs?.of(host));
-      pending.waitMs = pending.backlog?.pace.waitMs ?? pending.waitMs;
+      pending.waitMs = this.#backlogs?.firstWaitMs(host) ?? pending.waitMs;
       this.#send(window, pending, host, nowMs);
     }
     if (ordered) this.#lane.advance(window, nowMs);
@@ -174,6 +174,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const { sentAtMs = nowMs, redirectedAtMs = sentAtMs } = pending;
     this.clock.answeredAfter(nowMs - sentAtMs, nowMs);
     pending.backlog?.pace.answeredAfter(nowMs - redirectedAtMs, nowMs);
+    // Runs saved up to 0.4.0 have no hints, and must keep their retries.
+    if (this.effects.transferMs !== undefined) this.#backlogs?.answeredAfter(host, nowMs - redirectedAtMs);
     this.#settle(window, pending, { tag: 'outcome', outcome }, nowMs);
     if (host !== this.#options.reliableHost) this.#repeats.answered(host, outcome, nowMs, this.clock.firstWaitMs);
   }

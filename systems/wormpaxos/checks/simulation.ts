@@ -75,6 +75,13 @@ const engine: SimulatedEngine<PaxosTypes> = {
 export const simulation = async (application?: string) => {
   const parts = await serviceSimulation(engine)(application);
   const draw: typeof parts.draw = (random, options) => {
+    const { bulk } = options;
+    // A follower receives each batch twice: as a register's value, and in `written`.
+    if (bulk)
+      return parts.draw(random, {
+        ...options,
+        bulk: { ...bulk, drive: (store) => bulk.drive({ ...store, copies: 2, lacksPreVote: true }) },
+      });
     const leadership = (policies as readonly unknown[]).indexOf(systemOptionsOf(options).leadership);
     const cluster = parts.draw(
       random,

@@ -6,6 +6,7 @@ import { campaignLinks } from '../../../src/checks/simulator/links/link.js';
 import { SimulatedLinks } from '../../../src/checks/simulator/links/simulated-links.js';
 import { linkFlag, linkText } from '../../../src/cli/commands/simulate/link-flag.js';
 import { planSimulation, type SimulateFlags } from '../../../src/cli/commands/simulate.js';
+import { Inbox } from '../../../src/network/inbox.js';
 import { systemNamed } from '../../../src/registry/systems.js';
 import { E } from '../../../src/spec/prelude.js';
 import { runOnLink } from './link-runs.js';
@@ -16,7 +17,9 @@ it.each([
   ['ironrsm', 'rtt=150,mbit=20,bytes=1000000', 10, { transfers: 0 }],
   ['raft', 'rtt=30,mbit=20,loss=1', 5, { transfers: 1 }],
   ['ironkv', 'rtt=150', 10, {}],
-  ['ironkv-replicated', 'rtt=70', 10, {}],
+  ['ironkv-replicated', 'rtt=150,bytes=600000', 5, {}],
+  // The follower that was cut off takes over.
+  ['wormpaxos', 'rtt=150', 5, { elections: 1 }],
 ])('%s sends large values about once at %s', async (system, link, seed, more) => {
   const { found, linkCosts } = await runOnLink(system, link, { seed });
   expect(found).toBeUndefined();
@@ -28,6 +31,13 @@ it.each([
 it('fails with the transport and the retries of release 0.4.0', async () => {
   const { found } = await runOnLink('ironrsm', 'rtt=150,bytes=600000', { simulatorVersion: 2, holdVersion: 4 });
   expect(found).toMatchObject({ code: 'LINK_COST', check: 'LIVE' });
+});
+
+it('stalls a pipeline on a reordering link, unless the nodes hold early requests', async () => {
+  const run = () => runOnLink('ironrsm', 'rtt=2,reorder=10,bytes=100');
+  expect((await run()).found).toBeUndefined();
+  vi.spyOn(Inbox.prototype, 'push').mockImplementation(Inbox.prototype.append);
+  expect((await run()).found).toMatchObject({ evidence: { excesses: [expect.stringContaining('a pipeline')] } });
 });
 
 it('reports the costs of a system with its own workload', async () => {

@@ -33,9 +33,12 @@ const smallPauseMs = 200;
 /** The keys of the large values. The first phase writes half of them. */
 const keys = ['v0', 'v1', 'v2', 'v3'];
 
+/** A client's first retry comes later than `allowedMs`. */
+const pipeline = { rounds: 8, calls: 8, allowedMs: 80 };
+
 const wirePerByteMax = 1.5;
 /** A lost reply or vote costs a copy of a value. A single phase is too short for that to average out. */
-const copiesPerPhaseMax = 3;
+const copiesAfterLossMax = 3;
 /** The allowance for heartbeats, acks and small writes. */
 const backgroundBytesPerMs = 10;
 const backgroundBytes = 10_000;
@@ -93,9 +96,9 @@ export class BulkScript {
 
   *#main(): Task {
     const { link, hasFaults } = this.#parts;
-    const { sessions, move } = this.#store;
+    const { sessions, move, copies = 1 } = this.#store;
     for (let i = 0; i < 4; i++) yield* this.#all(sessions.map((session) => this.#call(session, 'k', smallBytes)));
-    yield* this.#measured('large writes', 2, this.#each(keys.slice(0, 2), link.valueBytes));
+    yield* this.#measured('large writes', 2 * copies, this.#each(keys.slice(0, 2), link.valueBytes));
     yield* this.#measured('large reads', 2, this.#each(keys.slice(0, 2), undefined));
     const [leader, follower] = this.#roles();
     if (leader === undefined || follower === undefined || hasFaults) yield* this.#each(keys, link.valueBytes);
@@ -103,8 +106,20 @@ export class BulkScript {
     // A group's follower gets moved keys on two links: from the other group, and from its own leader.
     if (move !== undefined)
       yield* this.#measured('a move', keys.length * (leader === undefined ? 1 : 2), this.#moved(move));
+    if (link.reorderPercent > 0 && link.lossPercent === 0) yield* this.#pipeline(sessions.at(-1) as BulkSession);
     this.#phase = 'the whole run';
     this.#bound('bytes to the busiest machines', this.#total.bytes, this.#total.allowedBytes);
+  }
+
+  /** A late request of an ordered session must not make those behind it wait for a retry. */
+  *#pipeline(session: BulkSession): Task {
+    const { link, time } = this.#parts;
+    this.#phase = 'a pipeline';
+    for (let round = 0; round < pipeline.rounds; round++) {
+      const sinceMs = time.nowMs;
+      yield* this.#all(Array.from({ length: pipeline.calls }, () => this.#call(session, 'k', smallBytes)));
+      this.#bound('ms', Math.round(time.nowMs - sinceMs), pipeline.allowedMs + 12 * link.rttMs);
+    }
   }
 
   /** The leader and a follower of the first node's group. */
@@ -118,11 +133,17 @@ export class BulkScript {
   *#outage(leader: EndPoint, follower: EndPoint): Task {
     const { links, link, time } = this.#parts;
     links.isolated = follower;
-    yield* this.#measured('large writes without a follower', keys.length, this.#each(keys, link.valueBytes));
+    yield* this.#measured(
+      'large writes without a follower',
+      keys.length * (this.#store.copies ?? 1),
+      this.#each(keys, link.valueBytes),
+    );
     // Outlast the transport's own retransmissions, so that the engine has to repair the gap.
     yield* this.#sleep(pacingDefaults.giveUpMs + 1000);
     links.isolated = undefined;
-    yield* this.#measured('the return of a follower', keys.length, this.#caughtUp(leader, follower, time.nowMs));
+    // A follower that returns as the leader also reads the positions that it has tried to write.
+    const values = keys.length * (this.#store.lacksPreVote ? 2 : 1);
+    yield* this.#measured('the return of a follower', values, this.#caughtUp(leader, follower, time.nowMs));
   }
 
   *#caughtUp(leader: EndPoint, follower: EndPoint, sinceMs: number): Task {
@@ -145,7 +166,7 @@ export class BulkScript {
   /** Runs a phase in which a machine needs to receive at most `values` large values, beside small writes. */
   *#measured(phase: string, values: number, task: Task): Task {
     const { links, link, time, elections } = this.#parts;
-    const [sinceMs, electionsBefore] = [time.nowMs, elections()];
+    const [sinceMs, electionsBefore, lossesBefore] = [time.nowMs, elections(), links.smallLosses];
     this.#phase = phase;
     links.takeBusiestBytes();
     yield* this.#all([task, this.#writeBeside(task)]);
@@ -159,8 +180,10 @@ export class BulkScript {
     total.payloadBytes += payloadBytes;
     total.allowedBytes += allowedBytes;
     this.#costs.wirePerByte = Number((total.bytes / total.payloadBytes).toFixed(2));
-    this.#bound('bytes to one machine', bytes, allowedBytes + copiesPerPhaseMax * link.valueBytes);
-    this.#bound('elections', elections() - electionsBefore, 0);
+    const copies = Math.min(links.smallLosses - lossesBefore, copiesAfterLossMax);
+    const isCutOff = links.isolated !== undefined && this.#store.lacksPreVote === true;
+    this.#bound('bytes to one machine', bytes, allowedBytes + copies * link.valueBytes);
+    this.#bound('elections', elections() - electionsBefore, isCutOff ? 1 : 0);
     this.#bound('failed calls', this.#costs.failedCalls, 0);
     this.#bound('state transfers', this.#store.transfers?.() ?? 0, 1);
   }

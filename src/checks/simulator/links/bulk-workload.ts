@@ -1,4 +1,6 @@
 /** What a store's `draw` and the simulator give each other for a run with large values. */
+import type { Resequencer } from '../../../network/inbox.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Progress } from '../checkers/progress.js';
 
 /** A call in flight. `hasSucceeded` is set when it ends. */
@@ -13,11 +15,17 @@ export interface BulkSession {
 }
 
 /** A store under the workload. */
-export interface BulkStore {
-  /** One session for small values, and two for large ones. */
+export interface BulkStore<M = unknown> {
+  /** Lets a new process of `host` hold early requests, as a real node does. */
+  readonly resequencer: (host: EndPoint) => Resequencer<M>;
+  /** One session for small values, and two for large ones. The last is ordered. */
   readonly sessions: readonly BulkSession[];
   /** Moves the keys from `firstKey` on to another host. */
   readonly move?: (firstKey: string) => BulkCall;
+  /** How often the protocol itself sends a written value to a follower. Default 1. */
+  readonly copies?: number;
+  /** Whether a follower that is cut off makes itself the leader, because the protocol has no pre-vote. */
+  readonly lacksPreVote?: boolean;
   /** How many state transfers have begun. */
   readonly transfers?: () => number;
 }
@@ -29,5 +37,5 @@ export interface BulkWorkload {
   /** Whether each host is a replicated group. */
   readonly isGrouped?: boolean;
   /** Starts the workload, and returns the cluster's liveness goal. */
-  drive(store: BulkStore): Progress;
+  drive<M>(store: BulkStore<M>): Progress;
 }

@@ -1,5 +1,6 @@
 /** Puts a run on links, and measures its costs. */
 import { checksumOf } from '../../../network/checksum.js';
+import type { Resequencer } from '../../../network/inbox.js';
 import type { NodeHealth } from '../../../refinement/health.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { selectedFaults } from '../faults/faults.js';
@@ -8,7 +9,7 @@ import type { VirtualTime } from '../machine/virtual-time.js';
 import { Random } from '../random.js';
 import type { RunOptions } from '../run-result.js';
 import { BulkScript } from './bulk-script.js';
-import type { BulkWorkload } from './bulk-workload.js';
+import type { BulkStore, BulkWorkload } from './bulk-workload.js';
 import type { Link, LinkCosts } from './link.js';
 import { SimulatedLinks } from './simulated-links.js';
 
@@ -32,6 +33,7 @@ export class LinkRun {
   readonly #views = new Map<EndPoint | undefined, Set<string>>();
   /** The sizes of the clients' messages, by checksum, so that a retry does not count. */
   readonly #requests = new Map<string, number>();
+  #store: BulkStore | undefined;
   #script: BulkScript | undefined;
 
   constructor(link: Link, { options, time, nodes, deliver }: LinkRunParts) {
@@ -43,9 +45,10 @@ export class LinkRun {
     this.workload = {
       retainBytesMax: options.seed % 2 === 1 ? Math.max(2 ** 16, Math.ceil(2.5 * link.valueBytes)) : undefined,
       drive: (store) => {
+        this.#store = store as BulkStore;
         this.#script = new BulkScript(
           { link, time, links, hasFaults, health, elections: () => this.#elections },
-          store,
+          this.#store,
         );
         return this.#script.progress;
       },
@@ -58,6 +61,11 @@ export class LinkRun {
       open: (options) => network.open({ ...options, datagramBytesMax: 1200, inboxMessagesMax: 65_536, sizes: {} }),
       deliver: (datagram) => network.deliver(datagram),
     };
+  }
+
+  /** The resequencer for a new process. It lets the messages of a stack or a group around the store pass. */
+  resequencerOf<M>(host: EndPoint): Resequencer<M> | undefined {
+    return this.#store?.resequencer(host) as Resequencer<M> | undefined;
   }
 
   onRequest(source: EndPoint, bytes: Uint8Array): void {

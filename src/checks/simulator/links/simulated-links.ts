@@ -15,6 +15,8 @@ export class SimulatedLinks {
   overflows = 0;
   /** The number of datagrams above 1,000 bytes, which grows while bulk data flows. */
   fullDatagrams = 0;
+  /** The lost datagrams of at most that size. The transport does not repeat a small message. */
+  smallLosses = 0;
   /** A node whose links are down. */
   isolated: EndPoint | undefined;
   readonly #link: Link;
@@ -37,6 +39,7 @@ export class SimulatedLinks {
     const [from, to] = [addressOf(datagram.source), addressOf(datagram.target)];
     const atMs = from === to ? this.#time.nowMs : this.#arrivalMs(from, to, datagram.bytes.length + headerBytes);
     if (atMs !== undefined) this.#time.at(atMs, () => this.#deliver(datagram));
+    else if (datagram.bytes.length + headerBytes <= 1000) this.smallLosses++;
   }
 
   /** The most bytes that one machine was sent since the last call, without those that overflowed a queue. */

@@ -2,6 +2,7 @@
 
 import type { BootstrapRecord } from '../../../bootstrap/messages.js';
 import type { StepRecord } from '../../../host/step/step-io.js';
+import type { Resequencer } from '../../../network/inbox.js';
 import type { TransportSizes } from '../../../network/sizes.js';
 import type { MemoryLimit } from '../../../node/memory-quota.js';
 import type { SystemDefinition } from '../../../refinement/definition.js';
@@ -22,6 +23,7 @@ export interface NodeParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly constants: T['constants'];
   readonly deploy?: HostCode<T['constants']>['deploy'];
+  readonly resequencer?: () => Resequencer<T['message']> | undefined;
   readonly me: EndPoint;
   readonly network: RunNetwork;
   readonly time: VirtualTime;

@@ -108,6 +108,8 @@ export class SimulatedNode<T extends HostTypes> {
     this.#transport = transport;
     this.#time = new ProcessTime(parts.time, past.clock, gate, parts.random);
     this.#node = this.#newNode();
+    const resequence = parts.resequencer?.();
+    if (resequence) transport.inbox.resequence = resequence;
   }
 
   /** Binds the node's socket; it takes no step before `start`. */

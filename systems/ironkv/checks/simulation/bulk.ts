@@ -10,6 +10,7 @@ import { ClientCore } from '../../client/core.js';
 import type { Settlement } from '../../client/outcome.js';
 import { defaultRetries } from '../../client/port.js';
 import type { KvTypes } from '../../refinement/host.js';
+import { kvResequencer } from '../../request-order.js';
 import { bytesOfKey, type Command } from '../../shared/commands.js';
 import { defaultParameters } from '../../shared/configuration.js';
 import { type KvMessage, wireMax } from '../../shared/messages.js';
@@ -63,6 +64,7 @@ export const bulkCluster = (workload: BulkWorkload, length = 2): SimulatedCluste
   const mover = new Mover();
   const progress = workload.drive({
     sessions,
+    resequencer: kvResequencer<KvMessage>,
     ...(owner && recipient && { move: (key) => mover.move(owner, key, recipient) }),
   });
   return {
