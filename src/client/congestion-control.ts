@@ -15,6 +15,7 @@ const hopelessFactor = 3;
 export class CongestionControl {
   readonly #slowMs: number;
   readonly #waitMsMax: number;
+  readonly #toleranceMsMax: number;
   /** The congestion window. It starts at 1, because a request may be a megabyte, and at first doubles every round. */
   #limit = 1;
   /** The recent peak of requests in flight. An underused limit is not raised (as in RFC 7661). */
@@ -33,8 +34,12 @@ export class CongestionControl {
   #givenUp: number[] = [];
   #holdsBack = false;
 
-  /** A reply within `slowMs` never counts as slow. `waitMsMax` caps the retry delay. */
-  constructor(slowMs: number, waitMsMax: number) {
+  /**
+   * A reply within `slowMs` never counts as slow. `waitMsMax` caps the retry delay. Simulated runs that were saved up
+   * to 0.4.0 need `allowsDistance` off.
+   */
+  constructor(slowMs: number, waitMsMax: number, allowsDistance = false) {
+    this.#toleranceMsMax = allowsDistance ? 2 * slowMs : 0;
     this.#slowMs = slowMs;
     this.#waitMsMax = waitMsMax;
   }
@@ -81,7 +86,9 @@ export class CongestionControl {
     const offMs = this.#telling(ms, nowMs) - this.#expectedMs;
     this.#expectedMs += offMs * (offMs > 0 ? smoothing.up : smoothing.down);
     this.#silentMs = 0;
-    if (ms > Math.max(this.#slowMs, this.#quickestMs + this.#slowMs / 2)) this.#slowDown(ms, nowMs);
+    // Without any overload, a request may wait one more round trip for the leader's previous batch.
+    const toleranceMs = Math.max(this.#slowMs / 2, Math.min(this.#quickestMs, this.#toleranceMsMax));
+    if (ms > Math.max(this.#slowMs, this.#quickestMs + toleranceMs)) this.#slowDown(ms, nowMs);
     else if (this.#limit < 2 * (this.#tried + 1)) this.#limit += this.#limit < this.#soon ? 1 : 1 / this.#limit;
   }
 

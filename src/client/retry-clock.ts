@@ -37,9 +37,11 @@ export class RetryClock {
   #spread: number;
   #wakeAtMs = Infinity;
 
-  constructor(options: RetryOptions) {
+  /** With `allowsDistance`, congestion control tolerates more delay on a long round trip. */
+  constructor(options: RetryOptions, allowsDistance = false) {
     this.#options = options;
-    this.#congestion = options.paced === true ? new CongestionControl(options.retryMs, options.retryMsMax) : undefined;
+    this.#congestion =
+      options.paced === true ? new CongestionControl(options.retryMs, options.retryMsMax, allowsDistance) : undefined;
     this.#spread = this.#drawSpread();
   }
 

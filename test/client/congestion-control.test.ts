@@ -87,3 +87,15 @@ describe("a client's congestion window", () => {
     expect(pace.roomAtMs).toBe(Infinity);
   });
 });
+
+it.each([
+  [300, 450, true],
+  [300, 550, false],
+  [2, 110, false],
+])('after a reply in %d ms, one in %d ms lets the window grow: %s', (quickestMs, ms, grows) => {
+  const pace = new CongestionControl(100, 1000, true);
+  pace.answeredAfter(quickestMs, 1000);
+  pace.allows(2, 1000);
+  pace.answeredAfter(ms, 2000);
+  expect(pace.allows(2, 2000)).toBe(grows);
+});

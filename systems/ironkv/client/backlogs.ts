@@ -8,6 +8,9 @@ import type { RetryOptions } from '../../../src/client/retry-clock.js';
 import { WaitingQueue } from '../../../src/client/waiting-queue.js';
 import type { Command } from '../shared/commands.js';
 
+/** `allowsDistance` is as in `CongestionControl`. */
+type BacklogOptions = RetryOptions & { readonly allowsDistance?: boolean };
+
 /** A client's congestion window and queued requests for one host. */
 export class Backlog {
   readonly pace: CongestionControl;
@@ -19,8 +22,8 @@ export class Backlog {
   /** The fastest reply so far, or `Infinity`. Unlike `pace`, it outlasts an outage or a long transfer. */
   quickestMs = Infinity;
 
-  constructor({ retryMs, retryMsMax }: RetryOptions, waiting = new WaitingQueue<Request<Command>>()) {
-    this.pace = new CongestionControl(retryMs, retryMsMax);
+  constructor({ retryMs, retryMsMax, allowsDistance }: BacklogOptions, waiting = new WaitingQueue<Request<Command>>()) {
+    this.pace = new CongestionControl(retryMs, retryMsMax, allowsDistance);
     this.waiting = waiting;
   }
 
@@ -46,13 +49,13 @@ export interface BacklogEffects {
 
 /** The backlogs of an unordered client. */
 export class Backlogs {
-  readonly #options: RetryOptions;
+  readonly #options: BacklogOptions;
   readonly #effects: BacklogEffects;
   readonly #byHost: Backlog[] = [];
   /** The round-robin position among hosts, so that the requests for one host cannot fill the session's window. */
   #turn = 0;
 
-  constructor(options: RetryOptions, effects: BacklogEffects) {
+  constructor(options: BacklogOptions, effects: BacklogEffects) {
     this.#options = options;
     this.#effects = effects;
   }
@@ -86,7 +89,7 @@ export class Backlogs {
   /** Records the latency of a reply. */
   answeredAfter(host: number, ms: number): void {
     const backlog = this.of(host);
-    backlog.quickestMs = Math.min(backlog.quickestMs, ms);
+    if (this.#options.allowsDistance) backlog.quickestMs = Math.min(backlog.quickestMs, ms);
   }
 
   /** The delay before a first retry. A retry within the round trip would fetch a large value twice. */

@@ -71,7 +71,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       pump: (nowMs) => this.advance(nowMs),
     });
     if (options.paced !== true || options.ordered) return;
-    this.#backlogs = new Backlogs(options, {
+    const retries = { ...options, allowsDistance: effects.transferMs !== undefined };
+    this.#backlogs = new Backlogs(retries, {
       ownerOf: ({ key }) => this.#ownerOf(textOfKey(key)),
       areSeveral: () => this.#directory.after(0, 1) !== 0,
       wakeBy: (timeMs) => this.clock.wakeBy(timeMs),
@@ -174,8 +175,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const { sentAtMs = nowMs, redirectedAtMs = sentAtMs } = pending;
     this.clock.answeredAfter(nowMs - sentAtMs, nowMs);
     pending.backlog?.pace.answeredAfter(nowMs - redirectedAtMs, nowMs);
-    // Runs saved up to 0.4.0 have no hints, and must keep their retries.
-    if (this.effects.transferMs !== undefined) this.#backlogs?.answeredAfter(host, nowMs - redirectedAtMs);
+    this.#backlogs?.answeredAfter(host, nowMs - redirectedAtMs);
     this.#settle(window, pending, { tag: 'outcome', outcome }, nowMs);
     if (host !== this.#options.reliableHost) this.#repeats.answered(host, outcome, nowMs, this.clock.firstWaitMs);
   }
