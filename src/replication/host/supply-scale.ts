@@ -1,4 +1,4 @@
-/** Chooses how much to send a lagging replica that waits a round trip for each answer (README.md, "Streaming"). */
+/** Chooses how much to send a lagging replica that waits a round trip for each answer. */
 import { bulkBytesMin } from '../../network/links.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Message } from '../shared/messages.js';
