@@ -80,7 +80,7 @@ export const simulation = async (application?: string) => {
     if (bulk)
       return parts.draw(random, {
         ...options,
-        bulk: { ...bulk, drive: (store) => bulk.drive({ ...store, copies: 2, lacksPreVote: true }) },
+        bulk: { ...bulk, drive: (store) => bulk.drive({ ...store, extraCopies: 1, lacksPreVote: true }) },
       });
     const leadership = (policies as readonly unknown[]).indexOf(systemOptionsOf(options).leadership);
     const cluster = parts.draw(

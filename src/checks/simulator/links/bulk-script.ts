@@ -96,9 +96,9 @@ export class BulkScript {
 
   *#main(): Task {
     const { link, hasFaults } = this.#parts;
-    const { sessions, move, copies = 1 } = this.#store;
+    const { sessions, move } = this.#store;
     for (let i = 0; i < 4; i++) yield* this.#all(sessions.map((session) => this.#call(session, 'k', smallBytes)));
-    yield* this.#measured('large writes', 2 * copies, this.#each(keys.slice(0, 2), link.valueBytes));
+    yield* this.#measured('large writes', 2, this.#each(keys.slice(0, 2), link.valueBytes));
     yield* this.#measured('large reads', 2, this.#each(keys.slice(0, 2), undefined));
     const [leader, follower] = this.#roles();
     if (leader === undefined || follower === undefined || hasFaults) yield* this.#each(keys, link.valueBytes);
@@ -133,17 +133,11 @@ export class BulkScript {
   *#outage(leader: EndPoint, follower: EndPoint): Task {
     const { links, link, time } = this.#parts;
     links.isolated = follower;
-    yield* this.#measured(
-      'large writes without a follower',
-      keys.length * (this.#store.copies ?? 1),
-      this.#each(keys, link.valueBytes),
-    );
+    yield* this.#measured('large writes without a follower', keys.length, this.#each(keys, link.valueBytes));
     // Outlast the transport's own retransmissions, so that the engine has to repair the gap.
     yield* this.#sleep(pacingDefaults.giveUpMs + 1000);
     links.isolated = undefined;
-    // A follower that returns as the leader also reads the positions that it has tried to write.
-    const values = keys.length * (this.#store.lacksPreVote ? 2 : 1);
-    yield* this.#measured('the return of a follower', values, this.#caughtUp(leader, follower, time.nowMs));
+    yield* this.#measured('the return of a follower', keys.length, this.#caughtUp(leader, follower, time.nowMs));
   }
 
   *#caughtUp(leader: EndPoint, follower: EndPoint, sinceMs: number): Task {
@@ -173,7 +167,9 @@ export class BulkScript {
     yield* this.#drained();
     const [bytes, payloadBytes] = [links.takeBusiestBytes(), values * link.valueBytes];
     const allowedBytes = Math.round(
-      wirePerByteMax * payloadBytes + backgroundBytes + backgroundBytesPerMs * (time.nowMs - sinceMs),
+      (wirePerByteMax + (this.#store.extraCopies ?? 0)) * payloadBytes +
+        backgroundBytes +
+        backgroundBytesPerMs * (time.nowMs - sinceMs),
     );
     const total = this.#total;
     total.bytes += bytes;

@@ -22,8 +22,8 @@ export interface BulkStore<M = unknown> {
   readonly sessions: readonly BulkSession[];
   /** Moves the keys from `firstKey` on to another host. */
   readonly move?: (firstKey: string) => BulkCall;
-  /** How often the protocol itself sends a written value to a follower. Default 1. */
-  readonly copies?: number;
+  /** The further copies of a value that the protocol itself sends to a follower. */
+  readonly extraCopies?: number;
   /** Whether a follower that is cut off makes itself the leader, because the protocol has no pre-vote. */
   readonly lacksPreVote?: boolean;
   /** How many state transfers have begun. */

@@ -148,8 +148,8 @@ export const memberPlants: readonly RsmPlant[] = [
       },
       {
         file: hostFile,
-        find: '#processOfOutsider(source, message) {',
-        replace: `#processOfOutsider(source, message) {
+        find: '#processOfOutsider(source, message, scale) {',
+        replace: `#processOfOutsider(source, message, scale) {
           if (message.tag === '2b' && this.executor.awaits(message.opn) && this.members.hold(message.ballot))
             this.learner.on2b(this.members.current.members.length, message);`,
       },
