@@ -149,6 +149,8 @@ export interface Switchover<S, M> {
   readonly message: (version: number) => M;
   /** The version whose semantics the node uses in this state; 1 in the initial state. It never decreases. */
   readonly active: (state: S) => number;
+  /** Whether a simulated cluster goes to its highest version at once, and not through random ones in between. */
+  readonly skipsVersions?: boolean;
   /**
    * For a system whose health reports `memory`: the input that sets the memory quota, which the protocol accepts from
    * version `since` on. The node's runtime sends it from `versionSource` while the reported quota is not the desired

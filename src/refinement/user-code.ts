@@ -47,11 +47,13 @@ export const noteRequest = (name: string): void => void executed?.add(name);
 
 /** The names of the requests that `work` executes. */
 export const requestsDuring = (work: () => void): readonly string[] => {
+  const outer = executed;
   executed = new Set();
   try {
     work();
     return [...executed];
   } finally {
-    executed = undefined;
+    for (const name of executed) outer?.add(name);
+    executed = outer;
   }
 };

@@ -1,30 +1,47 @@
 /**
  * The limits on a service under `raft`, `primaryBackup` and `handlers`, which start with their protocol version 2: a
- * memory quota, and a margin on the call stack (docs/memory.md).
+ * memory quota, and a margin on the call stack (docs/memory.md). From version 3 on, every execution of a request fails
+ * on an ignored write, and not only its trial on arrival.
  */
 
 import { withLessStack } from '../protocol/purity/call-stack.js';
-import { screeningWrites } from '../protocol/purity/ignored-writes.js';
+import { mayIgnoreWrites, screeningWrites } from '../protocol/purity/ignored-writes.js';
 import { bytesOfValue } from '../protocol/values/footprint.js';
 import type { Versions } from '../refinement/definition.js';
 import type { RunningService } from '../refinement/running-service.js';
 import { refusal } from '../system/service/language.js';
 
 const limitsVersion = 2;
+const writesVersion = 3;
+
+/** The input that switches to `writesVersion`. Version 2 would read 3 as a quota. */
+const writesInput = 0;
 
 /** A node's state has this from version 2 on. Its fields are absent until the first quota. */
 export interface Usage {
   readonly limitBytes?: number;
   readonly usedBytes?: number;
+  /** The protocol version, from 3 on. */
+  readonly version?: number;
 }
+
+/** Whether the rules of protocol version 3 apply. */
+export const checksWrites = (usage: Usage | undefined): boolean => usage?.version !== undefined;
+
+/** Runs a user's code under the rules of the active version. */
+export const underVersion = <A>(usage: Usage | undefined, run: () => A): A =>
+  checksWrites(usage) ? screeningWrites(run) : run();
 
 /**
  * The runtime's input is one number, so that it fits into a message of version 1. Up to `limitsVersion` it is a
  * version, and above that a quota.
  */
 export const configured = (usage: Usage | undefined, state: unknown, input: number): Usage | undefined => {
+  if (input === writesInput) return { ...usage, version: writesVersion };
   if (usage === undefined) return input === limitsVersion ? {} : undefined;
-  return input > limitsVersion ? { limitBytes: input, usedBytes: usage.usedBytes ?? bytesOfValue(state) } : usage;
+  return input > limitsVersion
+    ? { ...usage, limitBytes: input, usedBytes: usage.usedBytes ?? bytesOfValue(state) }
+    : usage;
 };
 
 /** The `versions` part of such a system. `message` carries the runtime's input. */
@@ -33,14 +50,19 @@ export const limitVersions = <S, M>(
   usageOf: (state: S) => Usage | undefined,
   runningService: (state: S) => RunningService<M>,
 ): Versions<unknown, S, M> => ({
-  current: limitsVersion,
-  earlier: { 1: {} },
+  current: writesVersion,
+  earlier: { 1: {}, 2: {} },
   inGroups: { startVersion: 1 },
   switchover: {
-    message,
-    active: (state) => (usageOf(state) === undefined ? 1 : limitsVersion),
+    message: (version) => message(version === writesVersion ? writesInput : version),
+    skipsVersions: true,
+    active: (state) => (usageOf(state) === undefined ? 1 : (usageOf(state)?.version ?? limitsVersion)),
     quota: { since: limitsVersion, message: (limitBytes) => message(Math.max(limitsVersion + 1, limitBytes)) },
-    runningService: (state) => usageOf(state) && runningService(state),
+    runningService: (state) => {
+      if (usageOf(state) !== undefined) return runningService(state);
+      // A new cluster gets its first requests under version 1.
+      return mayIgnoreWrites() ? { screen: runningService(state).screen } : undefined;
+    },
   },
 });
 

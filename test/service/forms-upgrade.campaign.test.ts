@@ -1,24 +1,32 @@
-/** Unchanged services of release 0.3.0, without an engine, in a rolling restart. */
-import { expect, it } from 'vitest';
+/** Unchanged services of earlier releases, in each form, in a rolling restart. */
+import { describe, expect, it } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { clusterOf, patiently } from './forms.js';
 
-it.skipIf(whyNoBuild(releases['0.3.0']) !== undefined).each([
-  ['raft', 3],
-  ['primaryBackup', 2],
-  ['handlers', 2],
-] as const)('%s keeps its data and its old clients, and then gets a quota', async (form, size) => {
-  const old = { program: earlierBuild(releases['0.3.0']).bin };
-  const { bench, config, ids, serve, kill, ask } = await clusterOf(form, size);
-  await serve(ids, [], old);
-  expect(await ask('add 1')).toBe('ok');
-  for (const id of ids) {
-    await kill(id);
-    await serve(id, ['--max-memory', '1MiB']);
+describe.each(['0.3.0', '0.4.0'] as const)('a service of %s', (release) => {
+  it.skipIf(whyNoBuild(releases[release]) !== undefined).each([
+    ['raft', 3, 3],
+    ['primaryBackup', 2, 3],
+    ['handlers', 2, 3],
+    ['application on ironrsm', 3, 5],
+    ['application on raft', 3, 5],
+  ] as const)('as %s keeps its data and its old clients, and gets a quota', async (form, size, version) => {
+    const old = { program: earlierBuild(releases[release]).bin };
+    const { bench, config, ids, nodes, serve, kill, ask } = await clusterOf(form, size);
+    const askOld = async (...words: string[]): Promise<string> =>
+      (await bench.startWith(old, ['client', '--config', config, '--timeout=60000', ...words]).ended).stdout.trim();
+    await serve(ids, [], old);
     expect(await ask('add 1')).toBe('ok');
-  }
-  expect(await ask('size')).toBe(String(size + 1));
-  await expect.poll(() => ask('add 400000'), patiently).toContain('OOM');
-  const ofOldClient = await bench.startWith(old, ['client', '--config', config, '--timeout=60000', 'size']).ended;
-  expect(ofOldClient.stdout.trim()).toBe(await ask('size'));
+    for (const id of ids) {
+      await kill(id);
+      await serve(id, ['--max-memory', '1MiB']);
+      expect(await (id === 'a' ? askOld('add', '1') : ask('add 1'))).toBe('ok');
+    }
+    expect(await ask('size')).toBe(String(size + 1));
+    for (const node of nodes.values())
+      await expect.poll(() => node.stderr, patiently).toMatch(new RegExp(`versionActive.*"version":${version}`));
+    await expect.poll(() => ask('add 400000'), patiently).toContain('OOM');
+    expect(await askOld('size')).toBe(await ask('size'));
+    for (const { child, stderr } of nodes.values()) expect(child.exitCode, stderr).toBeNull();
+  });
 });

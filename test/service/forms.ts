@@ -4,6 +4,8 @@ import { onTestFinished } from 'vitest';
 import { Bench, type Running, type RunOptions } from '../cli/command-line.js';
 
 const forms = {
+  'application on ironrsm': 'api',
+  'application on raft': 'api',
   raft: 'raft(api)',
   primaryBackup: 'primaryBackup(api)',
   handlers: `handlers({ name: 'pages', nodes: [1, 3], api, sendTo: 'first node', init: () => api.init,
@@ -36,7 +38,9 @@ export const clusterOf = async (form: Form, size: number, settings = '') => {
   const bench = new Bench();
   onTestFinished(() => bench.clean());
   const module = bench.file('pages.mjs', moduleOf(form));
-  const config = await bench.cluster(size, `system: ${module}\n${settings}`);
+  const engine = form.split('application on ')[1];
+  const system = engine === undefined ? module : `${engine}\napplication: ${module}`;
+  const config = await bench.cluster(size, `system: ${system}\n${settings}`);
   const dataOf = (id: string): string => join(bench.folder, id);
   const nodes = new Map<string, Running>();
   return {

@@ -95,7 +95,7 @@ export class VersionOffers<T extends HostTypes> {
       });
     if (this.#agreed < this.#current && this.#stepsLeft-- === 0) {
       // A cluster may skip versions.
-      this.#agreed = this.#random.int(this.#agreed + 1, this.#current);
+      this.#agreed = this.#random.int(this.#switchover.skipsVersions ? this.#current : this.#agreed + 1, this.#current);
       this.#stepsLeft = this.#random.int(0, agreementStepsMax);
     }
     if (active < this.#agreed && this.#random.chance(offerChance)) this.#offerTo(host);

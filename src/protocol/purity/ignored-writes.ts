@@ -83,20 +83,24 @@ export const writesTo = <A extends readonly unknown[]>(args: A, run: (...args: A
 let hasCommonJs = false;
 let isScreening = false;
 
-/** Notes that a user's module imports CommonJS, which may be outside strict mode. */
-export const noteCommonJs = (): void => {
-  hasCommonJs = true;
+/** Notes whether a user's module imports CommonJS, which may be outside strict mode. */
+export const noteCommonJs = (isImported = true): void => {
+  hasCommonJs = isImported;
 };
 
-/** Runs a trial of a request, whose outcome no WAL has recorded yet. */
+/** Whether a user's code may be outside strict mode. */
+export const mayIgnoreWrites = (): boolean => hasCommonJs;
+
+/** Runs requests that fail on an ignored write. They must not come from a log in which such requests succeeded. */
 export const screeningWrites = <A>(trial: () => A): A => {
+  const outer = isScreening;
   isScreening = true;
   try {
     return trial();
   } finally {
-    isScreening = false;
+    isScreening = outer;
   }
 };
 
-/** Whether such a trial is running, of code whose writes may be ignored. */
+/** Whether such a request is running, of code whose writes may be ignored. */
 export const isScreeningWrites = (): boolean => isScreening && hasCommonJs;

@@ -1,5 +1,7 @@
 /** Finds the module that holds a node's user code, and loads the copies on which samples run. */
+
 import { stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
+import { noteCommonJs } from '../../protocol/purity/ignored-writes.js';
 import { pureApply } from '../../protocol/purity/machine.js';
 import type { UserCode, UserMachine } from '../../refinement/user-code.js';
 import { E } from '../../spec/prelude.js';
@@ -8,6 +10,7 @@ import { findExport, isModulePath } from '../modules.js';
 import { isService } from '../service/api.js';
 import { definitionOf, versionsOf } from '../service/definition.js';
 import { machineOf } from '../service/machine.js';
+import { setTrialCopy } from '../service/trial-copy.js';
 import { contained } from './samples.js';
 import { sealedLoader, takeOutsideUse } from './sealed-copy.js';
 import { type Subject, subjectsOf } from './subjects.js';
@@ -35,11 +38,15 @@ export const sampledCode = async <C>(
   application = '',
 ): Promise<E.Either<string, SampledCode>> => {
   if (code.machineOf === undefined && code.instanceOf === undefined) return E.right([[], []]);
+  const served = code.instanceOf && isService(code.api) ? definitionOf(code.api) : undefined;
+  if (served !== undefined) setTrialCopy(served, undefined);
   const isApplication = isModulePath(application);
   const place = isApplication ? application : findExport((value) => codeOfSystem(value) === code);
   if (place === undefined) return E.left('the cluster configuration does not name its module');
   const [file = '', exported = 'default'] = place.split('#');
   const { modules, gap } = await (isApplication ? captureApart(file, 'judge') : captureShared(file));
+  // A program that embeds the node may have loaded these before the module hooks could see them.
+  if (modules.some(({ format }) => format === 'commonjs')) noteCommonJs();
   if (gap !== undefined) return E.left(gap);
   const load = await sealedLoader({ modules, exported });
   const copies: [readonly Subject[], readonly Subject[]] = [[], []];
@@ -51,5 +58,10 @@ export const sampledCode = async <C>(
     if (used !== undefined) return E.left(`it uses ${used} while it loads`);
     if (failure !== undefined) return E.left(`an isolated copy of it does not load (${failure})`);
   }
+  if (served !== undefined)
+    contained(stepMsMaxDefault, 0, () => {
+      const api = codeOfSystem(load())?.api;
+      if (isService(api)) setTrialCopy(served, definitionOf(api));
+    });
   return E.right(copies);
 };

@@ -1,4 +1,5 @@
 /** Keeps a request to a service from stopping the node whose handlers implement it (docs/pure-steps.md). */
+
 import type { Successor } from '../../protocol/protocol.js';
 import { isStackOverflow, warmedUp } from '../../protocol/purity/call-stack.js';
 import { isWriteRefused, unlessInMemory } from '../../protocol/purity/pure.js';
@@ -7,6 +8,7 @@ import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { Versions } from '../../refinement/definition.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { ParameterTable } from '../../spec/constants.js';
+import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { StopNode } from '../../spec/stop-node.js';
@@ -23,7 +25,16 @@ import {
 } from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
 import { failure, jsonOf } from '../../system/service/language.js';
-import { configured, drainingFactor, limitVersions, outOfMemory, withStackMargin } from '../service-limits.js';
+import { trialCopyOf } from '../../system/service/trial-copy.js';
+import {
+  checksWrites,
+  configured,
+  drainingFactor,
+  limitVersions,
+  outOfMemory,
+  withStackMargin,
+} from '../service-limits.js';
+import { IgnoredWrite } from './ignored-writes.js';
 import type { ClientMessage, HandlerNode, InputGuard, RequestId } from './protocol.js';
 
 type Node = HandlerNode<unknown, unknown, ParameterTable>;
@@ -53,7 +64,9 @@ const exceedsQuota = (
   const grows = usedBytes > (before.usage?.usedBytes ?? 0);
   if (grows && usedBytes > limitBytes * drainingFactor) return true;
   if (!grows && !sends.some(({ target }) => before.place.nodes.includes(target))) return false;
-  return growthOf(service.init, execute(service, service.init, request).state).bytes > 0;
+  // On the initial state, the request could fill a cache or write a file under an ID that is already taken.
+  const copy = checksWrites(before.usage) ? trialCopyOf(service) : service;
+  return copy !== undefined && growthOf(copy.init, execute(copy, copy.init, request).state).bytes > 0;
 };
 
 /**
@@ -73,6 +86,7 @@ export const inputGuard = (service: Definition, sendTo: SendTo | undefined): Inp
       if (thrown instanceof StopNode || isWriteRefused(thrown)) throw thrown;
       // A replay may have enough memory, and would then reach another state.
       if (thrown instanceof RangeError && thrown.message.includes('allocation failed')) throw thrown;
+      if (thrown instanceof IgnoredWrite) return failed(ignoredWriteFailure(request.tag));
       if (isStackOverflow(thrown)) return failed(overflowFailure(request.tag), thrown);
       return failed(failure(`onInput threw ${thrownText(thrown)} on ${request.tag}`), thrown);
     }
@@ -103,9 +117,15 @@ const screened = (tryInput: TryInput, s: Node, packet: Packet<Message>): Packet<
   // Any exception recurs in the step itself, which reports it.
   const tried = E.tryCatch(() => withStackMargin(() => tryInput(s, packet)), String);
   const output = E.isRight(tried) ? tried.right?.state.requests.get(source)?.reply?.output : undefined;
-  // The input has no room for a reason, so the client is told of an overflow in both cases. The log has the true one.
-  if (![overflowFailure, ignoredWriteFailure].some((of) => output === jsonOf(of(message.input.tag)))) return undefined;
-  return { source: versionSource, target, message: { tag: 'redirect', seqno: message.seqno, leader: source } };
+  const input = (seqno: number, leader: EndPoint): Packet<Message> => ({
+    source: versionSource,
+    target,
+    message: { tag: 'redirect', seqno, leader },
+  });
+  const { tag } = message.input;
+  if (s.usage !== undefined && output === jsonOf(overflowFailure(tag))) return input(message.seqno, source);
+  // An earlier version would acknowledge the write. An input without effect replaces the request until the switch.
+  return !checksWrites(s.usage) && output === jsonOf(ignoredWriteFailure(tag)) ? input(1, versionSource) : undefined;
 };
 
 /** The parts that set and report the limits. `health` is the user's own. */

@@ -17,7 +17,7 @@ import type { Members, ParameterTable } from '../../spec/constants.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { add } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
-import type { Usage } from '../service-limits.js';
+import { type Usage, underVersion } from '../service-limits.js';
 
 /** Identifies a client's request. Keep it in the state to reply later. */
 export interface RequestId {
@@ -110,7 +110,7 @@ const handle = <S, M, In, Out, P extends ParameterTable>(
   const send = (target: EndPoint, message: HandledMessage<M, In, Out>): void => {
     sends.push({ source: place.me, target, message });
   };
-  const state = handler({
+  const context: HandlerContext<M, Out, P> = {
     nowMs,
     send,
     broadcast: (message) => {
@@ -140,7 +140,8 @@ const handle = <S, M, In, Out, P extends ParameterTable>(
     },
     // V8 adds fields after a spread several times as slowly.
     ...place,
-  });
+  };
+  const state = underVersion(before.usage, () => handler(context));
   if (state === undefined) return undefined;
   const usage = before.usage && usageAfter(before.usage, before.state, state);
   return { state: { place, state, timeoutAtMs, seed, requests, ...(usage && { usage }) }, sends };

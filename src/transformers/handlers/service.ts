@@ -1,4 +1,5 @@
 /** Event handlers that implement a service. An output message holds its reply as JSON, whatever the request was. */
+
 import { S } from '../../network/codec/fields.js';
 import type { Schema } from '../../network/codec/schema.js';
 import { UnsupportedValue } from '../../protocol/values/kind.js';
@@ -9,6 +10,7 @@ import { isRefusal, type Request } from '../../system/service/api.js';
 import type { Carrier } from '../../system/service/clients.js';
 import type { Timeless } from '../../system/service/exploration.js';
 import { failure, fromJson, jsonOf, refusal, resultBytesMax } from '../../system/service/language.js';
+import { noticingWrites } from './ignored-writes.js';
 import type { HandlerContext, Handlers } from './protocol.js';
 
 export const outputSchema: Schema<string> = S.text(resultBytesMax);
@@ -37,7 +39,8 @@ export const adapted = <State, M, In, Out, P extends ParameterTable>(
   given: Handlers<State, M, In, Out, P>,
   hasService: boolean,
 ): Handlers<State, M, In, Out, P> => {
-  const { onStart, onInput, onMessage, onTimeout } = given;
+  const { onStart, onMessage, onTimeout } = given;
+  const onInput = hasService && given.onInput ? noticingWrites(given.onInput) : given.onInput;
   const own = (context: HandlerContext<M, Out, P> & Timeless): HandlerContext<M, Out, P> => ({
     ...context,
     ...(hasService && { reply: (request, reply) => context.reply(request, outputOf(reply) as Out) }),

@@ -19,6 +19,7 @@ import {
   limitVersions,
   outOfMemory,
   type Usage,
+  underVersion,
   withStackMargin,
 } from '../service-limits.js';
 import type { StateMachine } from '../state-machine.js';
@@ -91,12 +92,12 @@ export const machineLimits = <A>(service: Definition, machine: StateMachine<A>):
     if (service.requests.has(marked)) return refused(overflowFailure(marked));
     if (marked !== '' && textOf(request).startsWith(writeMark))
       return refused(ignoredWriteFailure(textOf(request).slice(writeMark.length)));
-    const { state, reply } = machine.apply(before, request, timeMs);
+    const { state, reply } = underVersion(usage, () => machine.apply(before, request, timeMs));
     const { limitBytes, usedBytes = 0 } = usage;
     if (limitBytes === undefined || state === before) return { state, reply, usage };
     const { bytes, entries } = growthOf(before, state);
     if (bytes > 0 && usedBytes + bytes > limitBytes * (entries > 0 ? 1 : drainingFactor)) return refused(outOfMemory);
-    return { state, reply, usage: { limitBytes, usedBytes: usedBytes + bytes } };
+    return { state, reply, usage: { ...usage, usedBytes: usedBytes + bytes } };
   },
   screen: screenOf(service),
   versions: (usageOf, runningService) =>

@@ -75,7 +75,7 @@ export const hostedMachine = (executable: Executable<unknown>, codec: AppliedCod
     ...(transfers.length > 0 && { transfers }),
     ...(usage && { memory: usage }),
   }),
-  activeVersion: ({ usage }: MachineHost) => (usage === undefined ? 1 : 2),
+  activeVersion: ({ usage }: MachineHost) => (usage === undefined ? 1 : (usage.version ?? 2)),
   runningService: (host: MachineHost) => host.usage && runningService(executable, host, host.consensus.server),
   handOver: (host: MachineHost) => host.consensus.handOver(),
 });

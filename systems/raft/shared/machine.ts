@@ -64,6 +64,8 @@ export type MachineConstants = Members<typeof machineParameterTable>;
 export interface Usage {
   readonly limitBytes?: number;
   readonly usedBytes?: number;
+  /** The protocol version, from 3 on. */
+  readonly version?: number;
 }
 
 /** What `stateMachineParts` adds to the machine of a service. */
