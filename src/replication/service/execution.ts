@@ -1,12 +1,14 @@
 /** Executes a service's requests and timers under its active version and its memory quota. */
 
+import { isStackOverflow } from '../../protocol/purity/call-stack.js';
+import { withFixedStack } from '../../protocol/purity/fixed-stack.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import { E } from '../../spec/prelude.js';
 import type { ServiceCode } from '../../system/builds/service-code.js';
 import type { Request } from '../../system/service/api.js';
 import { type Definition, type Executed, execute, overflowFailure } from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
-import { failure, jsonOf, refusal } from '../../system/service/language.js';
+import { failure, isFailure, jsonOf, refusal } from '../../system/service/language.js';
 import { loggedRequest, replyToWriter } from '../../system/service/logged-request.js';
 import { bytesOf, textOf } from '../../system/service/machine.js';
 import type { Applied } from '../shared/application.js';
@@ -86,8 +88,13 @@ export const applyOperation = (
   };
 };
 
-/** Fires the timers that are due. A timer that they schedule waits for a later tick, even if its delay is 0. */
-export const fireTimers = (code: ServiceCode, before: ManagedState, nowMs: number): ManagedState => {
+interface Fired {
+  readonly app: ManagedState;
+  readonly failures: readonly (readonly [tag: string, Omit<Executed, 'state'>])[];
+}
+
+const dueTimersFired = (code: ServiceCode, before: ManagedState, nowMs: number): Fired => {
+  const failures: Fired['failures'][number][] = [];
   const service = activeDefinition(code, before);
   const circumstances = { nowMs, checksWrites: code.checksWrites(before) };
   let app = before;
@@ -100,7 +107,7 @@ export const fireTimers = (code: ServiceCode, before: ManagedState, nowMs: numbe
     const executed: Executed = E.isRight(args)
       ? execute(service, app.state, request, circumstances)
       : { state: app.state, reply: failure(`the timer ${JSON.stringify(key)} was dropped: ${args.left.message}`) };
-    reportFailure(service.name, request.tag, executed);
+    if (isFailure(executed.reply)) failures.push([request.tag, executed]);
     const timerChanges = [{ key }, ...(executed.timerChanges ?? [])];
     // If the quota refuses the effects, postpone the timer. Unlike a request, it has no client that would retry it.
     app = withEffects(app, { state: executed.state, timerChanges }, nowMs, true) ?? {
@@ -108,5 +115,15 @@ export const fireTimers = (code: ServiceCode, before: ManagedState, nowMs: numbe
       timers: changedTimers(app.timers, [{ key, timer: { afterMs: postponedMs, request } }], nowMs),
     };
   }
+  return { app, failures };
+};
+
+/** Fires the timers that are due. A timer that they schedule waits for a later tick, even if its delay is 0. */
+export const fireTimers = (code: ServiceCode, before: ManagedState, nowMs: number): ManagedState => {
+  const fire = (): Fired => dueTimersFired(code, before, nowMs);
+  const overflows = ({ failures }: Fired): boolean => failures.some(([, { thrown }]) => isStackOverflow(thrown));
+  // Logs from before the first build keep their meaning.
+  const { app, failures } = before.build === undefined ? fire() : withFixedStack(fire, overflows);
+  for (const [tag, executed] of failures) reportFailure(code.configured.latest.name, tag, executed);
   return app;
 };
