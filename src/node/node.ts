@@ -44,6 +44,7 @@ import { Recovery } from './recovery.js';
 import { isNewAmong, outsidersAmong } from './rejoin-rules.js';
 import type { ServiceStatus } from './service-rollout.js';
 import { StateComparison } from './state-comparison.js';
+import { SwitchFollower } from './switch-follower.js';
 
 /** The system that a node runs, and its cluster. */
 export interface NodeSetup<T extends HostTypes> {
@@ -102,6 +103,7 @@ export class Node<T extends HostTypes> {
   #comparison: StateComparison | undefined;
   #stopComparing: (() => void) | undefined;
   #service: NodeService<T['message']> | undefined;
+  #follower: SwitchFollower<T> | undefined;
   #peers: PeerWatch | undefined;
   #outsiders: PeerWatch | undefined;
   #memberWatch: MemberWatch<T> | undefined;
@@ -145,7 +147,7 @@ export class Node<T extends HostTypes> {
       witness: this.#witness,
       joins,
       nameOf: (peer) => this.#nameOf(peer),
-      currentState: () => this.judge.state,
+      currentState: () => this.judge.state ?? this.#follower?.takeState(),
       onSetAside: (setAside) => this.#listener.onStorageSetAside?.(setAside),
       onFailure: (error) => this.diskFailed(error),
     });
@@ -409,6 +411,8 @@ export class Node<T extends HostTypes> {
     this.#startHost(state);
     if (this.isStopped) return;
     if (codeCheck && !this.#passed(codeCheck.admit(this.#isAloneIn(state), kept?.store.recovered.step ?? 0))) return;
+    if (state !== undefined && this.judge.state === undefined)
+      this.#follower = new SwitchFollower(this.#setup.definition, this.#me, state);
     const journal = openJournal?.(kept) ?? E.right(undefined);
     if (!this.#passed(journal)) return;
     this.#journal = journal.right;
@@ -596,6 +600,7 @@ export class Node<T extends HostTypes> {
 
   #rejoin(life: number, origin: T['state'] | undefined): void {
     const state = this.judge.rejoinState(life, origin);
+    this.#follower = undefined;
     this.#startHost(state);
     if (this.isStopped) return;
     this.#environment.probes.onRejoin?.(state);
@@ -682,6 +687,7 @@ export class Node<T extends HostTypes> {
       keep: (record) => {
         this.#memberWatch?.look();
         journal?.append(record);
+        this.#follower?.stepped(record);
         kept?.keep(record);
         this.#clock?.stepped();
         this.#commitWait.stepped(judge.state !== undefined && definition.sendsEveryVote?.(judge.state) === true);

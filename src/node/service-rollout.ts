@@ -37,6 +37,23 @@ const ticks = { announce: 10, fresh: 50, retry: 300, newCluster: 50 } as const;
 
 const digestOf = (...parts: readonly unknown[]): string => hash('sha256', JSON.stringify(parts), 'base64');
 
+/**
+ * The reply to a member's announcement, from a node that has only the pending build and therefore cannot join before
+ * the switch. It has no state to migrate, so it is ready whenever that member is. `undefined` for other messages.
+ */
+export const consentTo = (
+  bytes: Uint8Array,
+  own: Pick<Announcement, 'run' | 'stackSlots'>,
+  supported: number,
+  fingerprint: string,
+): Uint8Array | undefined => {
+  const decoded = announcementCodec.decode(bytes);
+  if (E.isLeft(decoded) || decoded.right.magic !== magic) return undefined;
+  const code = digestOf(supported, fingerprint);
+  const readyIn = decoded.right.code === code ? decoded.right.readyIn : '';
+  return announcementCodec.encode({ ...decoded.right, ...own, code, readyIn });
+};
+
 /** A service's versions on one node, for operators. */
 export interface ServiceStatus {
   readonly name: string;

@@ -254,6 +254,7 @@ export class NodeServer {
       acceptChangedCode: this.#flags.acceptChangedCode,
       onCodeChanged: (message) => this.#log('warn', 'codeChanged', { message }),
       onCodeUnchecked: (message) => this.#log('warn', 'codeUnchecked', { message }),
+      onAwaitingSwitch: (message) => this.#log('warn', 'waiting', { message, for: [] }),
       switchWithMajority: this.#flags.switchWithMajority,
       repair: this.#flags.repair,
       onMigrated: (versions) => this.#log('info', 'migrated', versions),

@@ -263,7 +263,7 @@ export interface System extends SystemShape, StoredMessages {
    * Loads the journal audits. `cluster` combines the configurations in all journals. `each` holds the individual
    * configurations, which may list fewer nodes.
    */
-  audits(cluster: WrittenCluster, each?: readonly WrittenCluster[]): Promise<Audits>;
+  audits(cluster: WrittenCluster, each?: readonly WrittenCluster[], builds?: readonly string[]): Promise<Audits>;
   readonly explorations: Readonly<Record<string, ExplorationEntry>>;
 }
 
@@ -492,10 +492,16 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     );
   }
 
-  async audits(cluster: WrittenCluster, each: readonly WrittenCluster[] = []): Promise<Audits> {
+  async audits(
+    cluster: WrittenCluster,
+    each: readonly WrittenCluster[] = [],
+    builds: readonly string[] = [],
+  ): Promise<Audits> {
     const { auditsOf } = await import('../checks/audit/index.js');
     const { audit, asks = [], clients, libraries } = this.parts;
-    const definition = await this.definition();
+    const { withBuilds } = await import('./builds/with-builds.js');
+    const [directory, ...others] = builds;
+    const definition = withBuilds(await this.definition(), { directory, others });
     for (const header of each) assertAuditable(definition, header);
     const constants = await definition.constantsFor(clusterIn(cluster), 'judge');
     const asked = clients === undefined || E.isLeft(constants) ? [] : asks.map(clients(constants.right).request);
@@ -522,7 +528,10 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     // An audit looks up constants synchronously, so they are loaded in advance.
     const loaded = new Map<string, typeof constants>();
     for (const one of each.map(clusterIn))
-      loaded.set(JSON.stringify(one.nodes), await definition.constantsFor(one, 'judge'));
+      loaded.set(
+        JSON.stringify(one.nodes),
+        await definition.constantsFor({ ...one, application: clusterIn(cluster).application }, 'judge'),
+      );
     const constantsOf = ({ nodes }: ClusterDescription) => loaded.get(JSON.stringify(nodes)) ?? constants;
     const audits = auditsOf({ ...parts, definition: { ...definition, constants: constantsOf }, model });
     return refusingEarlier(this, audits);

@@ -1,9 +1,11 @@
 /** Stored builds and samples on real nodes: overrides, damage, and code that cannot be stored. */
+
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { serve } from '../../src/index.js';
 import { buildBytesMax } from '../../src/system/builds/build.js';
-import { campaignOnly, sized } from '../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually, serviceCluster } from '../service/releases.js';
 import { type Form, forms, Project } from './bank.js';
@@ -80,6 +82,53 @@ it('a damaged build never runs, nor does one that fails to load, and an unused o
   expect([await cluster.add(), cluster.builds('a')]).toEqual([11, [expect.not.stringContaining(file)]]);
 });
 
+it.each(['ironrsm', ...campaignOnly('raft')])(
+  '%s with --check off can be saved and audited after a switch',
+  async (engine) => {
+    const [old, next, journals] = [counter('n'), counter('10 * n'), join(bench.folder, 'journals')];
+    const flags = ['--check', 'off', '--journal', journals];
+    const cluster = await running(engine, 'a', old, ...flags);
+    expect(await cluster.add()).toBe(1);
+    await cluster.stop('a');
+    rmSync(old);
+    await cluster.serve('a', next, ...flags);
+    await cluster.switched('a');
+    expect(await cluster.add()).toBe(11);
+    await eventually(async () => {
+      await cluster.add(0);
+      expect(readdirSync(cluster.data('a'))).not.toContain('state.2.1');
+    });
+    await cluster.add();
+    const save = (module: string) =>
+      bench.run('snapshot', 'save', '--config', cluster.config(module), join(bench.folder, 'backup'));
+    expect((await save(counter('3 * n'))).stderr).toContain('Save with the code');
+    expect(await save(next)).toMatchObject({ code: 0 });
+    await cluster.stop('a', 'SIGTERM');
+    expect(await bench.run('audit', journals)).toMatchObject({ code: 0 });
+  },
+);
+
+it('a node of serve() switches builds, and rolls back', async () => {
+  const cluster = await serviceCluster(bench, 'ironrsm', 'test', 'a');
+  const sums: string[] = [];
+  for (const module of [counter('n'), counter('10 * n'), counter('n')]) {
+    const events: string[] = [];
+    const node = await serve(cluster.config(module), {
+      node: 'a',
+      dataDir: cluster.data('a'),
+      traceDir: bench.folder,
+      onEvent: ({ event }) => events.push(event),
+    });
+    onTestFinished(() => node.close());
+    await eventually(() => expect(events).toContain('serviceVersion'));
+    sums.push((await bench.run('client', '--config', cluster.config(module), '--timeout=60000', 'add', '1')).stdout);
+    await node.close();
+    expect(events.filter((event) => event.startsWith('code'))).toEqual([]);
+    rmSync(module);
+  }
+  expect(sums.map(Number)).toEqual([1, 11, 12]);
+});
+
 it('--accept-changed-code replaces a build that ends the process, and keeps the earlier results', async () => {
   const cluster = await running('ironrsm', 'a', counter('(n === 13 ? process.exit(9) : n)'));
   expect(await cluster.add()).toBe(1);
@@ -91,7 +140,7 @@ it('--accept-changed-code replaces a build that ends the process, and keeps the 
 
 it.each([
   ['reads files from its own directory', () => "import fs from 'node:fs'; fs.readFileSync(new URL(import.meta.url));"],
-  ...campaignOnly(['MiB of source text', () => `/*${' '.repeat(buildBytesMax)}*/`]),
+  ['MiB of source text', () => `/*${' '.repeat(buildBytesMax)}*/`],
 ])('code that cannot be stored runs with a warning: %s', async (why, head) => {
   const cluster = await running('ironrsm', 'a', counter('n', head()));
   expect([await cluster.add(), cluster.builds('a')]).toEqual([1, []]);
@@ -114,10 +163,10 @@ it.each(sized<readonly Form[]>(['raft(api)'], forms))(
       ],
     ]);
     await project.start('a', config);
-    await project.node('a').printed('"event":"quota"');
+    expect(await project.ask(config, 'reserve')).not.toBe('ok');
     expect(await project.ask(config, 'note real')).toBe('ok');
     expect(readFileSync(seen, 'utf8')).toMatch(/^(real;)+$/);
-    await eventually(async () => expect(await project.ask(config, 'reserve')).toContain('internal error'));
+    await eventually(async () => expect(await project.ask(config, 'reserve')).toContain('in place'));
     await project.node('a').printed('in place');
     expect(project.node('a').stderr).not.toContain('codeUnchecked');
   },
@@ -146,3 +195,22 @@ it.each(sized<readonly Form[]>(['raft'], ['raft', 'ironrsm', 'raft(api)']))(
     expect((await bench.run('status', '--config', config)).stdout).toContain('STATE_DIFFERS');
   },
 );
+
+it.runIf(isCampaign).each(['ironrsm', 'raft'])('%s without a majority is restored from one replica', async (engine) => {
+  const module = counter('Number(process.argv[process.argv.indexOf("--node") + 1] === "b") + n');
+  const cluster = await running(engine, 'ab', module);
+  const stopped = Promise.race([...'ab'].map((id) => cluster.nodes[id].ended));
+  await eventually(async () => {
+    await bench.run('client', '--config', cluster.config(module), '--timeout=2000', 'add', '10');
+    expect(cluster.nodes.a.stderr + cluster.nodes.b.stderr).toContain('STATE_DIFFERS');
+  });
+  await stopped;
+  const [snapshot, fixed] = [join(bench.folder, 'a.snapshot'), counter('n')];
+  expect(await bench.run('snapshot', 'save', '--data-dir', cluster.data('a'), snapshot)).toMatchObject({ code: 0 });
+  const fresh = await serviceCluster(bench, engine, 'fresh', 'a');
+  expect(await bench.run('snapshot', 'restore', ...fresh.place('a', module), snapshot)).toMatchObject({ code: 0 });
+  await fresh.serve('a', fixed);
+  expect((await bench.run('client', '--config', fresh.config(fixed), '--timeout=60000', 'add', '1')).stdout).toMatch(
+    /^\d+1$/m,
+  );
+});

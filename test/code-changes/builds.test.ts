@@ -1,14 +1,14 @@
 /** Switches between builds on one replica, without nodes. */
-import { fileURLToPath } from 'node:url';
+
 import { compileFunction } from 'node:vm';
 import { describe, expect, it } from 'vitest';
 import { E, OrderedMap, PersistentMap, S, service } from '../../src/index.js';
+import { stackSlots, withLessStack } from '../../src/protocol/purity/call-stack.js';
 import { writesTo } from '../../src/protocol/purity/ignored-writes.js';
 import { freeze } from '../../src/protocol/purity/storable.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { controlOf } from '../../src/replication/service/control.js';
 import { joined } from '../../src/replication/shared/requests.js';
-import { readBuild, storedBuilds } from '../../src/system/builds/build-files.js';
 import { Deployment } from '../../src/system/builds/deployment.js';
 import { definitionOf } from '../../src/system/service/definition.js';
 
@@ -96,6 +96,18 @@ describe('a build', () => {
     expect([node.start(2).send('ticket'), node.send('add')]).toEqual([7, 1]);
   });
 
+  it('that a lagging peer still runs does not stop a new node', () => {
+    const lagging = replica(counter(1)).switch();
+    const { bytes } = lagging.app.piece(lagging.value, null, 60_000);
+    const joined = (peerSwitches: number) => {
+      const app = serviceApplication(counter(10), { id: 2, latest: definitionOf(counter(10)), isSloppy: false });
+      Object.assign(app.serviceCode().deployment, { own: 2 }).start({ version: 1 }, false, peerSwitches);
+      return app.join(app.initial, bytes);
+    };
+    expect(joined(2)).toEqual(E.left(expect.stringContaining('no longer active')));
+    expect(() => joined(0)).toThrow('needs build');
+  });
+
   it('is kept while the log may switch to it', () => {
     const neededAfter = (recent: number[], build: number, own: number) => {
       const deployment = Object.assign(new Deployment(), { own, record: { recent, standIns: {} } });
@@ -111,6 +123,19 @@ describe('a build', () => {
 });
 
 describe('a pending timer', () => {
+  it('overflows whatever the depth of its caller, and may use over nine tenths of the stack', () => {
+    const put = { args: { n: S.nat }, apply: (_, { n }) => [{ n: Math.max(...Array(n).fill(1)) }, 'ok'] };
+    const outcomes = (n: number, hasBuild = true): string => {
+      const node = replica(counter(1, { ...timed, put }));
+      (hasBuild ? node.switch() : node).send(`later ${Math.floor(n)}`);
+      return [0, 700].map((slots) => withLessStack(slots, () => node.app.expiry.sweep(node.value, 9)).state.n).join('');
+    };
+    const doubtful = Array.from({ length: 20 }, (_, i) => stackSlots() + 1000 - 250 * i).find(
+      (n) => outcomes(n, false) === '10',
+    );
+    expect([outcomes(doubtful), outcomes(0.96 * stackSlots())]).toEqual(['00', '11']);
+  });
+
   it('holds back a switch or a restore to code without its request, and fails alone under forced code', () => {
     const node = replica(counter(1, timed), counter(1)).switch();
     node.send('later 5');
@@ -157,11 +182,4 @@ describe('an ignored write', () => {
     const uses = [(item) => sloppySet(item, 1), (item) => sloppySet(item, 0), (item) => sloppySet({ ...item }, 1)];
     expect(uses.map((use) => writesTo([state], (s) => reach(s, use)))).toEqual([true, false, false]);
   });
-});
-
-it('a stored build of format version 1 still has its ID', () => {
-  const directory = fileURLToPath(new URL('./version-1/service', import.meta.url));
-  expect(storedBuilds(directory).map((id) => readBuild(directory, id))).toMatchObject([
-    { right: { exported: 'default' } },
-  ]);
 });

@@ -124,7 +124,10 @@ it.each([['raft', 1], ...campaignOnly(['ironrsm', 2])])(
         await cluster.stop(last);
         rmSync(old, { recursive: true });
         load.range.latest++;
-        await cluster.serve(last, module);
+        // The last node sometimes comes back on a new machine, which never had the active build.
+        const isReplaced = i % 5 === 0;
+        if (isReplaced) rmSync(cluster.data(last), { recursive: true });
+        await cluster.serve(last, module, ...(isReplaced ? ['--join'] : []));
       }
       await settled();
       load.range.earliest = load.range.latest;

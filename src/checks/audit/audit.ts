@@ -185,7 +185,7 @@ class Audit<T extends SystemTypes> implements RunningAudit {
   }
 
   #start(header: JournalHeader, start: Start, isRestart: boolean): string | undefined {
-    const mismatch = whyNotPartOf(this.#journals.cluster, header);
+    const mismatch = whyNotPartOf(this.#journals, header);
     if (mismatch !== undefined) return mismatch;
     if (isRestart && start.tag === 'returned' && this.#hasForgotten)
       return 'the node rejoined without its state, and needs history that the audit has dropped: run the audit again';

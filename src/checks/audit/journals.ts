@@ -9,6 +9,7 @@ import { isAdministratorAlias } from '../../spec/administrator-aliases.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { queueParameters } from '../../spec/queue-parameters.js';
+import { buildsBeside } from './builds-beside.js';
 
 /** The journal of one process of a node: its files in order. */
 export interface NodeJournal {
@@ -26,6 +27,8 @@ export interface ClusterJournals {
   readonly cluster: JournalHeader;
   readonly nodes: readonly NodeJournal[];
   readonly histories: readonly string[];
+  /** The directories with the builds of the cluster's service. Those of the founding members come first. */
+  readonly builds?: readonly string[];
 }
 
 /** Why an audit cannot start: invalid input, or an altered journal. */
@@ -89,6 +92,23 @@ const digestAtBootstrap = (header: JournalHeader): string =>
     administrators: (header.administrators ?? []).filter((address) => !isAdministratorAlias(address)).sort(),
   });
 
+const buildsOf = (files: readonly FoundFile[]): readonly string[] => {
+  const hasJoined = ({ header }: FoundFile): number =>
+    Number(!foundersOf(header.nodes).some(({ id }) => id === header.node));
+  const sorted = files.toSorted((a, b) => hasJoined(a) - hasJoined(b));
+  return [...new Set(sorted.map(({ path, header }) => buildsBeside(dirname(path), header.node)))].filter(existsSync);
+};
+
+/** With stored builds, each deployment may have had its own path. Any of those modules can load the others' builds. */
+const withOneModule = (files: readonly FoundFile[]): readonly FoundFile[] => {
+  const application = files
+    .map(({ header }) => header.application)
+    .findLast((path) => existsSync(path?.split('#')[0] ?? ''));
+  return application === undefined
+    ? files
+    : files.map((file) => ({ ...file, header: { ...file.header, application } }));
+};
+
 const ofOneCluster = ([first, ...others]: readonly FoundFile[]): string | undefined => {
   if (first === undefined) return undefined;
   for (const { path, header } of others) {
@@ -147,7 +167,8 @@ export const journalAfter = ({ node, incarnation }: JournalHeader, path: string)
 };
 
 /** Why a journal that appeared during an audit of `cluster` cannot be part of it; `undefined` if it can. */
-export const whyNotPartOf = (cluster: JournalHeader, header: JournalHeader): string | undefined => {
+export const whyNotPartOf = ({ cluster, builds }: ClusterJournals, own: JournalHeader): string | undefined => {
+  const header = builds === undefined ? own : { ...own, application: cluster.application };
   const isKnown = header.nodes.every(({ address }) => cluster.nodes.some((node) => node.address === address));
   return isKnown && digestAtBootstrap(header) === digestAtBootstrap(cluster)
     ? undefined
@@ -174,7 +195,9 @@ export const findJournals = (paths: readonly string[]): E.Either<Unauditable, Cl
     return mistake(
       `${later.path} has steps of configuration ${later.header.configuration}, and only those of configuration ${firstConfiguration} can be judged.`,
     );
-  const mixed = ofOneCluster(read.right);
+  const builds = buildsOf(read.right);
+  const compared = builds.length === 0 ? read.right : withOneModule(read.right);
+  const mixed = ofOneCluster(compared);
   if (mixed !== undefined) return mistake(mixed);
   const nodes: NodeJournal[] = [];
   for (const node of new Set(read.right.map((f) => f.header.node))) {
@@ -184,9 +207,9 @@ export const findJournals = (paths: readonly string[]): E.Either<Unauditable, Cl
   }
   const administrators = [...new Set(headersOf(nodes).flatMap((header) => header.administrators ?? []))];
   const cluster = {
-    ...first.header,
+    ...(compared[0] ?? first).header,
     ...(administrators.length > 0 && { administrators }),
     nodes: nodesOfAll(headersOf(nodes)),
   };
-  return E.right({ cluster, nodes, histories });
+  return E.right({ cluster, nodes, histories, ...(builds.length > 0 && { builds }) });
 };

@@ -137,7 +137,7 @@ const open = async (paths: readonly string[], flags: AuditFlags, found: ReturnTy
   const refusal = whyNotAudited(system, found.right);
   if (refusal !== undefined) throw new UsageError(`${refusal}.`);
   const each = headersOf(nodes);
-  const opened = (await system.audits(cluster, each)).open(found.right, {
+  const opened = (await system.audits(cluster, each, found.right.builds)).open(found.right, {
     every: flags.every,
     follow: flags.follow === true,
   });

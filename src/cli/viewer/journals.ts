@@ -80,7 +80,7 @@ const audit = async (
     return E.left(found.left.tag === 'mistakes' ? found.left.sentences.join(' ') : `${found.left.violation.code}.`);
   const journals = found.right;
   try {
-    const opened = (await system.audits(journals.cluster, headersOf(journals.nodes))).open(journals, {
+    const opened = (await system.audits(journals.cluster, headersOf(journals.nodes), journals.builds)).open(journals, {
       every: 1_000,
       follow: false,
       onStep: (step) => steps.add(recordStep(step.node, step.record, step), step.spec !== undefined),

@@ -1,5 +1,6 @@
 /** A user's service as an engine's application, with versions, timers, a quota and state transfer in pieces. */
 
+import { stackSlots } from '../../protocol/purity/call-stack.js';
 import { applyWords } from '../../protocol/purity/machine.js';
 import { pureStep } from '../../protocol/purity/pure.js';
 import { joinPiece, pieceOf, wholeOrPieceOf } from '../../protocol/values/pieces.js';
@@ -26,6 +27,8 @@ const nextDueMs = (app: unknown): number =>
   isManaged(app) ? (firstTimer(app.timers)?.dueMs ?? Infinity) + 1 : Infinity;
 
 const timersOf = (code: ServiceCode): Expiry<unknown> => {
+  // Measured now, because the first timer may fire at any depth.
+  stackSlots();
   const fire = pureStep(applyWords("a timer's request"), (app: ManagedState, nowMs: number) => ({
     state: fireTimers(code, app, nowMs),
   }));
@@ -91,9 +94,10 @@ export const serviceApplication = (
     piece: (app, after, bytesMax) => (isManaged(app) ? pieceOf : compatiblePiece)(app, after, bytesMax),
     join: (app, bytes) => {
       const received = joinPiece(app, bytes);
+      if (E.isLeft(received) || !isManaged(received.right)) return received;
+      if (code.deployment.isOutdated(received.right)) return E.left('the state needs a build that is no longer active');
       // This throws if the node lacks the received state's code. The node then stops before it installs that state.
-      if (E.isRight(received) && isManaged(received.right))
-        definitionAt(code.buildFor(received.right).latest, received.right.version);
+      definitionAt(code.buildFor(received.right).latest, received.right.version);
       return received;
     },
   });

@@ -47,8 +47,8 @@ export const controlOf = (
 ): ServiceControl<ServiceMessage> | undefined => {
   const code = serviceCodeOf(application);
   if (code === undefined) return undefined;
-  const { latest, id } = code.configured;
-  const { version: active, switches } = code.activeIn(app);
+  const { latest } = code.configured;
+  const { version: active } = code.activeIn(app);
   return {
     name: latest.name,
     supported: latest.version,
@@ -59,8 +59,7 @@ export const controlOf = (
     failedSwitches: isManaged(app) ? app.failedSwitches : 0,
     isUnused: ownStateOf(app) === code.initial,
     problem: () => problemIn(code, app),
-    // The text of an unstored build matters only if it brings a new version.
-    fingerprint: () => [active < latest.version ? id : code.deployment.own, switches].join(),
+    fingerprint: () => code.fingerprint(code.activeIn(app)),
     switchMistake: () => switchMistake(latest, managed(app, active), nowMs),
     switchInput: () => inputOf(switchCommand(latest.version, code.deployment.own, managed(app, active))),
     requestIdOf,

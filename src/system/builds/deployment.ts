@@ -25,6 +25,8 @@ export interface DeploymentRecord {
   readonly recent: readonly number[];
   /** By `switches`: the build that runs although the state names none, or because an operator has forced it. */
   readonly standIns: Readonly<Record<number, number>>;
+  /** The number of switches that the cluster was known to have made when the node started. */
+  readonly switches?: number;
 }
 
 const recentMax = 4;
@@ -55,8 +57,21 @@ export class Deployment {
     return this.needed.size > 1;
   }
 
-  /** Call it after recovery. With `isForced`, the configured code replaces the active build at once. */
-  start(active: ActiveCode, isForced: boolean): void {
+  /**
+   * Whether a received state predates this node's builds. A peer that has yet to execute the last switch can send one.
+   * It depends only on the record, so that a replay of the WAL gets the same answer.
+   */
+  isOutdated({ build, switches }: ActiveCode): boolean {
+    // A state arrives in pieces, and these fields may be in a later one.
+    if (build === undefined || switches === undefined) return false;
+    return switches < (this.record.switches ?? 0) && !this.record.recent.includes(build);
+  }
+
+  /**
+   * Call it after recovery. With `isForced`, the configured code replaces the active build at once. `peerSwitches` is
+   * the number of switches that a peer has reported.
+   */
+  start(active: ActiveCode, isForced: boolean, peerSwitches = 0): void {
     const { own } = this;
     if (own === undefined) return;
     const { build, switches = 0 } = active;
@@ -67,8 +82,9 @@ export class Deployment {
     if (build === own || build === unstoredBuild) delete standIns[switches];
     else if (isForced || (build === undefined && executing === unstoredBuild)) standIns[switches] = own;
     const recent = [...this.record.recent, own].filter((id, i, all) => id !== all[i - 1]).slice(-recentMax);
+    const known = Math.max(switches, peerSwitches, this.record.switches ?? 0);
     // After [X, Y, X] with X active, Y stays: the others may have switched to it while this node restarted.
-    this.record = { recent: recent.slice(Math.max(0, recent.indexOf(executing))), standIns };
+    this.record = { recent: recent.slice(Math.max(0, recent.indexOf(executing))), standIns, switches: known };
     this.isLenient = false;
   }
 

@@ -46,6 +46,8 @@ const loadStored = async (directory: string, id: number): Promise<E.Either<strin
 /** Where a process finds the builds of its data. */
 export interface BuildSource {
   readonly directory?: string | undefined;
+  /** Further directories with builds of the same cluster. */
+  readonly others?: readonly string[];
   /** Whether the directory came over the network. No code is loaded from it then. */
   readonly isCopy?: boolean;
   /** The settings under which the data was written; by default those of the directory. */
@@ -77,7 +79,7 @@ const deploymentFrom = ({ directory, terms, isStrict }: BuildSource): Deployment
 
 /** Returns the function that gives a copy of the application its stored builds. Each `side` gets its own instances. */
 export const buildLoader = (source: BuildSource): ((code: ServiceCode, side: string) => Promise<void>) => {
-  const { directory } = source;
+  const { directory, others = [] } = source;
   const deployment = deploymentFrom(source);
   const sides = new Map<string, Map<number, E.Either<string, LoadedBuild>>>();
   return async (code, side) => {
@@ -86,7 +88,8 @@ export const buildLoader = (source: BuildSource): ((code: ServiceCode, side: str
     code.stored = stored;
     code.deployment = deployment;
     if (directory === undefined || source.isCopy === true) return;
-    for (const id of storedBuilds(directory))
-      if (id !== code.configured.id && !stored.has(id)) stored.set(id, await loadStored(directory, id));
+    for (const from of [directory, ...others])
+      for (const id of storedBuilds(from))
+        if (id !== code.configured.id && !stored.has(id)) stored.set(id, await loadStored(from, id));
   };
 };

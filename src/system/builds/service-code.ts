@@ -73,6 +73,21 @@ export class ServiceCode {
     return this.#named(app) ?? { version: this.firstVersion };
   }
 
+  /** Equal on nodes that want the same switch. The text of an unstored build matters only for a new version. */
+  fingerprint({ version, switches }: ActiveCode): string {
+    const { id, latest } = this.configured;
+    return [version < latest.version ? id : this.deployment.own, switches].join();
+  }
+
+  /** Whether the state names a build that this node does not have. */
+  lacks({ build = unstoredBuild }: ActiveCode): boolean {
+    return !(
+      this.deployment.isLenient ||
+      [unstoredBuild, this.configured.id].includes(build) ||
+      this.stored.has(build)
+    );
+  }
+
   buildFor(active: ActiveCode): LoadedBuild {
     const { configured, deployment } = this;
     const id = deployment.executing(active);

@@ -3,11 +3,15 @@
  * switch. Otherwise it would run at once, and is refused if it behaves differently from the cluster's.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ControlTransport } from '../../bootstrap/control-channel.js';
+import { drawNumber } from '../../bootstrap/draw.js';
 import type { Term } from '../../bootstrap/messages.js';
 import { systemDisk } from '../../host/disk.js';
 import type { JournalHeader } from '../../host/journal/index.js';
 import type { CodeCheck } from '../../node/environment.js';
+import { requestStackSlots } from '../../node/request-screen.js';
+import { consentTo } from '../../node/service-rollout.js';
 import { type ClusterDescription, clusterIn, type SystemDefinition } from '../../refinement/definition.js';
 import { buildsVersion } from '../../refinement/service-control.js';
 import type { HostTypes } from '../../refinement/system-types.js';
@@ -17,8 +21,9 @@ import { E } from '../../spec/prelude.js';
 import { divergenceIn } from '../../storage/divergence.js';
 import { hasIdentity } from '../../storage/identity.js';
 import { editAdvice } from '../../storage/state-digests.js';
+import { keepForAudit } from '../builds/audit-builds.js';
 import { removeOtherBuilds, writeBuild } from '../builds/build-files.js';
-import { type ActiveCode, unstoredBuild } from '../builds/deployment.js';
+import { type ActiveCode, buildName, unstoredBuild } from '../builds/deployment.js';
 import { whyNotStorable } from '../builds/load-builds.js';
 import { missingCode, type ServiceCode, serviceCodeOf } from '../builds/service-code.js';
 import type { ServeOptions } from '../serve/serve-options.js';
@@ -37,6 +42,8 @@ interface GuardParts<T extends HostTypes> {
     | 'me'
     | 'dataDir'
     | 'join'
+    | 'journal'
+    | 'onAwaitingSwitch'
     | 'acceptChangedCode'
     | 'onCodeChanged'
     | 'onCodeUnchecked'
@@ -66,6 +73,7 @@ interface Reference extends Description {
 }
 
 const peersWaitMs = 1500;
+const switchPollMs = 200;
 
 const unsampled: SampledCode = [[], []];
 
@@ -78,6 +86,8 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   #inherited: CodeRecord | undefined;
   #peer: Reference | undefined;
   #query: CodeQuery<Description> | undefined;
+  /** Set while the node waits for a switch to its build. Answers the members' announcements. */
+  #consent: ((announcement: Uint8Array) => Uint8Array | undefined) | undefined;
   #header: JournalHeader | undefined;
   #record: CodeRecord | undefined;
   /** Set once the node runs. */
@@ -106,6 +116,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const mayHaveRunningPeers = mayRejoin || (dataDir !== undefined && hasIdentity(systemDisk, dataDir));
     // The cluster may have switched to a version while this node was down.
     if (mayHaveRunningPeers && (!this.#stored || this.#code.hasNewVersion(this.#stored))) await this.#askPeers();
+    if (this.#service !== undefined && !this.#stored) await this.#awaitSwitch(this.#service);
     return E.right(undefined);
   }
 
@@ -140,7 +151,8 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const own = record && { record, activeVersion: this.#activeVersion, active, origin: 'wrote its data directory' };
     if (service?.hasRetired)
       this.#code.requests = active?.earlier ? requestLayout(service.definitionFor(active), undefined) : {};
-    if (active !== undefined) service?.deployment.start(active, this.#parts.options.acceptChangedCode === true);
+    const isForced = this.#parts.options.acceptChangedCode === true;
+    if (active !== undefined) service?.deployment.start(active, isForced, this.#peer?.active?.switches);
     const { hasStateDigests = false, firstStep = Infinity } = this.#header ?? {};
     // A lone node has no peer to diverge from, and its data is intact if no step was replayed unchecked.
     const mayChange = isAlone && (hasStateDigests || lastStep < firstStep || this.#inherited !== undefined);
@@ -158,7 +170,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   }
 
   commit(): E.Either<string, void> {
-    const [{ dataDir }, service] = [this.#parts.options, this.#service];
+    const [{ dataDir, journal, me }, service] = [this.#parts.options, this.#service];
     const requests = service?.hasRetired ? this.#record?.requests : this.#code.requests;
     this.#layout = packed(withFirstVersion(requests ?? {}, service?.firstVersion));
     if (this.#record !== undefined && service?.deployment.own !== undefined)
@@ -169,11 +181,16 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const kept = source === undefined ? E.right(undefined) : writeBuild(dataDir, source);
     const written =
       E.isLeft(kept) || equalValues(this.#record, this.#stored) ? kept : writeCodeFile(dataDir, this.#record);
-    return E.isLeft(written) || service === undefined ? written : removeOtherBuilds(dataDir, service.deployment.needed);
+    if (E.isLeft(written) || service === undefined) return written;
+    const id = this.#parts.config.nodes.find(({ address }) => address === me)?.id ?? me;
+    const copied = journal && source ? keepForAudit(journal, id, source, this.#record) : written;
+    return E.isLeft(copied) ? copied : removeOtherBuilds(dataDir, service.deployment.needed);
   }
 
   /** Takes a message of the bootstrap's channel; `false` if it is not about code. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
+    const consent = this.#consent?.(bytes);
+    if (consent !== undefined) this.#parts.transport.sendAside(source, consent);
     const isQuery = answerQuery(this.#parts.transport, source, bytes, (topic) => this.#describe(topic));
     return isQuery || this.#query?.receive(source, bytes) === true;
   }
@@ -195,11 +212,12 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
 
   async #loadSamples(): Promise<void> {
     const { definition, config, options, constants } = this.#parts;
-    // In memory, only an application must be pure.
-    if (options.dataDir === undefined && config.application === undefined) return;
     const { userCode = {} } = definition;
+    // In memory, only an application must be pure. Handlers need a copy of their service for the quota anyway.
+    const isPure = options.dataDir !== undefined || config.application !== undefined;
+    if (!isPure && userCode.api === undefined) return;
     const sampled = await sampledCode(userCode, constants, config.application);
-    if (E.isRight(sampled)) this.#code = new LoadedCode(userCode, constants, sampled.right);
+    if (E.isRight(sampled)) this.#code = new LoadedCode(userCode, constants, isPure ? sampled.right : unsampled);
     else
       options.onCodeUnchecked?.(
         `The node runs no sample requests on your code, because ${sampled.left}. It cannot tell at its start whether the code gives other results than before.`,
@@ -267,20 +285,52 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     return undefined;
   }
 
+  #lacksBuildOf({ active }: Description): boolean {
+    return active !== undefined && this.#service?.lacks(active) === true;
+  }
+
+  /** Whether a peer runs a build that this node lacks, and is about to switch to this node's. */
+  #isDeploying(peer: Description | undefined): boolean {
+    if (peer === undefined || !this.#lacksBuildOf(peer)) return false;
+    return peer.record.deployment?.recent.at(-1) === this.#service?.deployment.own;
+  }
+
+  /** A member that is replaced during a deployment has only the new build, and the switch waits for that member. */
+  async #awaitSwitch(service: ServiceCode): Promise<void> {
+    if (!this.#isDeploying(this.#peer)) return;
+    const { id, latest } = service.configured;
+    const own = { run: drawNumber(), stackSlots: requestStackSlots() };
+    this.#parts.options.onAwaitingSwitch?.(
+      `The cluster has not switched to this node's build ${buildName(id)} yet. The node joins once all other members have that build (see ironkeel status). To join now, start it with the active build.`,
+    );
+    while (this.#peer?.active !== undefined && this.#isDeploying(this.#peer)) {
+      const fingerprint = service.fingerprint(this.#peer.active);
+      this.#consent = (bytes) => consentTo(bytes, own, latest.version, fingerprint);
+      this.close();
+      await sleep(switchPollMs);
+      await this.#askPeers();
+    }
+    this.#consent = undefined;
+  }
+
   async #askPeers(): Promise<void> {
     const { config, options, transport, onLateObjection } = this.#parts;
     const peers = new Map(config.nodes.map(({ address, id }) => [address, id]));
     peers.delete(options.me);
     if (peers.size === 0) return;
     let isWaiting = true;
+    let hasDeployingPeer = false;
     await new Promise<void>((resolve) => {
       setTimeout(resolve, peersWaitMs).unref();
       this.#query = new CodeQuery<Description>(transport, [...peers.keys()], 'record', (answer, source) => {
         if (answer?.record?.fingerprints !== undefined) {
-          this.close();
-          this.#peer = { ...answer, origin: `node ${peers.get(source)} runs` };
+          // Around a switch, another peer may already have this node's build.
+          const isFinal = !isWaiting || !this.#lacksBuildOf(answer);
+          if (isFinal) this.close();
+          if (isFinal || !hasDeployingPeer) this.#peer = { ...answer, origin: `node ${peers.get(source)} runs` };
+          hasDeployingPeer ||= this.#isDeploying(answer);
           if (isWaiting && this.#service) this.#service.deployment.firstVersion ??= answer.record.firstVersion;
-          const objection = this.#record && this.#objectionToPeer(this.#peer);
+          const objection = this.#record && this.#peer && this.#objectionToPeer(this.#peer);
           if (objection !== undefined) onLateObjection(objection);
         }
         if (this.#query?.isOver) resolve();

@@ -55,6 +55,8 @@ export interface ServeOptions extends NodeEvents {
   readonly onCodeChanged?: (message: string) => void;
   /** The node cannot store its build, or cannot run sample requests without effects. */
   readonly onCodeUnchecked?: (message: string) => void;
+  /** The node can join only after the cluster has switched to its build. */
+  readonly onAwaitingSwitch?: (message: string) => void;
   /** Lets a service switch to this node's build without the members that do not answer, if a majority does. */
   readonly switchWithMajority?: boolean | undefined;
   /** Replaces a state that differed from the other replicas' with theirs. */

@@ -1,4 +1,5 @@
 /** Saves a snapshot from a node's data directory. It only reads the directory, so the node can keep running. */
+
 import { linkSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { refusalWords } from '../../host/directories.js';
@@ -15,6 +16,7 @@ import { type Identity, readIdentity, versionsIn } from '../../storage/identity.
 import { elapsedSinceLastStep } from '../../storage/node-clock.js';
 import { replayFor } from '../../storage/replay.js';
 import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js';
+import { editAdvice } from '../../storage/state-digests.js';
 import { writeSnapshot } from '../../storage/state-file.js';
 import { readSteadily } from '../../storage/steady-read.js';
 import { messageOf } from '../../storage/storage-problem.js';
@@ -50,6 +52,9 @@ interface Found<S> {
 }
 
 const disk = systemDisk;
+
+const otherCodeAdvice =
+  'Save with the code that the node executes. During a deployment, that is the old code until the switch';
 
 /**
  * An application's module may have been replaced since the WAL was written. A follower's WAL holds no replies, so
@@ -92,7 +97,7 @@ const found = async <T extends HostTypes>(
   // Before the WAL is read: a key whose TTL is extended while the WAL is being replayed must not count as expired.
   const machine = copied?.machine ?? machineTime();
   const recovered = recoveredFrom(parts, owner, replay.right);
-  if (E.isLeft(recovered)) return E.left(messageOf(recovered.left));
+  if (E.isLeft(recovered)) return E.left(messageOf(recovered.left).replace(editAdvice, otherCodeAdvice));
   // The cluster may have switched since node.json was read. Saving that state in the older form would lose data.
   const after = readIdentity(disk, directory);
   if (E.isLeft(after)) return after;

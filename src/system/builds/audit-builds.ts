@@ -1,0 +1,25 @@
+/** The builds beside a node's audit journal. An audit replays every step, so none of them is ever deleted. */
+import { mkdirSync } from 'node:fs';
+import { buildsBeside } from '../../checks/audit/builds-beside.js';
+import { refusalWords } from '../../host/directories.js';
+import { E } from '../../spec/prelude.js';
+import { type CodeRecord, readCodeFile, writeCodeFile } from '../code-guard/code-file.js';
+import type { Build } from './build.js';
+import { writeBuild } from './build-files.js';
+
+/** Adds the build and the record of a starting node. `Left`: one sentence. */
+export const keepForAudit = (
+  journal: string,
+  node: string,
+  build: Build,
+  record: CodeRecord,
+): E.Either<string, void> => {
+  const directory = buildsBeside(journal, node);
+  const made = E.tryCatch(() => mkdirSync(directory, { recursive: true, mode: 0o700 }), refusalWords);
+  if (E.isLeft(made)) return E.left(`${directory} cannot be created: ${made.left}`);
+  const [written, earlier] = [writeBuild(directory, build), readCodeFile(directory)];
+  if (E.isLeft(written)) return written;
+  if (E.isLeft(earlier)) return earlier;
+  const standIns = { ...record.deployment?.standIns, ...earlier.right?.deployment?.standIns };
+  return writeCodeFile(directory, { ...record, deployment: { recent: [], standIns } });
+};
