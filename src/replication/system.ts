@@ -90,7 +90,7 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
     members: async () => (await import('./client/admin-client.js')).serviceMembershipAdmin,
     simulationOptions: {
       changes: { type: 'boolean', description: 'add, remove and replace members throughout; by default in some runs' },
-      builds: { type: 'boolean', description: 'deploy and roll back builds of a service as its nodes restart' },
+      builds: { type: 'boolean', description: 'deploy and roll back builds of a service; by default in some runs' },
       handOvers: handOversOption,
     },
     said,

@@ -123,6 +123,15 @@ export interface HostCode<C> {
   deploy(isEmpty: boolean, userState: () => unknown): CodeCheck;
 }
 
+/** What an operator can do to the nodes. Both methods kill a process and start another, or return false. */
+export interface NodeOperations {
+  restart(host: EndPoint): boolean;
+  /** The new process has an empty disk. */
+  replace(host: EndPoint): boolean;
+  /** Reached once all nodes run again. */
+  settled(): Progress;
+}
+
 /** The cluster that was generated for a seed. */
 export interface SimulatedCluster<T extends HostTypes> {
   readonly constants: T['constants'];
@@ -146,6 +155,10 @@ export interface SimulatedCluster<T extends HostTypes> {
   readonly tally?: Tally<T> | undefined;
   /** Gives each host its own code, in the runs whose nodes go through a real node's whole start. */
   readonly codeOf?: ((host: EndPoint) => HostCode<T['constants']>) | undefined;
+  /** For `codeOf`: deploys code after the faults have healed, if all nodes run. Each goal must be reached in turn. */
+  readonly rollOut?: ((nodes: NodeOperations) => Iterable<Progress>) | undefined;
+  /** Called after the hosts' last step, before the final checks. */
+  onEnd?(): void;
   /** Called when a node's host begins to run, and again after each restart. */
   onProcess?(process: SimulatedProcess<T['state']>): void;
   /**

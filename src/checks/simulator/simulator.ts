@@ -380,6 +380,7 @@ class Run<T extends SystemTypes> {
     this.#triggers?.heal();
     this.#guided?.heal();
     yield* this.#demandProgress();
+    this.#setup.cluster.onEnd?.();
     yield* this.checks.atEnd(this.#watchdog);
   }
 
@@ -438,6 +439,7 @@ class Run<T extends SystemTypes> {
       yield* this.#awaitProgress(this.#lifecycle.births.settled());
       if (this.checks.hasFailed || !this.#lifecycle.births.served || this.#lifecycle.births.isHopeless) return;
     }
+    if (this.#setup.start === 'full') yield* this.#rollOut();
     this.#quotas.offers?.lift();
     if (this.#upgrades !== undefined) yield* this.#awaitProgress(this.#upgrades.settled());
     const progress = this.#setup.cluster.progress?.(this.#lifecycle.running);
@@ -449,6 +451,27 @@ class Run<T extends SystemTypes> {
     yield* this.#awaitProgress(ready, this.#liveness);
     const { agreement } = this.#quotas;
     if (agreement !== undefined) yield* this.#awaitProgress(agreement.settled(), this.#liveness);
+  }
+
+  *#rollOut(): Generator<Pace, void> {
+    const { control, births, storageLosses } = this.#lifecycle;
+    // A switch needs every member, and a node with a damaged disk may not survive a restart.
+    if ([...this.#nodes.values()].some(({ isGone, begun, store }) => isGone || !begun || store?.isSpoiled)) return;
+    const mayReplace = letsForgottenIn(this.#setup.system.definition) && storageLosses === undefined;
+    const attempt = (fault: 'restart' | 'forget', kill: () => (() => void) | undefined): boolean => {
+      const start = this.#setup.options.faults.includes(fault) ? kill() : undefined;
+      start?.();
+      return start !== undefined;
+    };
+    const goals = this.#setup.cluster.rollOut?.({
+      restart: (host) => attempt('restart', () => control.restart(host, false)),
+      replace: (host) => mayReplace && attempt('forget', () => control.forget(host)),
+      settled: () => births.settled(),
+    });
+    for (const goal of goals ?? []) {
+      yield* this.#awaitProgress(goal);
+      if (this.checks.hasFailed) return;
+    }
   }
 
   *#awaitProgress(progress: Progress, before = { steps: 0, ms: 0 }): Generator<Pace, void> {

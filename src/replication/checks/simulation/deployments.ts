@@ -4,9 +4,12 @@
  * reports when it runs.
  */
 
-import type { Random } from '../../../checks/simulator/random.js';
-import type { SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
+import type { Progress } from '../../../checks/simulator/checkers/progress.js';
+import { Random } from '../../../checks/simulator/random.js';
+import type { DrawOptions, NodeOperations, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
+import { simulatorVersionOf } from '../../../checks/simulator/simulator-version.js';
 import type { CodeCheck } from '../../../node/environment.js';
+import { buildsVersion } from '../../../refinement/service-control.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
 import { Deployment, type DeploymentRecord } from '../../../system/builds/deployment.js';
@@ -34,8 +37,11 @@ interface Machine {
 
 const firstBuild = 1;
 
+/** Once all members have a build, they switch to it within this simulated time. */
+const switchMsMax = 20_000;
+
 class Deployments {
-  readonly counts = { 'switch of builds': 0, 'rollback of a build': 0, 'join without an earlier build': 0 };
+  readonly counts: Record<string, number> = {};
   readonly #api: AnyService;
   readonly #random: Random;
   readonly #machines = new Map<EndPoint, Machine>();
@@ -43,6 +49,7 @@ class Deployments {
   readonly #history = [firstBuild];
   #release = firstBuild;
   #newest = firstBuild;
+  #isRollingOut = false;
   #lastRun: number | undefined;
 
   constructor(api: AnyService, random: Random) {
@@ -58,8 +65,9 @@ class Deployments {
     const code = application.serviceCode();
     const deployment = Object.assign(code.deployment, { own, record: machine.record, isLenient: false });
     code.stored = machine.stored;
+    const peerSwitches = machine.record.recent.length === 0 ? this.#history.length - 1 : 0;
     const check: CodeCheck = {
-      admit: () => E.right(deployment.start(code.activeIn(userState()), false)),
+      admit: () => E.right(deployment.start(code.activeIn(userState()), false, peerSwitches)),
       commit: () => {
         machine.record = deployment.record;
         this.#store(machine, own);
@@ -85,7 +93,7 @@ class Deployments {
     const { build = firstBuild, switches = 0 } = isManaged(app) ? app : {};
     if (switches === this.#history.length) {
       if (build !== this.#history.at(-1))
-        this.counts[this.#history.includes(build) ? 'rollback of a build' : 'switch of builds']++;
+        this.#count(this.#history.includes(build) ? 'rollback of a build' : 'switch of builds');
       this.#history.push(build);
       for (const [address, other] of this.#machines) {
         other.isJoining ||= membership.members.every((member) => member.address !== address);
@@ -93,12 +101,35 @@ class Deployments {
       }
     }
     if (switches > machine.switches && machine.isJoining && this.#history.some((id) => !machine.stored.has(id)))
-      this.counts['join without an earlier build']++;
+      this.#count('join without an earlier build');
     // A node that has set its files aside starts over, too.
     if (switches < machine.switches) this.#join(machine);
     machine.switches = switches;
     const isMember = membership.members.some((member) => member.address === host && member.life === life);
     if (isMember && switches === this.#history.length - 1) machine.isJoining = false;
+  }
+
+  /** Few rollouts finish while the faults last. This one deploys a build, replaces a node, and rolls back. */
+  *rollOut(hosts: readonly EndPoint[], nodes: NodeOperations): Generator<Progress, void> {
+    const [previous, next] = [this.#history.at(-1) as number, ++this.#newest];
+    this.#isRollingOut = true;
+    for (const release of [next, previous]) {
+      this.#release = release;
+      for (const host of hosts) {
+        if (!nodes.restart(host)) return;
+        yield nodes.settled();
+      }
+      yield this.#activeOn(hosts);
+      if (release === next && nodes.replace(this.#random.pick(hosts))) yield this.#activeOn(hosts);
+    }
+  }
+
+  #activeOn(hosts: readonly EndPoint[]): Progress {
+    const waitingFor = (): readonly string[] =>
+      hosts
+        .filter((host) => this.#history[this.#machines.get(host)?.switches ?? 0] !== this.#release)
+        .map((host) => `${host} to switch to build ${this.#release}`);
+    return { withinSteps: Infinity, withinMs: switchMsMax, reached: () => waitingFor().length === 0, waitingFor };
   }
 
   #newMachine(host: EndPoint): Machine {
@@ -115,9 +146,13 @@ class Deployments {
 
   /** Most rollouts finish before the next begins. */
   #nextRelease(): number {
-    if (this.#random.chance(this.#release === this.#history.at(-1) ? 0.7 : 0.03))
+    if (!this.#isRollingOut && this.#random.chance(this.#release === this.#history.at(-1) ? 0.7 : 0.03))
       this.#release = this.#random.chance(0.5) ? (this.#history.at(-2) ?? firstBuild) : ++this.#newest;
     return this.#release;
+  }
+
+  #count(name: string): void {
+    this.counts[name] = (this.counts[name] ?? 0) + 1;
   }
 
   #store({ stored }: Machine, id: number): void {
@@ -152,19 +187,32 @@ class Deployments {
   }
 }
 
-/** `cluster`, whose nodes change their build as they restart, if the run asks for that and has a service. */
-export const withDeployments = (cluster: Cluster, { builds }: RsmSteering, random: Random): Cluster => {
+const deploysByDefault = (options: DrawOptions): boolean =>
+  simulatorVersionOf(options) >= 3 && (options.seed ?? 1) % 3 === 0;
+
+/** `cluster`, whose nodes change their build as they restart, in some runs of a service. */
+export const withDeployments = (cluster: Cluster, { builds }: RsmSteering, options: DrawOptions): Cluster => {
+  const { seed = 1, holdVersion = buildsVersion, tier } = options;
+  if (tier === 'light' || holdVersion < buildsVersion || !(builds ?? deploysByDefault(options))) return cluster;
   const { constants, tally } = cluster;
   const { api } = constants.app as { readonly api?: unknown };
-  if (builds !== true || !isService(api)) return cluster;
-  const deployments = new Deployments(api, random.fork());
+  if (!isService(api)) return cluster;
+  const deployments = new Deployments(api, new Random(seed).fork());
+  let hasEnded = false;
   return {
     ...cluster,
+    // The final checks execute old steps again, whose builds their nodes have deleted.
+    onEnd: () => {
+      hasEnded = true;
+    },
+    // With an operator who changes the members, not every host takes part.
+    rollOut: cluster.losses === undefined ? (nodes) => deployments.rollOut(cluster.hosts, nodes) : undefined,
     codeOf: (host) => {
       // A host keeps its frozen constants for the whole run, so they forward to the current process's application.
       let current = constants.app;
       const app = { ...current };
-      for (const key of Object.keys(app)) Object.defineProperty(app, key, { get: () => Reflect.get(current, key) });
+      for (const key of Object.keys(app))
+        Object.defineProperty(app, key, { get: () => Reflect.get(hasEnded ? constants.app : current, key) });
       return {
         constants: { ...constants, app },
         deploy: (isEmpty, userState) => {

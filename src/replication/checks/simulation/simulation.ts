@@ -343,7 +343,7 @@ const drawCluster = (
     },
   };
   const cluster = hasProductionSettings(options) ? withReplyChecks(plain, history, random, hasRedis, options) : plain;
-  if (application !== kv) return withServiceChecks(withDeployments(cluster, wanted, random), random, lone);
+  if (application !== kv) return withServiceChecks(withDeployments(cluster, wanted, options), random, lone);
   if (!hasRedis && drawsProbe(random, options)) return probed(cluster, parts, options, engine.hasExactTtls);
   return { ...cluster, hasQuotas: scenario.workload === undefined && drawsQuotas(random, options, quotaVersion) };
 };
