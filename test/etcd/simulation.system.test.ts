@@ -28,6 +28,19 @@ test.each(['ironrsm', 'raft'])('the gateways of %s keep the spec', async (name) 
   expect([...missing]).toEqual([]);
 });
 
+test.each(sized(['raft'], ['ironrsm', 'raft']))('%s keeps the spec during large deletes', async (name) => {
+  const system = await ((await loadSystem(name)) as AnySystem).simulated('etcd');
+  let states = 0;
+  for (let run = 1; run <= sized(1, 10) || (states === 0 && run <= 10); run++) {
+    const seed = 8 * run - 1;
+    const options = { seed, steps: 600, nodes: 3, faults: faultNames, drawChecks: true };
+    const { found, reached, completed } = await simulate(system, options);
+    expect(found && { ...found, seed, trace: [] }).toBeUndefined();
+    states += { ...reached, ...completed }['large delete in progress'] ?? 0;
+  }
+  expect(states).toBeGreaterThan(0);
+});
+
 const expiresAtOnce = (monitor: EtcdMonitor): void => {
   const { state } = tracedEtcd.apply(initialState, commandOf('grant', grantRequest.encode({ id: '1', ttl: 2 })), 0);
   monitor.promised('1', 200);

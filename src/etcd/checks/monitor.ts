@@ -5,6 +5,7 @@ import { E } from '../../spec/prelude.js';
 import type { KeyValue, WatchResponse } from '../api/messages.js';
 import { type EtcdSpec, eventsDue, keysAt, mayCancel, next, type SpecStep, type SpecWatch } from '../spec.js';
 import { commandKinds, commandReply } from '../store/commands.js';
+import { isDeleting, removeDeleted } from '../store/deletions.js';
 import { alarms, type EtcdState } from '../store/state.js';
 import { CallChecker } from './call-checker.js';
 import { LeaseChecker } from './lease-checker.js';
@@ -21,6 +22,14 @@ export const etcdGoals = [
   'lease expired',
   'lease revoked',
 ] as const;
+
+/** The spec deletes in one step, so a state stands for the one in which its pending deletions have finished. */
+const settled = (state: EtcdState): EtcdState => {
+  const draft = { ...state };
+  // Each round removes a key, unless the store is faulty.
+  for (let left = state.live.size; left > 0 && isDeleting(draft); left--) removeDeleted(draft);
+  return draft;
+};
 
 const summaryOfStore = ({ revision, compacted, live, leases, usedBytes, alarm }: EtcdState): object => ({
   ...{ revision, compacted, usedBytes, alarm },
@@ -59,7 +68,7 @@ export class EtcdMonitor {
     return E.isLeft(this.#verdict);
   }
 
-  count(goal: (typeof etcdGoals)[number] | 'lease kept after an outage'): void {
+  count(goal: (typeof etcdGoals)[number] | 'lease kept after an outage' | 'large delete in progress'): void {
     this.counts[goal] = (this.counts[goal] ?? 0) + 1;
   }
 
@@ -80,6 +89,7 @@ export class EtcdMonitor {
     for (const step of steps) this.#take(step, origin.timeMs, nowMs);
     if (state.outages && this.leases.stepped(leases, this.spec.leases, origin.timeMs, origin.pausedMs))
       this.count('lease kept after an outage');
+    if (isDeleting(state)) this.count('large delete in progress');
     this.#compare(state, steps);
     this.calls.committed(this.#model, state, origin.executed?.command);
   }
@@ -111,7 +121,7 @@ export class EtcdMonitor {
   }
 
   #compare(state: EtcdState, steps: readonly SpecStep[]): void {
-    const [store, spec] = [summaryOfStore(state), summaryOfModel(this.#model)];
+    const [store, spec] = [summaryOfStore(settled(state)), summaryOfModel(this.#model)];
     if (!equalValues(store, spec))
       this.fail('SPEC_MISMATCH', "the store has the revision, keys and leases of etcd's spec", { steps, store, spec });
   }

@@ -21,6 +21,7 @@ import type { Turns } from '../gateway/scheduler.js';
 import type { EtcdState } from '../store/state.js';
 import { startApiClients } from './api-clients.js';
 import { Caller, Watcher, type World } from './clients.js';
+import { startLargeDeletes } from './large-deletes.js';
 import { LastingGateways } from './lasting-gateways.js';
 import { EtcdMonitor } from './monitor.js';
 import { NodeGateways } from './node-gateways.js';
@@ -40,6 +41,7 @@ class Gateways implements ClientProgram<ServiceMessage> {
   readonly #cluster: Cluster;
   /** False in a saved run of the simulator's first version. */
   readonly #usesWholeApi: boolean;
+  readonly #hasLargeDeletes: boolean;
   /** The processes that began to run before this client. */
   readonly #earlyProcesses: SimulatedProcess<ServiceTypes['state']>[] = [];
   #gateways: NodeGateways | LastingGateways | undefined;
@@ -49,7 +51,8 @@ class Gateways implements ClientProgram<ServiceMessage> {
   #measuresTime = false;
   #nowMs = (): number => 0;
 
-  constructor(cluster: Cluster, usesWholeApi: boolean) {
+  constructor(cluster: Cluster, usesWholeApi: boolean, hasLargeDeletes: boolean) {
+    this.#hasLargeDeletes = hasLargeDeletes;
     this.#usesWholeApi = usesWholeApi;
     this.#cluster = cluster;
   }
@@ -82,6 +85,7 @@ class Gateways implements ClientProgram<ServiceMessage> {
     this.#watchers = Array.from({ length: 3 }, () => new Watcher(world));
     new Caller(world).start();
     if (this.#usesWholeApi) startApiClients({ ...world, random: random.fork() });
+    if (this.#hasLargeDeletes) startLargeDeletes(world);
   }
 
   receive(packet: Packet<ServiceMessage>): void {
@@ -140,8 +144,8 @@ class Gateways implements ClientProgram<ServiceMessage> {
 }
 
 /** `cluster` with gateways. After the heal, every lease must expire, and every watch must reach the last revision. */
-export const withGateways = (cluster: Cluster, usesWholeApi: boolean): Cluster => {
-  const gateways = new Gateways(cluster, usesWholeApi);
+export const withGateways = (cluster: Cluster, usesWholeApi: boolean, hasLargeDeletes = false): Cluster => {
+  const gateways = new Gateways(cluster, usesWholeApi, hasLargeDeletes);
   const settled = () =>
     answersTo([], { reached: () => gateways.waitingFor().length === 0, waitingFor: () => gateways.waitingFor() });
   return {

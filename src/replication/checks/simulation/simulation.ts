@@ -8,7 +8,7 @@ import { followedBy, type Healed, type Progress } from '../../../checks/simulato
 import { drawsQuotas } from '../../../checks/simulator/quota-offers.js';
 import type { Random } from '../../../checks/simulator/random.js';
 import type { DrawOptions, SimulatedCluster, SimulatedSystem } from '../../../checks/simulator/simulated-system.js';
-import { hasProductionSettings } from '../../../checks/simulator/simulator-version.js';
+import { hasProductionSettings, simulatorVersionOf } from '../../../checks/simulator/simulator-version.js';
 import { drawNumbers } from '../../../checks/simulator/steering.js';
 import { systemOptionsOf } from '../../../checks/simulator/system-options.js';
 import type { Resting } from '../../../checks/simulator/users/simulated-users.js';
@@ -418,8 +418,10 @@ const etcdSimulation = async <T extends EngineTypes>(engine: SimulatedEngine<T>)
       if (!hasProductionSettings(options)) return withGateways(base.draw(random, few), false);
       // Nested transactions need more than the small limits that other runs draw.
       const cluster = base.draw(random, { ...few, parameters: { requestBytesMax: 8000, ...options.parameters } });
-      const hasQuotas = drawsQuotas(random, options, quotaVersion);
-      return withLocalRun(withGateways({ ...cluster, hasQuotas }, true), random.fork());
+      const hasLargeDeletes = simulatorVersionOf(options) >= 3 && (options.seed ?? 0) % 8 === 7;
+      // The drawn quotas have no room for so many keys.
+      const hasQuotas = drawsQuotas(random, options, quotaVersion) && !hasLargeDeletes;
+      return withLocalRun(withGateways({ ...cluster, hasQuotas }, true, hasLargeDeletes), random.fork());
     },
     plain: servicePlain(engine.defaultParameters, { place: etcdApplication, application }),
   };
