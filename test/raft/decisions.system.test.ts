@@ -1,10 +1,13 @@
 /** Each of Raft's decision rules reports the mistake that it is meant for. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { counterexamplesOf } from '../../src/checks/counterexamples/counterexamples.js';
 import { probeSuffix } from '../../src/checks/simulator/checkers/decisions.js';
 import { steered } from '../../src/checks/simulator/steered.js';
+import { E } from '../../src/spec/prelude.js';
 import { type RaftStep, sentOf } from '../../systems/raft/checks/decisions/journal.js';
 import { votersIn } from '../../systems/raft/refinement/history.js';
 import { raftSystem } from '../../systems/raft/system.js';
+import { vard } from '../../systems/vard/system.js';
 import { decisionCases, type Mistakes } from '../checks/simulator/decision-cases.js';
 import { firstFound } from '../transformers/runs.js';
 
@@ -84,3 +87,31 @@ it('a probe finds a server that votes for a shorter log after a compaction, with
   });
   expect(found?.rule).toBe(`a server votes only for a log that is at least as up to date as its own${probeSuffix}`);
 });
+
+it.each([{ tier: 'light' }, { simulatorVersion: 2 }, {}] as const)(
+  'a schedule repeats a snapshot transfer of a run with %o',
+  async (options) => {
+    const small = steered(await vard.simulated(), { parameters: { retainOpsMax: 1, pieceBytesMax: 16 } });
+    const rules = [{ name: 'no install', source: 'this test', brokenBy: (tag: unknown) => tag === 'install' && {} }];
+    const counterexamples = counterexamplesOf({
+      ...small,
+      decisions: {
+        journal:
+          () =>
+          ({ step }) =>
+            step.tag,
+        rules,
+        modes: [],
+      },
+    });
+    for (let seed = 1; seed <= 30; seed++) {
+      const run = { seed, steps: 800, nodes: 3, faults: ['partition'] as const, ...options };
+      const made = await counterexamples.make(run, { plant: undefined, shrink: undefined });
+      if (E.isLeft(made)) continue;
+      expect(made.right).toMatchObject({ deterministic: true, counterexample: { schedule: expect.any(Array) } });
+      expect(await counterexamples.replay(made.right.counterexample)).toMatchObject({ right: { same: true } });
+      return;
+    }
+    expect.unreachable('no run installed a snapshot');
+  },
+);

@@ -43,6 +43,7 @@ export type {
 } from './counterexample-results.js';
 
 import type { SystemTypes } from '../../refinement/system-types.js';
+import { lacksLinks } from './hints.js';
 
 /** A system's counterexamples. */
 export interface Counterexamples {
@@ -100,7 +101,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const schedule = clients ? recorder.scheduleWithClients : recorder.schedule;
     const traceHash = clients ? recorder.traceHashWithClients : recorder.traceHash;
     const recorded = { steps: schedule.length, receives: receivesIn(schedule) };
-    const system = await this.#systemFor(found);
+    const system = { ...(await this.#systemFor(found)), lacksLinks: lacksLinks(run) };
     const execution = execute(system, cluster, schedule, { clients });
     const shows = execution.found?.code === found.code && execution.found.rule === found.rule;
     // A schedule's client history is reconstructed, so trust its verdict only if every step matches the run.
@@ -172,7 +173,9 @@ class Maker<T extends SystemTypes> implements Counterexamples {
   }
 
   async #systemOf({ run, violation }: Counterexample): Promise<ScheduledSystem<T>> {
-    return run.episodes ? protocolOnly(this.#system, run.episodes.requests) : this.#systemFor(violation);
+    if (run.episodes) return protocolOnly(this.#system, run.episodes.requests);
+    const options = runOptionsOf(run);
+    return { ...(await this.#systemFor(violation)), lacksLinks: E.isRight(options) && lacksLinks(options.right) };
   }
 
   /** Returns the system, with the check of its proved modules or decision rules enabled if `code` needs that check. */

@@ -1,6 +1,7 @@
 /** Records the transport's hints to a host, and repeats them. */
 import type { Links } from '../../network/links.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import { type SavedVersions, simulatorVersionOf } from '../simulator/simulator-version.js';
 
 /**
  * The questions of one step that the transport answered with yes, or with the number that follows. Simulated answers do
@@ -23,9 +24,13 @@ export const recordingLinks = (links: Links, hints: string[]): Links =>
     return Number(answer);
   });
 
-/** Answers from the hints of the current step. A host must treat the answer no like the absence of hints. */
+/** Answers from the hints of the current step. */
 export const replayingLinks = (current: () => Hints | undefined): Links =>
   answering((question, peer) => {
     const hint = current()?.find((each) => `${each} `.startsWith(`${question} ${peer} `));
     return hint === undefined ? 0 : Number(hint.split(' ')[2] ?? 1);
   });
+
+/** Whether the run's transport gave no hints at all. Raft then sends snapshots differently, and so must a replay. */
+export const lacksLinks = (run: SavedVersions & { readonly tier?: string | undefined }): boolean =>
+  run.tier === 'light' || simulatorVersionOf(run) < 3;

@@ -22,6 +22,7 @@ export interface ScheduledNodeParts<T extends HostTypes> {
   readonly constants: T['constants'];
   readonly me: EndPoint;
   readonly thoroughness: Thoroughness;
+  readonly lacksLinks?: boolean | undefined;
   /** Called with every step. Execution is faster without it. */
   readonly onStep: ((step: WatchedStep<T['action']>) => void) | undefined;
   readonly onTransition: (transition: Transition<T>) => Check;
@@ -63,7 +64,7 @@ export class ScheduledNode<T extends HostTypes> {
       definition.restore?.(host, state);
       this.#judge.resume(state);
     }
-    const links = replayingLinks(() => this.#hints);
+    const links = parts.lacksLinks ? undefined : replayingLinks(() => this.#hints);
     this.#loop = new MainLoop({
       host: this.#host,
       io: new PhasedStepIo<T['message'], T['action']>({ me, inbox: this.#inbox, links, codec, nowMs, ghost: true }),

@@ -108,6 +108,8 @@ export type ScheduledSystem<T extends SystemTypes> = SimulatedSystem<T> & {
   /** Off by default, so that a schedule which was saved with another violation still reaches it. */
   readonly checksDecisions?: boolean;
   readonly probesDecisions?: boolean;
+  /** See `lacksLinks` in hints.ts. */
+  readonly lacksLinks?: boolean;
 };
 
 /** The number of protocol steps between full checks of the cluster. One more full check runs at the end. */
@@ -179,6 +181,7 @@ class Run<T extends SystemTypes> {
     const parts = {
       definition,
       constants,
+      lacksLinks: this.#system.lacksLinks,
       thoroughness: judged === 'everything' ? ('full' as const) : ('changed' as const),
       onStep:
         judged === 'everything' || options.onStep !== undefined

@@ -19,6 +19,7 @@ import {
   type ShownExecution,
   shownIn,
 } from './counterexample-results.js';
+import { lacksLinks } from './hints.js';
 import { LastChanges } from './last-changes.js';
 import { headOf, runOptionsOf, violationOf } from './plain-form.js';
 import { Recorder } from './recorder.js';
@@ -127,7 +128,7 @@ export class WholeRuns<T extends SystemTypes> {
     ): { readonly window: Window<T>; readonly last: LastChanges<T>; readonly execution: Execution } | undefined => {
       const window = new Window<T>(windowSteps);
       const last = new LastChanges<T>();
-      const execution = execute(this.#system, cluster, schedule, {
+      const execution = execute({ ...this.#system, lacksLinks: lacksLinks(options.right) }, cluster, schedule, {
         ...how,
         hints: recorder.hints,
         clients: withClients,
