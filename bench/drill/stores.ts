@@ -66,6 +66,17 @@ const keyValueClient = async ({ configFile }: LinkedCluster): Promise<BatchClien
   };
 };
 
+/** An IronKV client sends each value by itself, and falls back to one at a time on a busy machine. */
+const manyKeyValueClients = async (cluster: LinkedCluster): Promise<BatchClient> => {
+  const clients = await Promise.all(Array.from({ length: 16 }, () => keyValueClient(cluster)));
+  const clientOf = (batch: number): BatchClient => clients[batch % clients.length] as BatchClient;
+  return {
+    write: (batch, values) => clientOf(batch).write(batch, values),
+    read: (batch, count) => clientOf(batch).read(batch, count),
+    close: () => Promise.all(clients.map((client) => client.close())),
+  };
+};
+
 const jobsClient = async ({ configFile }: LinkedCluster): Promise<BatchClient> => {
   const queue = await connect(configFile, { timeoutMs });
   return {
@@ -88,7 +99,7 @@ export const stores: Readonly<Record<string, Store>> = {
     cluster: { system: 'ironkv-replicated', nodes: 6, groups: ['g1', 'g1', 'g1', 'g2', 'g2', 'g2'] },
     values: 20_000,
     valueBytes: 10_000,
-    connect: keyValueClient,
+    connect: manyKeyValueClients,
   },
   jobs: {
     cluster: { system: 'ironrsm', application: join(packageRoot, 'examples/jobs/jobs-v1.ts') },

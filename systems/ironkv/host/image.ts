@@ -6,13 +6,12 @@ import type { Image } from '../../raft/public/shared.js';
 import { textOfKey } from '../shared/commands.js';
 import { headOf, keysIn, pieceOf, type StoredKey, sorted, stateIn } from '../shared/image.js';
 import type { KvHost, PastState } from './host.js';
-import { lowerBound } from './ordered-table.js';
 
 /** A point-in-time copy of a host's table. It can share the values, because the host never modifies one in place. */
 export interface FrozenKeys {
-  readonly keys: readonly string[];
-  readonly values: readonly Uint8Array[];
-  readonly ends: ReadonlyMap<string, number>;
+  /** The entries from the key `lo` on, ascending. */
+  readonly from: (lo: string) => Iterable<readonly [string, Uint8Array]>;
+  readonly ends: Pick<ReadonlyMap<string, number>, 'get'>;
 }
 
 /** The state of `host` as it is now. */
@@ -36,13 +35,14 @@ export const imageOf = (host: KvHost): Image => {
     shards: sorted(host.shards),
     watched: { versions: sorted(versions.entries), issued: versions.issued },
   });
-  const app: FrozenKeys = { keys: [...host.table.keys()], values: [...host.table.values()], ends: new Map(host.ends) };
+  const { table, ttls } = host.parts();
+  const copy = table.copy();
+  const app: FrozenKeys = { from: (lo) => copy.from(lo), ends: ttls.frozen() };
   return { head, app };
 };
 
-function* keysFrom({ keys, values, ends }: FrozenKeys, lo: string): Iterable<StoredKey> {
-  for (let at = lowerBound(keys, lo); at < keys.length; at++)
-    yield [keys[at] as string, values[at] as Uint8Array, ends.get(keys[at] as string)];
+function* keysFrom({ from, ends }: FrozenKeys, lo: string): Iterable<StoredKey> {
+  for (const [key, value] of from(lo)) yield [key, value, ends.get(key)];
 }
 
 /** Encodes the chunk of a captured table (`app`, a `FrozenKeys`) that starts at the key `from`. */

@@ -83,6 +83,8 @@ export class KvMachine implements HostMachine<KvMessage> {
    */
   #mayOwePeers = true;
   #expectsPeerWork = false;
+  /** When `#furtherPieces` last had a move to plan for. */
+  #piecesPlannedMs = 0;
 
   constructor(configuration: Configuration, me: EndPoint, { send, touch, sendingMs }: MachineIo<KvMessage>) {
     this.#resendsFromMs = (peer) => (sendingMs?.(peer) ?? -Infinity) + replicationMs;
@@ -155,6 +157,7 @@ export class KvMachine implements HostMachine<KvMessage> {
     const isForPeers =
       this.#expectsPeerWork ||
       (isCurrent && (this.#mayOwePeers || timeMs >= this.#parts.deliveries.wakeAtMs(this.#resendsFromMs)));
+    if (isForPeers || choices.length > 0) choices.push(...this.#furtherPieces(timeMs));
     if (!isForPeers && choices.length === 0) return hasInputs || timeMs >= this.#tickDueMs ? ofRequests : undefined;
     this.#expectsPeerWork = false;
     return {
@@ -231,6 +234,22 @@ export class KvMachine implements HostMachine<KvMessage> {
     // Propose both: which is enabled depends on how many sessions the requests ahead of them in the log change.
     if (move !== undefined) choices.push(chosen('inform', move), chosen('delegate', move));
     return choices;
+  }
+
+  /**
+   * Further pieces of a move of bulk data, one for each `delegateRestMs` since the last ones. With one piece for each
+   * commit, a distant group would leave most of its window unused. Members skip the pieces that do not fit that window.
+   */
+  #furtherPieces(timeMs: number): readonly LoggedAction[] {
+    const { mover, cluster } = this.#parts;
+    const position = mover.dueMove(timeMs) ?? mover.moves.findIndex(({ last }) => last === null);
+    const recipient = cluster.hosts[mover.moves[position]?.recipient ?? -1];
+    if (recipient === undefined || this.#resendsFromMs(recipient) === -Infinity) return [];
+    const { delegateRestMs, deliveriesMax } = cluster.parameters;
+    const rests = Math.floor((timeMs - this.#piecesPlannedMs) / Math.max(1, delegateRestMs));
+    this.#piecesPlannedMs = timeMs;
+    // The first rest belongs to the piece that `#choices` plans.
+    return Array.from({ length: Math.min(rests - 1, deliveriesMax) }, () => chosen('delegate', position));
   }
 
   #repeat(name: string): void {

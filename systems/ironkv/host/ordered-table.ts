@@ -149,13 +149,25 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     return { keys, bytes };
   }
 
-  // Not simulated: only the snapshots of replicated IronKV and counterexample reports call this.
+  // Not simulated: only the snapshots of replicated IronKV call this.
+  /** A copy that shares the keys and values. It copies whole chunks, which is far faster than iterating. */
+  copy(): OrderedTable {
+    const copy = new OrderedTable(this.#sizes);
+    for (const [c, { keys, values, bytes }] of this.#chunks.entries()) {
+      copy.#chunks[c] = { keys: keys.slice(), values: values.slice(), bytes };
+      copy.#los[c] = this.#los[c] as string;
+    }
+    [copy.#size, copy.#usedBytes, copy.#longest] = [this.#size, this.#usedBytes, this.#longest];
+    return copy;
+  }
+
+  // Not simulated: only counterexample reports call this.
   *keys(): Generator<string, undefined> {
     for (const { keys } of this.#chunks) yield* keys;
     return undefined;
   }
 
-  // Not simulated: only the snapshots of replicated IronKV call this.
+  // Not simulated: the interface `ReadonlyMap` requires this.
   *values(): Generator<Uint8Array, undefined> {
     for (const { values } of this.#chunks) yield* values;
     return undefined;

@@ -33,6 +33,8 @@ export class Ttls {
   /** The earliest expiry time seen in the current round. */
   #roundEarliestMs = Infinity;
   #nextSweepMs = 0;
+  /** For each result of `frozen` that is still in use, the earlier expiry times of the keys that changed since. */
+  readonly #undoLogs = new Set<WeakRef<Map<string, number | undefined>>>();
 
   constructor(table: OrderedTable, versions: KeyVersions, scope: StepScope, { lookedAtMax }: Sizes) {
     this.#lookedAtMax = lookedAtMax;
@@ -52,8 +54,26 @@ export class Ttls {
     return endsAtMs === undefined ? null : Math.max(0, endsAtMs - this.time);
   }
 
+  // Not simulated: only the snapshots of replicated IronKV call this.
+  /** The expiry times as they are now. A copy of a million would stall the host for longer than a heartbeat. */
+  frozen(): Pick<ReadonlyMap<string, number>, 'get'> {
+    const earlier = new Map<string, number | undefined>();
+    this.#undoLogs.add(new WeakRef(earlier));
+    return { get: (key) => (earlier.has(key) ? earlier : this.ends).get(key) };
+  }
+
+  // Not simulated: only replicated IronKV has snapshots.
+  #preserve(key: string): void {
+    for (const log of this.#undoLogs) {
+      const earlier = log.deref();
+      if (earlier === undefined) this.#undoLogs.delete(log);
+      else if (!earlier.has(key)) earlier.set(key, this.ends.get(key));
+    }
+  }
+
   /** Sets the key's TTL, or removes the TTL if `ttlMs` is null. */
   give(key: string, ttlMs: number | null): void {
+    if (this.#undoLogs.size > 0 && (ttlMs !== null || this.ends.has(key))) this.#preserve(key);
     if (ttlMs !== null) this.#expireAt(key, add(this.time, ttlMs));
     else if (this.ends.size === 0 || !this.ends.delete(key)) return;
     this.#scope.touchAt('ends', key);
@@ -133,6 +153,7 @@ export class Ttls {
     }
     // Not simulated: rare; the clock must leap while version 2 is active.
     for (const [key, endsAtMs] of this.ends) {
+      this.#preserve(key);
       this.ends.set(key, add(endsAtMs, gapMs));
       this.#scope.touchAt('ends', key);
     }

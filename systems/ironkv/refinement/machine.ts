@@ -21,7 +21,7 @@ export const kvMachine: HostedMachine<Configuration, HostState, KvMessage, KvMac
   restore: ({ host }, state) => restore(host, state),
   restoreImage: (app): FrozenKeys => {
     const { table, ends } = app as Pick<HostState, 'table' | 'ends'>;
-    return { keys: [...table.keys()], values: [...table.values()], ends: new Map(ends) };
+    return { from: (lo) => table.entriesFrom(lo), ends };
   },
   health: ({ host }) => health(host),
   counters: ({ host }) => counters(host),
