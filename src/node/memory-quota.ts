@@ -42,7 +42,7 @@ const quotaByDefault = (defaultBytes: number, { memory, size }: QuotaHealth): nu
   return Math.max(defaultBytes, Math.min(limitBytes, roomAbove(usedBytes)));
 };
 
-type QuotaHealth = Pick<NodeHealth, 'members' | 'joining' | 'leader' | 'memory' | 'size'>;
+type QuotaHealth = Pick<NodeHealth, 'members' | 'joining' | 'leader' | 'memory' | 'size' | 'clusterNodes'>;
 
 /** How much a process can store. */
 export interface MemoryLimit {
@@ -59,6 +59,8 @@ export interface QuotaStatus {
   readonly isReached: boolean;
   /** The replica whose limit determines the quota, and that limit. Absent until that replica has reported. */
   readonly lowest?: { readonly node: EndPoint; readonly bytes: number };
+  /** The replicas that have asked to join with a limit below `usedBytes`. */
+  readonly smallJoiners?: readonly { readonly node: EndPoint; readonly bytes: number }[];
 }
 
 /** A second on a real node. */
@@ -84,6 +86,8 @@ export class MemoryQuota {
   readonly #parts: QuotaParts;
   /** The other replicas, with the limit that each reported last. */
   #limits = new Map<EndPoint, MemoryLimit | undefined>();
+  /** The limits of the replicas that were too small when they asked to join. */
+  readonly #smallJoiners = new Map<EndPoint, number>();
   #idleTicks = 0;
   #isTooSmall = false;
 
@@ -101,6 +105,7 @@ export class MemoryQuota {
       return true;
     }
     if (magic !== fixedMagic && magic !== defaultMagic) return false;
+    if (birth === this.#parts.birth && this.#smallJoiners.get(source) !== limitBytes) this.#smallJoiners.delete(source);
     if (birth === this.#parts.birth && this.#limits.has(source))
       this.#limits.set(source, { bytes: limitBytes, isDefault: magic === defaultMagic });
     return true;
@@ -109,9 +114,14 @@ export class MemoryQuota {
   #compareWithStore(source: EndPoint, magic: string, bytes: number): void {
     const { birth, limit, health, send, joinsVia, onStoreTooLarge } = this.#parts;
     if (magic === joinerMagic) {
-      const { members = [], joining = [], leader, memory: { usedBytes = 0 } = {} } = health() ?? {};
+      const { members = [], joining = [], leader, clusterNodes, memory: { usedBytes = 0 } = {} } = health() ?? {};
+      this.#smallJoiners.delete(source);
       // Without a leader, each member holds data of its own.
-      if (leader !== undefined && usedBytes > bytes && [...members, ...joining].includes(source))
+      if (leader === undefined || usedBytes <= bytes) return;
+      const isReplica = [...members, ...joining].includes(source);
+      if (isReplica) this.#smallJoiners.set(source, bytes);
+      // A new node is warned before `member add`, unless it may be meant for another group.
+      if (isReplica || clusterNodes === undefined)
         send(source, limitCodec.encode({ magic: storedMagic, birth, limitBytes: usedBytes }));
     } else if (!this.#isTooSmall && joinsVia?.().includes(source) === true) {
       this.#isTooSmall = true;
@@ -122,7 +132,7 @@ export class MemoryQuota {
   tick(): void {
     if (--this.#idleTicks > 0) return;
     const { me, birth, limit, health, send, offer } = this.#parts;
-    for (const contact of this.#isTooSmall ? [] : (this.#parts.joinsVia?.() ?? []))
+    for (const contact of this.#parts.joinsVia?.() ?? [])
       send(contact, limitCodec.encode({ magic: joinerMagic, birth, limitBytes: limit.bytes }));
     const known = health();
     if (known === undefined) return;
@@ -150,7 +160,12 @@ export class MemoryQuota {
     const { quota, ...lowest } = this.#lowest(health);
     // A refused write leaves no trace in the state, and a value of 1 MiB can leave that much unused.
     const slackBytes = Math.max(limitBytes / 100, Math.min(limitBytes / 10, 1.1 * mebibyte));
+    const smallJoiners = [...(health.members ?? []), ...(health.joining ?? [])].flatMap((node) => {
+      const bytes = this.#smallJoiners.get(node) ?? Infinity;
+      return bytes < usedBytes ? [{ node, bytes }] : [];
+    });
     return {
+      ...(smallJoiners.length > 0 && { smallJoiners }),
       limitBytes,
       usedBytes,
       isReached: usedBytes + slackBytes > limitBytes,

@@ -48,7 +48,13 @@ export interface NodeHealth {
    */
   readonly isStarting?: boolean;
   /** The states that the node is sending. `isOutrun`: it has dropped log entries that the receiver still needs. */
-  readonly transfers?: readonly { readonly to: EndPoint; readonly doneBytes: number; readonly isOutrun: boolean }[];
+  readonly transfers?: readonly {
+    readonly to: EndPoint;
+    readonly doneBytes: number;
+    readonly isOutrun: boolean;
+    /** What precedes the application's state, such as the cached replies. */
+    readonly headBytes?: number;
+  }[];
   /** The number of accepted requests that this node has not answered yet. */
   readonly owed: number;
   /** The number of requests that arrived for a session that had already ended. */

@@ -2,7 +2,7 @@
 
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { joinPiece } from '../protocol/values/pieces.js';
+import { joinPiece, pieceOf } from '../protocol/values/pieces.js';
 import { E } from '../spec/prelude.js';
 import type { ConfiguredBuild } from '../system/builds/service-code.js';
 import { importApart } from '../system/modules.js';
@@ -12,6 +12,7 @@ import type { AnyApplication, Application } from './shared/application.js';
 import { counter } from './shared/applications/counter.js';
 import { kv } from './shared/applications/kv.js';
 import { heldToContract } from './shared/contract.js';
+import { streamingVersion } from './shared/streaming.js';
 
 /** The built-in applications, by name. Tests check their contract, so it is not checked on each request. */
 export const applications: Readonly<Record<string, AnyApplication>> = { kv, counter };
@@ -24,7 +25,11 @@ export const isBuiltIn = (app: AnyApplication): boolean =>
   app.isBuiltIn === true || Object.hasOwn(applications, app.name);
 
 /** For an application that defines no `piece` and `join`. */
-const inPieces = { piece: compatiblePiece, join: joinPiece };
+const inPieces: Pick<AnyApplication, 'piece' | 'join'> = {
+  piece: (state, after, bytesMax, protocolVersion = 1) =>
+    (protocolVersion >= streamingVersion ? pieceOf : compatiblePiece)(state, after, bytesMax),
+  join: joinPiece,
+};
 
 const applicationIn = (exported: unknown, build?: ConfiguredBuild): E.Either<string, AnyApplication> => {
   const service = isService(exported) ? serviceApplication(exported, build) : undefined;

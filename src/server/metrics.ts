@@ -8,6 +8,7 @@ import type { GatewayCounts } from '../redis/server.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { setAsideAmong } from '../storage/set-aside.js';
 import type { NodeObserver } from '../system/monitoring/node-observer.js';
+import { progressOf } from '../system/monitoring/transfer-watch.js';
 import type { NodeStats, ObservedNode } from '../system/serve/serve.js';
 import { droppedOutputLines } from './process-log.js';
 
@@ -111,15 +112,16 @@ const addObserved = (figures: Figures, { observer, me }: Measured, observed: Obs
     figures.add('store_used_bytes', 'Size of the stored keys, as the memory quota counts it', usedBytes);
     figures.add('store_quota_bytes', 'Size above which the store refuses writes that would grow it', limitBytes);
   }
-  if (health.transfers !== undefined) {
-    const doneBytes = Math.min(...health.transfers.map((transfer) => transfer.doneBytes));
+  const [slowest] = health.transfers?.toSorted((a, b) => a.doneBytes - b.doneBytes) ?? [];
+  if (slowest !== undefined) {
+    const { doneBytes, totalBytes } = progressOf(slowest, usedBytes);
     figures.add(
       'transfer_done_bytes',
       'Acknowledged bytes of the least advanced state that the node is sending',
       doneBytes,
     );
-    if (usedBytes !== undefined)
-      figures.add('transfer_size_bytes', 'Upper estimate of the size of that state', Math.max(usedBytes, doneBytes));
+    if (totalBytes !== undefined)
+      figures.add('transfer_size_bytes', 'Upper estimate of the size of that state', totalBytes);
   }
   if (sessionsMissed !== undefined)
     figures.add('sessions_missed_total', 'Requests whose session had been evicted', sessionsMissed);

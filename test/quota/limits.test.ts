@@ -130,7 +130,12 @@ it.each([
   const [a, b] = [endPoint('127.0.0.1:1'), endPoint('127.0.0.1:2')];
   const warnings: number[][] = [];
   const same = { birth: 1, limit: { bytes, isDefault: true }, offer: () => undefined };
-  const health = () => ({ members: [a], joining: [b], leader: { view: '1', address: a }, memory: { usedBytes: 50 } });
+  const health = () => ({
+    members: [a],
+    joining: [b],
+    leader: { view: '1', address: a },
+    memory: { usedBytes: 50, limitBytes: 99 },
+  });
   const member: MemoryQuota = new MemoryQuota({ ...same, me: a, health, send: (_, sent) => joiner.receive(a, sent) });
   const joiner: MemoryQuota = new MemoryQuota({
     ...same,
@@ -142,4 +147,5 @@ it.each([
   });
   for (let tick = 0; tick < 3; tick++) joiner.tick();
   expect(warnings).toEqual(expected);
+  expect(member.statusOf(health())?.smallJoiners ?? []).toEqual(expected.map(() => ({ node: b, bytes })));
 });

@@ -2,6 +2,7 @@
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import { E, type EndPoint, endPoint, type HostTypes, Inbox, type SystemDefinition } from '../../src/index.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';
+import type { Transition } from '../../src/refinement/host/transition.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { operationCodec } from '../../src/replication/shared/applications/kv.js';
 import { joined, protocolVersion } from '../../src/replication/shared/messages.js';
@@ -37,6 +38,7 @@ export const judgedNodes = (
   const described = { nodes: replicas.map((address, i) => ({ id: `n${i}`, address, group })), application, parameters };
   const constants = right(definition.constants(described));
   let rounds = 0;
+  const transitions: Transition<HostTypes>[] = [];
   const nodes = replicas.map((me) => {
     const inbox = new Inbox<Message>(4096);
     const io = new PhasedStepIo<Message, never>({
@@ -68,7 +70,7 @@ export const judgedNodes = (
       for (const node of nodes.filter(({ me }) => !stopped.has(me))) {
         node.host.next(node.io.begin(++node.steps));
         const record = node.io.finish();
-        right(node.judge.judge(record, node.host));
+        transitions.push(...right(node.judge.judge(record, node.host)));
         for (const event of record.events)
           if (event.tag === 'send')
             sent.push({ source: node.me, target: event.target, message: right(codec.decode(event.bytes)) });
@@ -84,7 +86,7 @@ export const judgedNodes = (
     const state = nodes[replicas.indexOf(address)]?.judge.state;
     return definition.refinement.trace.transfers?.without(state) !== state;
   };
-  return { isTransferring, nodes, stopped, sent, deliver, run, toAll, health };
+  return { definition, transitions, isTransferring, nodes, stopped, sent, deliver, run, toAll, health };
 };
 
 /** The key-value store on `engine`, with one open session. */

@@ -1,11 +1,19 @@
 /** State transfers finish on every engine, with the default timeouts and with all sizes scaled down. */
 
-import { describe, expect, it } from 'vitest';
-import type { EndPoint } from '../../src/index.js';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { DecisionJudge, type Decisions } from '../../src/checks/simulator/checkers/decisions.js';
+import { alterationsOf, partsOf } from '../../src/checks/suite/parts.js';
+import { type Check, E, type EndPoint, type HostTypes } from '../../src/index.js';
+import { ComponentComparison } from '../../src/refinement/host/component-comparison.js';
+import type { Transition } from '../../src/refinement/host/transition.js';
+import { systemNamed } from '../../src/registry/systems.js';
 import type { ServiceRoles } from '../../src/replication/host/service-host.js';
 import type { ServiceReplica } from '../../src/replication/protocol/state.js';
 import { defaultServiceParameters, firstLimits, sessionsCodec } from '../../src/replication/shared/index.js';
 import { hasLongReply, sessionParts, sliceOfParts } from '../../src/replication/shared/session-parts.js';
+import { Snapshots } from '../../systems/raft/host/snapshots.js';
+import type { WithRaft } from '../../systems/raft/protocol/core.js';
+import type { AnySystem } from '../upgrade/behavior.js';
 import { judgedCluster, replicas, roundMs } from './judged-cluster.js';
 
 const keys = 200;
@@ -77,11 +85,84 @@ describe.each(['ironrsm', 'raft', 'wormpaxos'])('a state transfer of %s', (engin
     expect(isTransferring(sender)).toBe(false);
   });
 
+  it('holds a bounded log for a receiver that repeats its requests without end', async () => {
+    const { stopped, receiver, sender, sent, deliver, run, put, nodes } = await transferring(engine);
+    stopped.add(receiver);
+    const requests = sent.filter(
+      ({ source, message }) => source === receiver && /^(stateRequest|pull)$/.test(message.tag),
+    );
+    let logBytesMax = 0;
+    for (let i = 0; i < 25; i++) {
+      for (const request of requests.slice(3)) deliver(request);
+      put(0, 12_000);
+      run(600);
+      const state = nodes[replicas.indexOf(sender)]?.judge.state as ServiceReplica & Partial<WithRaft>;
+      logBytesMax = Math.max(logBytesMax, state.raft?.log.bytes ?? state.executor.logBytes);
+    }
+    expect(logBytesMax).toBeGreaterThan(8192);
+    expect(logBytesMax).toBeLessThan(100_000);
+  });
+
+  it('has no part that the judge leaves uncompared', async () => {
+    const { nodes, definition } = await transferring(engine);
+    const { components, trace } = definition.refinement;
+    const seen = new Set<string>();
+    for (const { host, judge } of nodes)
+      for (const { path, value, put } of partsOf(trace.strip(judge.state))) {
+        if (!/(in|out)bound/.test(path) || seen.has(path)) continue;
+        seen.add(path);
+        for (const [change, altered] of alterationsOf(value)) {
+          const compare = () =>
+            new ComponentComparison(components).full(host, trace.restore(judge.state, put(altered)));
+          expect(E.isLeft(E.chain((check: Check) => check)(E.tryCatch(compare, String))), `${path}: ${change}`).toBe(
+            true,
+          );
+        }
+      }
+    for (const part of engine === 'raft' ? ['tail'] : ['tail', 'stream.sentBytes', 'inbound.offset'])
+      expect([...seen].join()).toContain(part);
+  });
+
   it('moves to another sender within seconds', async () => {
     const { until, hasKeys, stopped, sender, pieces } = await transferring(engine);
     stopped.add(sender);
     expect(roundMs * until(() => pieces().at(-1)?.source !== sender)).toBeLessThan(7000);
     until(hasKeys(keys));
+  });
+});
+
+describe('a sender that never releases a stalled transfer is reported', () => {
+  type Step = Transition<HostTypes>;
+
+  /** The verdict of the engine's modes on a sender whose receiver is silent for 25 seconds. */
+  const overdue = async (engine: string, spoil = (step: Step) => step): Promise<string | undefined> => {
+    const { stopped, receiver, sender, run, transitions } = await transferring(engine);
+    const simulated = await ((await systemNamed(engine)) as AnySystem).simulated();
+    const { journal, modes } = simulated.decisions as Decisions<HostTypes>;
+    const ofTransfers = modes.filter(({ name }) => /snapshot|supplier/.test(name));
+    const judge = new DecisionJudge({ journal, rules: [], modes: ofTransfers });
+    stopped.add(receiver);
+    run(25_000);
+    const checks = transitions.filter(({ host }) => host === sender).map((step) => judge.observe(spoil(step)));
+    return checks.find(E.isLeft)?.left.rule;
+  };
+
+  it('in Raft, whose protocol lets a host wait forever', async () => {
+    expect(await overdue('raft')).toBeUndefined();
+    const patient = vi.spyOn(Snapshots.prototype, 'awaited', 'get').mockReturnValue(replicas);
+    onTestFinished(() => patient.mockRestore());
+    expect(await overdue('raft')).toContain('waits only a bounded time');
+  });
+
+  it('in IronRSM', async () => {
+    let kept: ServiceReplica['transfer'] | undefined;
+    const leaking = (step: Step): Step => {
+      const after = step.after as ServiceReplica;
+      if (after.transfer.outbound.size > 0) kept = after.transfer;
+      return { ...step, after: { ...after, transfer: kept ?? after.transfer } };
+    };
+    expect(await overdue('ironrsm')).toBeUndefined();
+    expect(await overdue('ironrsm', leaking)).toContain('a stream that has stalled');
   });
 });
 

@@ -243,3 +243,25 @@ describe('a state transfer in progress', () => {
     expect(checkpoints(disk)).toBeGreaterThan(0);
   });
 });
+
+it('a transfer that never ends delays checkpoints, but cannot fill the disk', async () => {
+  const stored = {
+    ...storedWithout<HostTypes>(v1.parts.fixed),
+    transfers: { without: (state: object) => ({ ...state }) },
+  };
+  const endless = defineSystem({ ...v1.parts, stored });
+  const [disk, recordBytesMax] = [new SimulatedDisk(), 100];
+  const { add, state } = await start(endless, disk, { recordBytesMax });
+  const sizeOf = (name: string): number => disk.size(disk.open(`${directory}/${name}`, 'r'));
+  let bytesMax = 0;
+  for (let seqno = 1; seqno <= 1500; seqno++) {
+    add(seqno);
+    bytesMax = Math.max(
+      bytesMax,
+      disk.names(directory).reduce((sum, name) => sum + sizeOf(name), 0),
+    );
+  }
+  expect(bytesMax).toBeGreaterThan(200 * recordBytesMax);
+  expect(bytesMax).toBeLessThan(300 * recordBytesMax);
+  expect((await start(endless, disk.afterProcessEnd())).state).not.toEqual(state);
+});

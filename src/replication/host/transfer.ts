@@ -321,7 +321,7 @@ export class Transfer {
         : { tag: 'app', after: null };
       return { tag: 'statePiece', opn, at, bytes, next, digest: digestOf(bytes) };
     }
-    const piece = this.#application.piece(app, at.after, pieceBytesMax * scale);
+    const piece = this.#application.piece(app, at.after, pieceBytesMax * scale, this.#executor.members.version);
     if (piece === undefined) return undefined;
     const { bytes } = piece;
     const next: Cursor | null = piece.next === null ? null : { tag: 'app', after: piece.next };

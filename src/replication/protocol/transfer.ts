@@ -78,7 +78,7 @@ const pieceAt = (
     if (bytes.length === 0) return undefined;
     return piece(bytes, hasMore ? { tag: 'sessions', offset: at.offset + max } : { tag: 'app', after: null });
   }
-  const part = app.piece(state, at.after, max * scale);
+  const part = app.piece(state, at.after, max * scale, versionOf(s.executor.machine.membership));
   if (part === undefined) return undefined;
   return piece(part.bytes, part.next === null ? null : { tag: 'app', after: part.next });
 };

@@ -65,9 +65,10 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
   const { membership, view, owed, opsComplete, logStart, highestCheckpoint, isAsking, sessionsMissed } = parts;
   const members = membership.members.map(({ address }) => address);
   const lag = Math.max(opsComplete, highestCheckpoint, parts.inboundOpn ?? 0) - opsComplete;
-  const transfers = [...(parts.outbound ?? [])].flatMap(([to, { opn, stream }]) =>
-    stream?.receivedBytes ? [{ to, doneBytes: stream.receivedBytes, isOutrun: opn < logStart }] : [],
-  );
+  const transfers = [...(parts.outbound ?? [])].flatMap(([to, { opn, stream, sessions, tail = [] }]) => {
+    const headBytes = tail.reduce((sum, { length }) => sum + length, sessions.length);
+    return stream?.receivedBytes ? [{ to, doneBytes: stream.receivedBytes, headBytes, isOutrun: opn < logStart }] : [];
+  });
   const quota = parts.application?.quota;
   const seqno = view.seqno % ballotSpan;
   return {

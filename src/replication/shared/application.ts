@@ -38,9 +38,10 @@ export interface Application<A> {
   /**
    * Serializes about `bytesMax` bytes of the state for a lagging replica. `after` is null for the first piece, and
    * otherwise the previous piece's `next`. Returns `undefined` for an invalid cursor. It must be deterministic, and its
-   * cost must depend only on the size of the piece. For a small state, use `wholeState`.
+   * cost must depend only on the size of the piece. For a small state, use `wholeState`. The cluster's
+   * `protocolVersion` tells which forms the receiver can read.
    */
-  piece(state: A, after: Uint8Array | null, bytesMax: number): Piece | undefined;
+  piece(state: A, after: Uint8Array | null, bytesMax: number, protocolVersion?: number): Piece | undefined;
   /**
    * Adds a piece to `state`. Joining all pieces in order, starting from `initial`, rebuilds the original state. Returns
    * `Left` with the reason if the piece is invalid.

@@ -71,6 +71,8 @@ export interface NodeView {
     readonly totalBytes?: number | undefined;
     readonly isOutrun: boolean;
   };
+  /** Set if the node has asked to join, but its memory limit is below the store's size. */
+  readonly storeTooLarge?: { readonly usedBytes: number; readonly limitBytes: number };
   /** The store's memory quota. `setBy` is the ID of the node whose limit determines it. */
   readonly quota?: {
     readonly limitBytes: number;

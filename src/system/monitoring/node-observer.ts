@@ -198,6 +198,7 @@ export class NodeObserver {
         isReached: quota.isReached,
         setBy: quota.lowest && this.nameOf(quota.lowest.node),
       },
+      smallJoiners: quota?.smallJoiners,
       service: service && {
         name: service.name,
         active: service.active,

@@ -122,6 +122,17 @@ const transferTo = (receiver: EndPoint, { nodes, answers }: Poll): NodeView['tra
   return undefined;
 };
 
+/** The members report this, because the joiner may have run out of memory by now. */
+const storeTooLargeFor = (joiner: EndPoint, { answers }: Poll): Pick<NodeView, 'storeTooLarge'> => {
+  for (const answer of answers.values()) {
+    if (answer.tag === 'condition') continue;
+    const { smallJoiners, quota } = answer.report.state;
+    const small = smallJoiners?.find(({ node }) => node === joiner);
+    if (small && quota) return { storeTooLarge: { usedBytes: quota.usedBytes, limitBytes: small.bytes } };
+  }
+  return {};
+};
+
 /** The view of each node. `canAsk`: whether the tool has what it takes to reach a node, such as its public key. */
 export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): readonly NodeView[] => {
   const { nodes, answers, roster, before } = poll;
@@ -130,7 +141,12 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
   return nodes.map((node) => {
     const { id, address } = node;
     const answer = answers.get(address);
-    if (answer === undefined) return silentNode(node, poll, canAsk(address));
+    if (answer === undefined)
+      return withoutUndefined({
+        ...silentNode(node, poll, canAsk(address)),
+        transfer: transferTo(address, poll),
+        ...storeTooLargeFor(address, poll),
+      });
     if (answer.tag === 'condition') {
       const { birth, understudy } = answer.condition;
       const problem = 'the node runs a release that sends no reports: upgrade it to see more';
@@ -161,6 +177,7 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
       storageBytes: reported.storageBytes,
       transfer: transferTo(address, poll),
       quota: reported.quota,
+      ...storeTooLargeFor(address, poll),
       service: reported.service,
       memoryBytes: reported.memoryBytes,
       uptimeMs: reported.uptimeMs,

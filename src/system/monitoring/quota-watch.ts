@@ -36,6 +36,6 @@ export const watchQuota = (log: Log, nameOf: (address: EndPoint) => string): ((q
 export const logStoreTooLarge =
   (log: Log) =>
   (usedBytes: number, limitBytes: number): void => {
-    const message = `the store holds ${byteWords(usedBytes)}, but this node's memory is only enough for ${byteWords(limitBytes)}, so it may run out while it copies the state: restart it with a larger heap and container, or a higher --max-memory`;
+    const message = `the store holds ${byteWords(usedBytes)}, but this node's memory is only enough for ${byteWords(limitBytes)}, so it may run out while it copies the state, and the cluster's quota may fall once it has joined: restart it with a larger heap and container, or a higher --max-memory`;
     log('warn', 'storeTooLarge', { usedBytes, limitBytes, message });
   };

@@ -21,7 +21,9 @@ const health = t.partial({
   leader: t.type({ view: t.string, address: optional(t.string) }),
   role: t.string,
   behind: t.number,
-  transfers: t.readonlyArray(t.type({ to: t.string, doneBytes: t.number, isOutrun: t.boolean })),
+  transfers: t.readonlyArray(
+    t.type({ to: t.string, doneBytes: t.number, headBytes: optional(t.number), isOutrun: t.boolean }),
+  ),
   applied: amount,
   size: amount,
   requests: t.number,
@@ -48,6 +50,8 @@ const state = t.type({
   quota: optional(
     t.type({ limitBytes: t.number, usedBytes: t.number, isReached: t.boolean, setBy: optional(t.string) }),
   ),
+  /** The nodes that have asked to join with less memory than the store needs. */
+  smallJoiners: optional(t.readonlyArray(t.type({ node: t.string, bytes: t.number }))),
   service: optional(
     t.type({
       name: t.string,

@@ -7,7 +7,7 @@ import type { Log } from './events.js';
 /** How far a transfer is. */
 export interface TransferProgress {
   readonly doneBytes: number;
-  /** The store's size as its quota counts it; pieces are smaller for small keys. Absent without a quota. */
+  /** The cached replies and the store's quota usage, which overstates small keys. Absent without a quota. */
   readonly totalBytes?: number | undefined;
   /** Whether clients write so fast that the receiver needs the whole state again. */
   readonly isOutrun: boolean;
@@ -15,11 +15,11 @@ export interface TransferProgress {
 
 /** The progress of a transfer from a store of `usedBytes`. */
 export const progressOf = (
-  { doneBytes, isOutrun }: TransferProgress,
+  { doneBytes, isOutrun, headBytes = 0 }: TransferProgress & { readonly headBytes?: number | undefined },
   usedBytes: number | undefined,
 ): TransferProgress => ({
   doneBytes,
-  totalBytes: usedBytes === undefined ? undefined : Math.max(usedBytes, doneBytes),
+  totalBytes: usedBytes === undefined ? undefined : Math.max(headBytes + usedBytes, doneBytes),
   isOutrun,
 });
 

@@ -26,7 +26,13 @@ import {
   viewOf,
 } from '../../../src/replication/shared/index.js';
 import type { Image } from '../shared/core.js';
-import { changeOf, type RaftConfiguration, type RaftMessage, type TransferRequest } from '../shared/replica.js';
+import {
+  changeOf,
+  type RaftConfiguration,
+  type RaftMessage,
+  type TransferRequest,
+  VersionedPieces,
+} from '../shared/replica.js';
 import { consuming } from './actions.js';
 import { Consensus } from './consensus.js';
 import { Reads } from './reads.js';
@@ -72,7 +78,7 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
     this.consensus = new Consensus(
       { me, founders: replicas, contacts: [...replicas, ...joined], parameters },
       {
-        pieces: app,
+        pieces: new VersionedPieces(app, () => members.version),
         life: () => members.life,
         capture: () => ({ ...executor.sessions.encodeParts(executor.time, members.current), app: executor.app }),
         install: (index, image) => this.#install(index, image),

@@ -56,9 +56,10 @@ export class SnapshotStream {
 
   /** Takes the pieces in flight for lost. */
   rewind(at: Cursor): void {
+    // Counting the same pieces again would let a follower that repeats them raise the log's limits without end.
+    if (!isExpected(this.#inFlight[0]?.at ?? this.#next, at)) this.receivedBytes = 0;
     this.#inFlight = [];
     this.#next = at;
-    if (at.tag === 'head') this.receivedBytes = Math.min(this.receivedBytesMax, at.offset);
   }
 
   /** Up to `count` further pieces, as far as the window allows. */

@@ -71,7 +71,9 @@ export class Snapshots {
       const stream = this.#streams.get(peer);
       if (stream === undefined || !this.#isLive(stream)) return [];
       const isOutrun = stream.isOutrun || stream.needed < this.#server.log.base;
-      return [{ to: peer.address, doneBytes: stream.receivedBytes, isOutrun }];
+      const { head = [], tail = [] } = this.#server.outbound ?? {};
+      const headBytes = tail.reduce((sum: number, { length }) => sum + length, head.length);
+      return [{ to: peer.address, doneBytes: stream.receivedBytes, headBytes, isOutrun }];
     });
   }
 

@@ -16,8 +16,8 @@ import {
   type Read,
   type ServiceReplica,
 } from '../../../src/replication/protocol/index.js';
-import { type Request, type View, viewOf } from '../../../src/replication/shared/index.js';
-import type { Parameters, RaftConfiguration, RaftMessage } from '../shared/replica.js';
+import { type Request, type View, versionOf, viewOf } from '../../../src/replication/shared/index.js';
+import { type Parameters, type RaftConfiguration, type RaftMessage, VersionedPieces } from '../shared/replica.js';
 import type { Front } from './core.js';
 import { type Context, initRaft, type RaftWithTail } from './state.js';
 
@@ -87,7 +87,7 @@ export const hasRoom = <T>(s: Replica, { queue, bytes }: Waiting<T>, length: num
 export const serviceFront: Front<Replica> = {
   contextOf,
   withRaft: (s, raft) => withParts(s, { raft }),
-  piecesOf: (s) => s.constants.configuration.app,
+  piecesOf: (s) => new VersionedPieces(s.constants.configuration.app, () => versionOf(membershipOf(s))),
   capture: ({ constants, executor: { machine } }) => ({
     ...encodeSessionParts(machine, constants.configuration.parameters.sessionWindow),
     app: machine.app,

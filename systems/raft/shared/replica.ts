@@ -19,7 +19,7 @@ import {
   type ServiceParameters,
   serviceParameterTable,
 } from '../../../src/replication/shared/index.js';
-import { type CoreParameters, coreParameterTable, type MemberChange } from './core.js';
+import { type CoreParameters, coreParameterTable, type MemberChange, type Pieces } from './core.js';
 import { type PeerMessage, peerFields } from './messages.js';
 
 /** An administrator asks the leader of `term` to transfer its leadership; with null, to the best successor. */
@@ -72,3 +72,26 @@ export const changeOf = (
   peers: awaited === null ? members : [...members, awaited],
   former: former.map(({ address }) => address),
 });
+
+/** The pieces of an application, in the form of the cluster's protocol version. */
+export class VersionedPieces implements Pieces {
+  readonly #app: RaftConfiguration['app'];
+  readonly #version: () => number;
+
+  constructor(app: RaftConfiguration['app'], version: () => number) {
+    this.#app = app;
+    this.#version = version;
+  }
+
+  get initial(): unknown {
+    return this.#app.initial;
+  }
+
+  piece(state: unknown, after: Uint8Array | null, bytesMax: number): ReturnType<Pieces['piece']> {
+    return this.#app.piece(state, after, bytesMax, this.#version());
+  }
+
+  join(state: unknown, bytes: Uint8Array): ReturnType<Pieces['join']> {
+    return this.#app.join(state, bytes);
+  }
+}

@@ -131,6 +131,12 @@ describe('the judge of a host sees every part of the state of', () => {
     await expectSeenWhole(ironrsm, shape, seeds);
   });
 
+  it("IronRSM's current protocol version", { timeout: 300_000 }, async () => {
+    const stream = { next: { tag: true }, sentBytes: true, receivedBytes: true, idleEpochs: true, isInstalled: true };
+    const added = { transfer: { inbound: { offset: true }, outbound: { each: { stream } } } };
+    await expectSeenWhole(ironrsm, added, seeds, {});
+  });
+
   it('IronKV', { timeout: 300_000 }, async () => {
     const session = { number: true, nonce: true } as const;
     const outcome = { tag: true, done: true, number: true, sum: true, error: true } as const;

@@ -52,6 +52,11 @@ export const expectSeenWhole = async <T extends ActionTypes & SystemTypes>(
   system: TypedSystem<T>,
   shape: object,
   seeds: readonly number[],
+  // The default seeds were chosen to reach every part under these versions.
+  versions: { readonly simulatorVersion?: number; readonly holdVersion?: number } = {
+    simulatorVersion: 1,
+    holdVersion: 4,
+  },
 ): Promise<void> => {
   const parts = new SeenParts(await system.simulated());
   const missing = (): readonly string[] => {
@@ -66,9 +71,7 @@ export const expectSeenWhole = async <T extends ActionTypes & SystemTypes>(
       faults: faultNames,
       nodes: undefined,
       drawChecks: true,
-      // The seeds were chosen to reach every part under this version.
-      simulatorVersion: 1,
-      holdVersion: 4,
+      ...versions,
     });
     expect(found).toBeUndefined();
   }

@@ -56,6 +56,12 @@ const commonColumns: readonly Column[] = [
   ['protocol', ({ view }) => shownValue(view.protocolVersion)],
   ['lag', ({ view }) => shownAmount(view.lag)],
   ['transfer', ({ view: { transfer } }) => transfer && `from ${transfer.from}: ${transferWords(transfer)}`],
+  [
+    'warning',
+    ({ view: { storeTooLarge: sizes } }) =>
+      sizes &&
+      `its memory is enough for ${byteWords(sizes.limitBytes)}, but the store holds ${byteWords(sizes.usedBytes)}`,
+  ],
   ['size', ({ view }) => shownAmount(view.size)],
   ['revision', ({ view }) => shownValue(view.figures?.etcd_revision)],
   ['leases', ({ view }) => shownValue(view.figures?.etcd_leases)],
