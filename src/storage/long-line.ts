@@ -96,15 +96,26 @@ const objectOf = (namesAndValues: readonly unknown[]): unknown =>
     Array.from({ length: namesAndValues.length / 2 }, (_, i) => namesAndValues.slice(2 * i, 2 * i + 2)),
   );
 
+/** Decodes Base64 in parts, because one byte string can have more text than a string may hold. */
+const decodedInParts = (text: Buffer): Uint8Array => {
+  const padding = text.subarray(-2).filter((byte) => byte === 0x3d).length;
+  const bytes = new Uint8Array((3 * text.length) / 4 - padding);
+  const target = Buffer.from(bytes.buffer);
+  for (let at = 0; at < text.length; at += partBytes)
+    target.write(text.toString('latin1', at, at + partBytes), (3 * at) / 4, 'base64');
+  return bytes;
+};
+
 /** Parses an array or an object without whitespace. It does not validate the syntax, because the file has a digest. */
 export class LongLineParser {
   /** The items of the innermost open container, and of those around it. */
   #items: unknown[] = [];
   readonly #outer: unknown[][] = [];
+  #isAfterColon = false;
   /** Whether the newline has been read. */
   isDone = false;
 
-  /** The result of `JSON.parse` for the line, once it is done. */
+  /** The result of `JSON.parse` for the line, once it is done. The text of a long `#bytes` is already decoded. */
   get value(): unknown {
     return this.#items[0];
   }
@@ -123,10 +134,14 @@ export class LongLineParser {
         const closed = byte === closeList ? this.#items.slice() : objectOf(this.#items);
         this.#items = this.#outer.pop() ?? [];
         this.#items.push(closed);
-      } else if (byte !== comma && byte !== colon) {
+      } else if (byte === comma || byte === colon) this.#isAfterColon = byte === colon;
+      else {
         const end = scalarEnd(bytes, at);
         if (end < 0) break;
-        this.#items.push(JSON.parse(bytes.toString('utf8', at, end)));
+        const isLongBytes = end - at > partBytes && this.#isAfterColon && this.#items.at(-1) === '#bytes';
+        this.#items.push(
+          isLongBytes ? decodedInParts(bytes.subarray(at + 1, end - 1)) : JSON.parse(bytes.toString('utf8', at, end)),
+        );
         at = end - 1;
       }
     }

@@ -96,8 +96,9 @@ describe.each(['ironrsm', 'raft', 'wormpaxos'])('a state transfer of %s', (engin
       for (const request of requests.slice(3)) deliver(request);
       put(0, 12_000);
       run(600);
-      const state = nodes[replicas.indexOf(sender)]?.judge.state as ServiceReplica & Partial<WithRaft>;
-      logBytesMax = Math.max(logBytesMax, state.raft?.log.bytes ?? state.executor.logBytes);
+      const state = nodes[replicas.indexOf(sender)]?.judge.state as ServiceReplica &
+        Partial<WithRaft & { upper: ServiceReplica }>;
+      logBytesMax = Math.max(logBytesMax, state.raft?.log.bytes ?? (state.upper ?? state).executor.logBytes);
     }
     expect(logBytesMax).toBeGreaterThan(8192);
     expect(logBytesMax).toBeLessThan(100_000);
@@ -134,24 +135,30 @@ describe.each(['ironrsm', 'raft', 'wormpaxos'])('a state transfer of %s', (engin
 describe('a sender that never releases a stalled transfer is reported', () => {
   type Step = Transition<HostTypes>;
 
-  /** The verdict of the engine's modes on a sender whose receiver is silent for 25 seconds. */
-  const overdue = async (engine: string, spoil = (step: Step) => step): Promise<string | undefined> => {
+  /** The verdict of the engine's modes on a sender whose receiver is silent for 45 seconds. */
+  const overdue = async (
+    engine: string,
+    spoil = (step: Step) => step,
+    isPatient = false,
+  ): Promise<string | undefined> => {
     const { stopped, receiver, sender, run, transitions } = await transferring(engine);
     const simulated = await ((await systemNamed(engine)) as AnySystem).simulated();
     const { journal, modes } = simulated.decisions as Decisions<HostTypes>;
     const ofTransfers = modes.filter(({ name }) => /snapshot|supplier/.test(name));
     const judge = new DecisionJudge({ journal, rules: [], modes: ofTransfers });
     stopped.add(receiver);
-    run(25_000);
+    if (isPatient) {
+      const awaited = vi.spyOn(Snapshots.prototype, 'awaited', 'get').mockReturnValue([receiver]);
+      onTestFinished(() => awaited.mockRestore());
+    }
+    run(45_000);
     const checks = transitions.filter(({ host }) => host === sender).map((step) => judge.observe(spoil(step)));
     return checks.find(E.isLeft)?.left.rule;
   };
 
   it('in Raft, whose protocol lets a host wait forever', async () => {
     expect(await overdue('raft')).toBeUndefined();
-    const patient = vi.spyOn(Snapshots.prototype, 'awaited', 'get').mockReturnValue(replicas);
-    onTestFinished(() => patient.mockRestore());
-    expect(await overdue('raft')).toContain('waits only a bounded time');
+    expect(await overdue('raft', undefined, true)).toContain('waits only a bounded time');
   });
 
   it('in IronRSM', async () => {

@@ -12,6 +12,7 @@ import { toPlain } from '../../src/protocol/values/plain.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { E } from '../../src/spec/prelude.js';
 import { readSnapshot, SnapshotWriter, writeSnapshot } from '../../src/storage/state-file.js';
+import { sized } from '../campaign-size.js';
 
 let folder: string;
 beforeEach(() => {
@@ -124,4 +125,12 @@ it('writes and reads large nested values in parts, in the format of whole lines'
   expect(E.isRight(read) && equalValues(read.right.state, state)).toBe(true);
   truncateSync(path, writer.bytes - 2e6);
   expect(readSnapshot(systemDisk, path)).toEqual(E.left('it is damaged or truncated'));
+});
+
+it('reads a byte string in parts, so that its text may exceed the limit of a string', { timeout: 300_000 }, () => {
+  const path = join(folder, 'state');
+  const state = [new Uint8Array(sized(2e6, 410e6)).fill(7), ['#bytes', 'A'.repeat(2e5)]];
+  writeSnapshot(systemDisk, path, null, state);
+  const read = readSnapshot(systemDisk, path);
+  expect(E.isRight(read) && equalValues(read.right.state, state)).toBe(true);
 });

@@ -117,7 +117,7 @@ const fullJudgementPeriod = 400;
 
 /** Runs `schedule` on a fresh cluster. Skips receives that match no sent packet, and steps of absent hosts. */
 export const execute = <T extends SystemTypes>(
-  system: SimulatedSystem<T>,
+  system: ScheduledSystem<T>,
   cluster: DrawnCluster<T['constants']>,
   schedule: Schedule,
   options: ExecutionOptions<T> = {},

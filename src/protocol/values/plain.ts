@@ -121,6 +121,8 @@ const readTagged = (tag: string, body: unknown, depth: number): Result => {
 };
 
 const readBytes = (body: unknown): Result => {
+  // The reader of checkpoints decodes long byte strings itself.
+  if (body instanceof Uint8Array) return E.right(body);
   if (typeof body !== 'string') return E.left('"#bytes" without text');
   const bytes = Buffer.from(body, 'base64');
   return bytes.toString('base64') === body

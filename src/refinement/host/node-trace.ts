@@ -5,6 +5,8 @@
 import * as t from 'io-ts';
 import type { StepRecord } from '../../host/step/step-io.js';
 import { firstConfiguration } from '../../network/incarnation-filter.js';
+import { oldSpaceBytes } from '../../platform/heap.js';
+import { bytesOfValue } from '../../protocol/values/footprint.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
@@ -57,9 +59,20 @@ export interface TraceParts<S, W> {
   readonly steps: readonly StepRecord<W>[];
 }
 
-/** Serializes a trace. `strip` removes the parts of the state that can be rebuilt from the constants. */
+/** A trace is one string. Building a larger one could end a node that was about to continue as an understudy. */
+const stateBytesMax = (): number => Math.min(2 ** 28, oldSpaceBytes() / 8);
+
+/**
+ * Serializes a trace. `strip` removes the parts of the state that can be rebuilt from the constants. Throws a
+ * `RangeError` if the state is too large.
+ */
 export const writeNodeTrace = <S, W>(parts: TraceParts<S, W>, strip: (state: S) => unknown): string => {
   const { nodes, application, administrators, parameters } = parts.cluster;
+  const [base, bytesMax] = [strip(parts.base), stateBytesMax()];
+  if (bytesOfValue(base, bytesMax) > bytesMax)
+    throw new RangeError(
+      `the state exceeds a trace's limit of ${Math.floor(bytesMax / 2 ** 20)} MiB; keep a copy of the data directory instead`,
+    );
   const trace: NodeTrace = {
     format,
     version: nodeTraceVersion,
@@ -77,7 +90,7 @@ export const writeNodeTrace = <S, W>(parts: TraceParts<S, W>, strip: (state: S) 
       rule: parts.violation.rule,
       evidence: JSON.parse(JSON.stringify(parts.violation.evidence)) as Record<string, unknown>,
     },
-    base: toPlain(strip(parts.base)),
+    base: toPlain(base),
     steps: parts.steps.map(toPlain),
   };
   return `${JSON.stringify(trace)}\n`;

@@ -22,7 +22,10 @@ const health = t.partial({
   role: t.string,
   behind: t.number,
   transfers: t.readonlyArray(
-    t.type({ to: t.string, doneBytes: t.number, headBytes: optional(t.number), isOutrun: t.boolean }),
+    t.intersection([
+      t.type({ to: t.string, doneBytes: t.number, isOutrun: t.boolean }),
+      t.partial({ headBytes: t.number }),
+    ]),
   ),
   applied: amount,
   size: amount,

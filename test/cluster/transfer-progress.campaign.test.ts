@@ -3,7 +3,6 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/index.js';
-import { campaignOnly } from '../campaign-size.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
 
 const ids = ['a', 'b', 'c'];
@@ -15,11 +14,10 @@ const eventOf = ({ stderr }: Running, name: string) =>
 /** Tiny pieces make a small transfer last. A sender waits 30 of these timeouts for a receiver that has paused. */
 const engines = [
   ['ironrsm', 'viewTimeoutMs'],
-  ...campaignOnly(
-    ['raft', 'electionTimeoutMs'],
-    ['ironkv-replicated', 'electionTimeoutMs'],
-    ['wormpaxos', 'suspectMs'],
-  ),
+
+  ['raft', 'electionTimeoutMs'],
+  ['ironkv-replicated', 'electionTimeoutMs'],
+  ['wormpaxos', 'suspectMs'],
 ];
 
 it.each(engines)(
@@ -30,7 +28,7 @@ it.each(engines)(
     onTestFinished(() => bench.clean());
     const [ports, isGroup, rejoins] = [await bench.ports(6), system === 'ironkv-replicated', system !== 'wormpaxos'];
     const nodes = ids.map((id, i) => ({ id, address: `127.0.0.1:${ports[i]}`, ...(isGroup && { group: 'one' }) }));
-    const parameters = { pieceBytesMax: 16, retainBytesMax: 4096, [timeout]: 2000 };
+    const parameters = { pieceBytesMax: 1024, retainBytesMax: 4096, [timeout]: 2000 };
     const described = { cluster: 'test', system, nodes, parameters, ...(!isGroup && { application: 'kv' }) };
     const config = bench.file('cluster.yaml', JSON.stringify(described));
     const metricsAt = (i: number): string => `127.0.0.1:${ports[3 + i]}`;
@@ -47,7 +45,7 @@ it.each(engines)(
     const store = await connect(config, { timeoutMs: patiently.timeout });
     onTestFinished(() => store.close());
     for (let i = 0; i < 30; i++)
-      await Promise.all(Array.from({ length: 100 }, (_, j) => store.call('set', `${i}/${j}`, 'x'.repeat(50))));
+      await Promise.all(Array.from({ length: 100 }, (_, j) => store.call('set', `${i}/${j}`, 'x'.repeat(1000))));
 
     if (rejoins) rmSync(join(bench.folder, 'c'), { recursive: true });
     const receiver = rejoins ? serve('c', '--join', '--max-memory', '64KiB') : serve('c');
@@ -58,12 +56,12 @@ it.each(engines)(
 
     const logged = eventOf(members[senderIndex()] as Running, 'transfer');
     expect(logged?.doneBytes).toBeGreaterThan(0);
-    expect(logged?.totalBytes).toBeGreaterThan(3000 * 50);
+    expect(logged?.totalBytes).toBeGreaterThan(3000 * 1000);
     const metrics = await (await fetch(`http://${metricsAt(senderIndex())}/metrics`)).text();
     expect(metrics).toMatch(/^ironkeel_transfer_done_bytes [1-9]/m);
-    expect(metrics).toMatch(/^ironkeel_transfer_size_bytes \d{6}/m);
+    expect(metrics).toMatch(/^ironkeel_transfer_size_bytes \d{7}/m);
     await expect.poll(status, patiently).toMatch(/from [ab]: [\d.]+ \w+ of up to [\d.]+ \w+/);
-    for (let i = 0; i < 5; i++) await store.call('set', 'large', 'x'.repeat(100_000));
+    for (let i = 0; i < 20; i++) await store.call('set', 'large', 'x'.repeat(100_000));
     await expect.poll(status, patiently).toContain('writes outrun the transfer');
     if (rejoins) await expect.poll(status, patiently).toMatch(/its memory is enough for 64.* but the store holds/);
   },
