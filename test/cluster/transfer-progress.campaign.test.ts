@@ -26,14 +26,13 @@ it.each(engines)(
   async (system, timeout) => {
     const bench = new Bench();
     onTestFinished(() => bench.clean());
-    const [ports, isGroup, rejoins] = [await bench.ports(6), system === 'ironkv-replicated', system !== 'wormpaxos'];
+    const [ports, isGroup, rejoins] = [await bench.ports(3), system === 'ironkv-replicated', system !== 'wormpaxos'];
     const nodes = ids.map((id, i) => ({ id, address: `127.0.0.1:${ports[i]}`, ...(isGroup && { group: 'one' }) }));
     const parameters = { pieceBytesMax: 1024, retainBytesMax: 4096, [timeout]: 2000 };
     const described = { cluster: 'test', system, nodes, parameters, ...(!isGroup && { application: 'kv' }) };
     const config = bench.file('cluster.yaml', JSON.stringify(described));
-    const metricsAt = (i: number): string => `127.0.0.1:${ports[3 + i]}`;
     const serve = (id: string, ...flags: readonly string[]): Running => {
-      const places = ['--data-dir', join(bench.folder, id), '--metrics', metricsAt(ids.indexOf(id))];
+      const places = ['--data-dir', join(bench.folder, id), '--metrics', '0'];
       return bench.start('serve', '--config', config, '--node', id, ...places, ...flags);
     };
     const status = async (): Promise<string> => (await bench.run('status', '--config', config)).stdout;
@@ -54,10 +53,11 @@ it.each(engines)(
     if (rejoins) await receiver.printed('"event":"storeTooLarge"');
     receiver.child.kill('SIGSTOP');
 
-    const logged = eventOf(members[senderIndex()] as Running, 'transfer');
+    const sender = members[senderIndex()] as Running;
+    const logged = eventOf(sender, 'transfer');
     expect(logged?.doneBytes).toBeGreaterThan(0);
     expect(logged?.totalBytes).toBeGreaterThan(3000 * 1000);
-    const metrics = await (await fetch(`http://${metricsAt(senderIndex())}/metrics`)).text();
+    const metrics = await (await fetch(`http://127.0.0.1:${eventOf(sender, 'metrics')?.port}/metrics`)).text();
     expect(metrics).toMatch(/^ironkeel_transfer_done_bytes [1-9]/m);
     expect(metrics).toMatch(/^ironkeel_transfer_size_bytes \d{7}/m);
     await expect.poll(status, patiently).toMatch(/from [ab]: [\d.]+ \w+ of up to [\d.]+ \w+/);

@@ -2,13 +2,13 @@
 import { expect, test } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
-import { grantRequest, keyValue, watchResponse } from '../../src/etcd/api/messages.js';
+import { deleteRequest, grantRequest, keyValue, txnRequest, watchResponse } from '../../src/etcd/api/messages.js';
 import { EtcdMonitor, etcdGoals } from '../../src/etcd/checks/monitor.js';
 import { tracedEtcd } from '../../src/etcd/checks/traced.js';
 import { commandOf } from '../../src/etcd/store/commands.js';
 import { type EtcdState, initialState } from '../../src/etcd/store/state.js';
 import { loadSystem } from '../../src/registry/systems.js';
-import { sized } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import type { AnySystem } from '../upgrade/behavior.js';
 
 test.each(['ironrsm', 'raft'])('the gateways of %s keep the spec', async (name) => {
@@ -28,17 +28,40 @@ test.each(['ironrsm', 'raft'])('the gateways of %s keep the spec', async (name) 
   expect([...missing]).toEqual([]);
 });
 
-test.each(sized(['raft'], ['ironrsm', 'raft']))('%s keeps the spec during large deletes', async (name) => {
-  const system = await ((await loadSystem(name)) as AnySystem).simulated('etcd');
-  let states = 0;
-  for (let run = 1; run <= sized(1, 10) || (states === 0 && run <= 10); run++) {
-    const seed = 8 * run - 1;
-    const options = { seed, steps: 600, nodes: 3, faults: faultNames, drawChecks: true };
-    const { found, reached, completed } = await simulate(system, options);
-    expect(found && { ...found, seed, trace: [] }).toBeUndefined();
-    states += { ...reached, ...completed }['large delete in progress'] ?? 0;
-  }
-  expect(states).toBeGreaterThan(0);
+test.each(campaignOnly('ironrsm', 'raft'))(
+  '%s keeps the spec during large deletes',
+  { timeout: 600_000 },
+  async (name) => {
+    const system = await ((await loadSystem(name)) as AnySystem).simulated('etcd');
+    let states = 0;
+    for (let run = 1; run <= 2 || (states === 0 && run <= 10); run++) {
+      const seed = 16 * run - 1;
+      const options = { seed, steps: 600, nodes: 3, faults: faultNames, drawChecks: true };
+      const { found, reached, completed } = await simulate(system, options);
+      expect(found && { ...found, seed, trace: [] }).toBeUndefined();
+      states += { ...reached, ...completed }['large delete in progress'] ?? 0;
+    }
+    expect(states).toBeGreaterThan(0);
+  },
+);
+
+test('the monitor accepts a delete in progress, unless the store will miss some of its keys', () => {
+  const verdictWith = (rangeEnd: string) => {
+    let state = tracedEtcd.upgraded?.(initialState, Infinity) as EtcdState;
+    const run = (command: Uint8Array): void => {
+      state = tracedEtcd.apply(state, command, 0).state as EtcdState;
+    };
+    for (const prefix of 'abc') {
+      const success = Array.from({ length: 100 }, (_, i) => ({ put: { key: prefix + i } }));
+      run(commandOf('txn', txnRequest.encode({ success })));
+    }
+    run(commandOf('deleteRange', deleteRequest.encode({ key: 'a', rangeEnd: 'd' })));
+    Object.assign(state.deletions?.pending[0] ?? {}, { rangeEnd });
+    const monitor = new EtcdMonitor();
+    monitor.committed(state, 0);
+    return monitor.hasFailed;
+  };
+  expect(['d', 'c'].map(verdictWith)).toEqual([false, true]);
 });
 
 const expiresAtOnce = (monitor: EtcdMonitor): void => {

@@ -19,8 +19,8 @@ import { judgedCluster, replicas, roundMs } from './judged-cluster.js';
 const keys = 200;
 
 /** A cluster in which one replica has just begun to receive a state of one piece for each key. */
-const transferring = async (engine: string) => {
-  const cluster = await judgedCluster(engine, { pieceBytesMax: 2048, retainBytesMax: 8192 });
+const transferring = async (engine: string, parameters = {}) => {
+  const cluster = await judgedCluster(engine, { pieceBytesMax: 2048, retainBytesMax: 8192, ...parameters });
   const { stopped, sent, run, ask, health } = cluster;
   const leader = health(replicas[0] as EndPoint)?.leader?.address as EndPoint;
   const receiver = replicas.findLast((address) => address !== leader) as EndPoint;
@@ -141,7 +141,10 @@ describe('a sender that never releases a stalled transfer is reported', () => {
     spoil = (step: Step) => step,
     isPatient = false,
   ): Promise<string | undefined> => {
-    const { stopped, receiver, sender, run, transitions } = await transferring(engine);
+    const { stopped, receiver, sender, run, transitions } = await transferring(
+      engine,
+      engine === 'ironrsm' ? { viewTimeoutMsMax: 500 } : {},
+    );
     const simulated = await ((await systemNamed(engine)) as AnySystem).simulated();
     const { journal, modes } = simulated.decisions as Decisions<HostTypes>;
     const ofTransfers = modes.filter(({ name }) => /snapshot|supplier/.test(name));

@@ -5,20 +5,17 @@ import type { World } from './clients.js';
 /** Below etcd's limit of 128 operations. */
 const putsPerTxn = 100;
 
-const roundsMax = 3;
-
 /** Writes keys that the other clients' ranges and watches cover, and deletes them by their range or their lease. */
-export const startLargeDeletes = (world: World, round = 0): void => {
+export const startLargeDeletes = (world: World): void => {
   const { random, pickGateway, hasLeases, isHealed, after } = world;
-  if (isHealed() || round === roundsMax) return;
-  const later = (next: number): void => after(random.int(20, 200), () => startLargeDeletes(world, next));
+  if (isHealed()) return;
   if (!hasLeases()) {
-    later(round);
+    after(random.int(20, 200), () => startLargeDeletes(world));
     return;
   }
   const gateway = pickGateway();
   const done = (): void => undefined;
-  const lease = random.pick([noLease, String(1e6 + round)]);
+  const lease = random.pick([noLease, '1000000']);
   // No call waits for a reply, because another client would soon delete the keys. The monitor checks each command.
   if (lease !== noLease) gateway.grant({ request: grantRequest.encode({ id: lease, ttl: 2 }), done }, lease);
   for (let left = random.pick([3, 11]); left > 0; left--) {
@@ -26,9 +23,8 @@ export const startLargeDeletes = (world: World, round = 0): void => {
     gateway.operate('txn', { request: txnRequest.encode({ success }), done });
   }
   after(1, () => {
-    const last = { done: () => later(round + 1) };
     if (lease === noLease)
-      gateway.operate('deleteRange', { ...last, request: deleteRequest.encode({ key: 'b/', rangeEnd: 'b0' }) });
-    else gateway.changeLease('revoke', { ...last, request: leaseRequest.encode({ id: lease }) });
+      gateway.operate('deleteRange', { done, request: deleteRequest.encode({ key: 'b/', rangeEnd: 'b0' }) });
+    else gateway.changeLease('revoke', { done, request: leaseRequest.encode({ id: lease }) });
   });
 };

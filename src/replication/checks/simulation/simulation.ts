@@ -418,7 +418,8 @@ const etcdSimulation = async <T extends EngineTypes>(engine: SimulatedEngine<T>)
       if (!hasProductionSettings(options)) return withGateways(base.draw(random, few), false);
       // Nested transactions need more than the small limits that other runs draw.
       const cluster = base.draw(random, { ...few, parameters: { requestBytesMax: 8000, ...options.parameters } });
-      const hasLargeDeletes = simulatorVersionOf(options) >= 3 && (options.seed ?? 0) % 8 === 7;
+      // Such a run costs several ordinary ones.
+      const hasLargeDeletes = simulatorVersionOf(options) >= 3 && (options.seed ?? 0) % 16 === 15;
       // The drawn quotas have no room for so many keys.
       const hasQuotas = drawsQuotas(random, options, quotaVersion) && !hasLargeDeletes;
       return withLocalRun(withGateways({ ...cluster, hasQuotas }, true, hasLargeDeletes), random.fork());
