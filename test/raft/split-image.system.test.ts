@@ -1,5 +1,7 @@
 /** Large states without a piece format of their own reach a lagging follower in bounded pieces. */
 import { describe, expect, it } from 'vitest';
+import { simulate } from '../../src/checks/simulator/simulator.js';
+import { steered } from '../../src/checks/simulator/steered.js';
 import { type EndPoint, type HostTypes, PersistentMap, type SystemDefinition } from '../../src/index.js';
 import { equalValues } from '../../src/refinement/index.js';
 import type { StateMachine } from '../../src/transformers/index.js';
@@ -7,6 +9,7 @@ import { ironkv } from '../../systems/ironkv/system.js';
 import { raft, replicated } from '../../systems/raft/index.js';
 import type { WithConsensus } from '../../systems/raft/refinement/components.js';
 import type { Cursor, Peered } from '../../systems/raft/shared/messages.js';
+import { sized } from '../campaign-size.js';
 import { client, judgedNodes, replicas } from '../replication/judged-cluster.js';
 
 type Tenants = PersistentMap<string, PersistentMap<number, Uint8Array>>;
@@ -81,4 +84,18 @@ describe.each([
     }
     expect(Buffer.concat(head).equals(whole)).toBe(true);
   });
+});
+
+it('split images keep the invariants and decision rules under faults', { timeout: 300_000 }, async () => {
+  const initial: Tenants = PersistentMap.of([['large', PersistentMap.of([[0, new Uint8Array(66_000)]])]]);
+  const system = await raft({ ...nested, initial }).simulated();
+  const compacting = steered(system, { parameters: { retainOpsMax: 1, pieceBytesMax: 32_768 } });
+  let installs = 0;
+  for (let seed = 1; seed <= 40 && installs < sized(1, 20); seed++) {
+    const faults = ['partition', 'restart', 'duplicate'] as const;
+    const { found, reached } = await simulate(compacting, { seed, steps: 600, nodes: 3, faults, tier: 'light' });
+    expect(found && { ...found, seed, trace: [] }).toBeUndefined();
+    installs += reached.install ?? 0;
+  }
+  expect(installs).toBeGreaterThan(0);
 });
