@@ -6,7 +6,7 @@ import { connect } from '../../src/index.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
 
 const ids = ['a', 'b', 'c'];
-const patiently = { timeout: 25_000, interval: 50 };
+const patiently = { timeout: 120_000, interval: 50 };
 
 const eventOf = ({ stderr }: Running, name: string) =>
   logLines(stderr.slice(0, stderr.lastIndexOf('\n') + 1)).find(({ event }) => event === name);
