@@ -121,7 +121,8 @@ export class DurableNode<T extends HostTypes> {
         ...versionField(this.store.writtenVersion),
         ...(this.#parts.userState && { hasStateDigests: true }),
       };
-      const continues = this.store.inherit(own);
+      // With `--check off`, this is the node's only chance to write a checkpoint.
+      const continues = this.#parts.keeper.state !== undefined && this.store.inherit(own);
       const identity = continues ? { ...own, followsStep: this.store.recovered.step } : own;
       const writer = new JournalWriter({ disk, directory, identity, actionText, ...limits, durable: true });
       if (!continues) this.store.begin(writer, this.#first ?? definition.refinement.protocol.init(constants, me));

@@ -24,7 +24,9 @@ const owner = { system: 'ironrsm', cluster: 'c', node: 'a' };
 const identity = { ...owner, ...cluster, configuration: 1 };
 const firstWal = '/node/a.1.000001.journal';
 
-/** Without a state in its keeper, the node writes no checkpoint while it runs. */
+const initial = definition.refinement.protocol.init(constants, me);
+const keeperOf = (state: unknown) => ({ resume: () => undefined, state });
+
 const recover = (disk: SimulatedDisk, changes: Changes = {}): Kept => {
   const parts: DurableParts<HostTypes> = {
     definition,
@@ -35,7 +37,7 @@ const recover = (disk: SimulatedDisk, changes: Changes = {}): Kept => {
     owner,
     identity,
     terms: [],
-    keeper: { resume: () => undefined, state: undefined },
+    keeper: keeperOf(initial),
     draw: () => 1,
     wallMs: () => 0,
     soon: (callback) => callback(),
@@ -50,7 +52,13 @@ const recover = (disk: SimulatedDisk, changes: Changes = {}): Kept => {
   return right(DurableNode.resume(right(NodeStore.open(parts)), parts, currentReplay(definition, constants)));
 };
 
-const start = (disk: SimulatedDisk, changes?: Changes): Kept => right(recover(disk, changes).begin());
+const start = (disk: SimulatedDisk, changes?: Changes): Kept => {
+  const keeper = keeperOf(initial);
+  const kept = right(recover(disk, { keeper, ...changes }).begin());
+  // Without a state, the node writes no checkpoint while it runs.
+  keeper.state = undefined;
+  return kept;
+};
 
 /** The clock reading shows later which step was recovered last. */
 const takeStep = (kept: Kept, step: number, timeMs: number): void => {
@@ -85,6 +93,7 @@ it.each<[string, number, Changes]>([
   ['an earlier release may still open the directory', 4, {}],
   ['a parameter has changed', 5, { identity: { ...identity, parameters: { receiveMax: 7 } } }],
   ["it runs a user's code", 5, { definition: { ...definition, userCode: {} } }],
+  ['it cannot write one later', 5, { keeper: keeperOf(undefined) }],
   ['its state is small', 5, { recordBytesMax: 100_000 }],
 ])('a restart writes a checkpoint if %s', (_, version, changes) => {
   const { disk } = usedDisk(version);
@@ -94,9 +103,7 @@ it.each<[string, number, Changes]>([
 
 it('a clean stop leaves no inherited step to replay', () => {
   const { disk } = usedDisk();
-  start(disk, {
-    keeper: { resume: () => undefined, state: definition.refinement.protocol.init(constants, me) },
-  }).rest();
+  start(disk, { keeper: keeperOf(initial) }).rest();
   expect([checkpointsOn(disk), disk.exists(firstWal)]).toEqual([['state.2.2'], false]);
   expect(recover(disk).recoveredClock.lastMs).toBe(10);
 });
