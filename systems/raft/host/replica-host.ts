@@ -1,4 +1,5 @@
 /** The host of a replica of the system `raft`: the core and the replicated service (README.md, "The engine"). */
+
 import {
   type ActionRecord,
   afterOthers,
@@ -33,6 +34,7 @@ import {
   type TransferRequest,
   VersionedPieces,
 } from '../shared/replica.js';
+import { streamingVersion } from '../shared/streaming.js';
 import { consuming } from './actions.js';
 import { Consensus } from './consensus.js';
 import { Reads } from './reads.js';
@@ -82,6 +84,7 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
         life: () => members.life,
         capture: () => ({ ...executor.sessions.encodeParts(executor.time, members.current), app: executor.app }),
         install: (index, image) => this.#install(index, image),
+        mayStream: () => members.version >= streamingVersion,
       },
     );
     this.requests = new Requests(service, this.consensus);

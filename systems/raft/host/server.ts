@@ -33,6 +33,8 @@ export interface HostFront {
   install(index: number, image: Image): boolean;
   /** The data of a new leader's first entry; by default empty. */
   firstEntry?(): Uint8Array;
+  /** Whether a leader may keep several pieces of a snapshot in flight; by default it may. */
+  mayStream?(): boolean;
 }
 
 /** What a leader knows of one follower. */

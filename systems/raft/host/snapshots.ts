@@ -94,8 +94,8 @@ export class Snapshots {
     const s = this.#server;
     const peer = s.follower(source);
     this.#chosen = undefined;
-    if (s.links === undefined || peer?.mode !== 'snapshot' || term !== s.term || s.outbound?.index !== index)
-      return undefined;
+    if (s.links === undefined || s.front.mayStream?.() === false) return undefined;
+    if (peer?.mode !== 'snapshot' || term !== s.term || s.outbound?.index !== index) return undefined;
     let stream = this.#streams.get(peer);
     if (stream?.index !== index) {
       stream = new SnapshotStream(
