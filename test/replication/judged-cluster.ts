@@ -39,13 +39,17 @@ export const judgedNodes = (
   const constants = right(definition.constants(described));
   let rounds = 0;
   const transitions: Transition<HostTypes>[] = [];
+  /** The peer to which a node's transport claims to be sending a large message. */
+  const sendingTo = new Map<EndPoint, EndPoint>();
   const nodes = replicas.map((me) => {
     const inbox = new Inbox<Message>(4096);
     const io = new PhasedStepIo<Message, never>({
       me,
       inbox,
       codec,
-      links,
+      links: Object.assign(Object.create(links), {
+        isSendingTo: (peer: EndPoint) => sendingTo.get(me) === peer || links.isSendingTo(),
+      }),
       ghost: true,
       nowMs: () => rounds * roundMs,
     });
@@ -86,7 +90,7 @@ export const judgedNodes = (
     const state = nodes[replicas.indexOf(address)]?.judge.state;
     return definition.refinement.trace.transfers?.without(state) !== state;
   };
-  return { definition, transitions, isTransferring, nodes, stopped, sent, deliver, run, toAll, health };
+  return { definition, transitions, isTransferring, nodes, sendingTo, stopped, sent, deliver, run, toAll, health };
 };
 
 /** The key-value store on `engine`, with one open session. */

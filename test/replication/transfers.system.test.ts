@@ -19,8 +19,8 @@ import { judgedCluster, replicas, roundMs } from './judged-cluster.js';
 const keys = 200;
 
 /** A cluster in which one replica has just begun to receive a state of one piece for each key. */
-const transferring = async (engine: string, parameters = {}) => {
-  const cluster = await judgedCluster(engine, { pieceBytesMax: 2048, retainBytesMax: 8192, ...parameters });
+const transferring = async (engine: string, parameters = {}, version?: number) => {
+  const cluster = await judgedCluster(engine, { pieceBytesMax: 2048, retainBytesMax: 8192, ...parameters }, version);
   const { stopped, sent, run, ask, health } = cluster;
   const leader = health(replicas[0] as EndPoint)?.leader?.address as EndPoint;
   const receiver = replicas.findLast((address) => address !== leader) as EndPoint;
@@ -56,6 +56,18 @@ describe.each(['ironrsm', 'raft', 'wormpaxos'])('a state transfer of %s', (engin
     for (let i = 0; i < 30; i++, run()) put(keys + i);
     expect(until(hasKeys(keys + 30))).toBeLessThan(keys / 2);
     expect(pieces().length).toBeLessThan(keys + 20);
+  });
+
+  it('sends one piece at a time under protocol version 4, so that release 0.4.0 can replay the WAL', async () => {
+    const { sent, pieces } = await transferring(engine, {}, 4);
+    const requests = sent.filter(({ message }) => /^(stateRequest|pull)$/.test(message.tag));
+    const named = (message: object): string => JSON.stringify('at' in message && message.at);
+    const asked = new Set(requests.map(({ message }) => named(message)));
+    expect(
+      pieces()
+        .slice(-20)
+        .filter(({ message }) => !asked.has(named(message))),
+    ).toEqual([]);
   });
 
   it('resumes after its receiver has paused for five seconds', async () => {
@@ -174,6 +186,17 @@ describe('a sender that never releases a stalled transfer is reported', () => {
     expect(await overdue('ironrsm')).toBeUndefined();
     expect(await overdue('ironrsm', leaking)).toContain('a stream that has stalled');
   });
+});
+
+it('IronRSM leaves a view whose leader is still receiving the state', async () => {
+  const { until, put, toAll, health, sendingTo, stopped, sender, receiver } = await transferring('ironrsm');
+  sendingTo.set(sender, receiver);
+  stopped.add(receiver);
+  const view = { seqno: 9, proposer: replicas.indexOf(receiver) };
+  toAll(receiver, { tag: 'heartbeat', view, suspicious: false, opsComplete: 0 });
+  until(() => health(sender)?.leader?.address === receiver);
+  put(keys);
+  expect(roundMs * until(() => health(sender)?.size?.value === keys + 1)).toBeLessThan(4000);
 });
 
 it('IronRSM admits a new incarnation only once it has caught up', async () => {

@@ -68,13 +68,15 @@ export class Transit {
    * behind a large proposal get a view timeout of their own.
    */
   holdsEpoch(): boolean {
-    const { election } = this.#replica;
+    const { election, transfer } = this.#replica;
     const { now } = this.#scope;
     if (election.waiting.size === 0) return false;
     // The followers still have to store what the leader has sent.
     if (this.#isProposing) this.#largeAtMs = now;
     const isRecent = now < this.#largeAtMs + this.#cluster.parameters.viewTimeoutMs;
-    const isBusy = isRecent || this.#isArrivingFrom(this.#leader) || this.#isSendingTo(this.#leader);
+    // The view may pass to the receiver of a state. Waiting for its pieces would stop writes for the whole transfer.
+    const isSending = this.#isSendingTo(this.#leader) && !transfer.outbound.has(this.#leader as EndPoint);
+    const isBusy = isRecent || this.#isArrivingFrom(this.#leader) || isSending;
     return this.#epoch.holds(election.epochEndMs, now, isBusy);
   }
 
