@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { electionsIn } from './drill/elections.js';
 import { probed, startMeter } from './drill/meter.js';
 import { fillReplyCache } from './drill/replies.js';
-import { backUp, killLeader, replace, restore, timeoutMs, upgrade } from './drill/steps.js';
+import { allReady, backUp, killLeader, replace, restore, rollBack, timeoutMs, upgrade } from './drill/steps.js';
 import { stores, upperHalf } from './drill/stores.js';
 import { Writes } from './drill/writes.js';
 import { LinkedCluster } from './links/cluster.js';
@@ -25,6 +25,8 @@ const { values: flags } = parseArgs({
     mbit: { type: 'string', default: '1000' },
     // A commit, the path of a build's bin/ironkeel.js, or `none`.
     from: { type: 'string', default: lastRelease },
+    // The earlier build's protocol version. With it, this build fills the store, which is faster, and is rolled back.
+    hold: { type: 'string' },
     // Runs the store on another engine.
     system: { type: 'string' },
     // A memory limit in MiB, which no node may reach. A key-value store then also gets a full reply cache.
@@ -105,14 +107,19 @@ const cacheReplies = async (clusterName: string, load: Writes): Promise<void> =>
 };
 
 try {
-  for (const node of cluster.nodes) node.bin = earlierBin ?? node.bin;
-  await cluster.start();
+  for (const node of cluster.nodes) {
+    if (flags.hold === undefined) node.bin = earlierBin ?? node.bin;
+    node.start(...(flags.hold === undefined ? [] : ['--hold-version', flags.hold]));
+  }
+  await allReady(cluster);
   const writes = new Writes(await store.connect(cluster), store.valueBytes);
   print('step', 'seconds', 'CPU s', 'pause ms', 'stall ms', 'elections', 'peak MiB');
-  // Release 0.4.0 takes in less than 1 MB per second at 30 ms, so the earlier build is filled without the delay.
+  // Release 0.4.0 takes in less than 1 MB per second at 30 ms, so a store for an upgrade is filled without the delay.
   if (earlierBin !== undefined) await cluster.network.linkAll({ ...link, rttMs: 0 });
   await step('fill', () => writes.fill(values).then(quotaUsed), writes);
   await cluster.network.linkAll(link);
+  if (earlierBin !== undefined && flags.hold !== undefined)
+    await step('roll back', () => rollBack(cluster, earlierBin));
   // The upgrade comes first, so that the other steps test this build.
   if (earlierBin !== undefined) await step('upgrade', () => upgrade(cluster), writes);
   await cacheReplies('links', writes);

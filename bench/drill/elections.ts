@@ -1,7 +1,7 @@
 /** Counts a cluster's elections from its logs. */
 import type { LinkedCluster } from '../links/cluster.js';
 
-/** The new views or terms that had a leader. The first view of each IronRSM configuration is no election. */
+/** The new views or terms that had a leader. The first view of each configuration is no election. */
 export const electionsIn = ({ nodes, options }: LinkedCluster): number => {
   const views = new Set<string>();
   const configurations = new Set<string>();

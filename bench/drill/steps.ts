@@ -7,7 +7,7 @@ export const timeoutMs = 1_800_000;
 
 const replicasOf = ({ nodes }: LinkedCluster): readonly LinkedNode[] => nodes.slice(0, 3);
 
-const allReady = async ({ nodes }: LinkedCluster): Promise<void> => {
+export const allReady = async ({ nodes }: LinkedCluster): Promise<void> => {
   for (const node of nodes) await node.ready(timeoutMs);
 };
 
@@ -23,6 +23,16 @@ export const upgrade = async (cluster: LinkedCluster): Promise<void> => {
     node.start();
     await allReady(cluster);
   }
+};
+
+/** Stops all nodes cleanly, and starts them on an earlier build. */
+export const rollBack = async (cluster: LinkedCluster, bin: string): Promise<void> => {
+  await Promise.all(cluster.nodes.map((node) => node.stop('SIGTERM')));
+  for (const node of cluster.nodes) {
+    node.bin = bin;
+    node.start();
+  }
+  await allReady(cluster);
 };
 
 export const killLeader = async (cluster: LinkedCluster): Promise<void> => {

@@ -1,10 +1,13 @@
 /** The stores of the drill, and clients that can read back what they wrote. */
+
 import { join } from 'node:path';
+import { Redis } from 'ioredis';
 import { rangeRequest, rangeResponse, txnRequest } from '../../src/etcd/api/messages.js';
 import { packageRoot } from '../../src/harness/package-root.js';
 import { connect } from '../../src/index.js';
 import { EtcdClient } from '../links/clients.js';
 import type { ClusterOptions, LinkedCluster } from '../links/cluster.js';
+import { type LinkedNode, ports } from '../links/node.js';
 
 /** Writes batches of up to 100 values. A call rejects if it fails or times out. */
 export interface BatchClient {
@@ -56,6 +59,30 @@ const etcdClient = async ({ nodes }: LinkedCluster): Promise<BatchClient> => {
   };
 };
 
+/** Like a Sentinel client, it looks for the leader again after a failure. */
+const redisClient = async (cluster: LinkedCluster): Promise<BatchClient> => {
+  const options = { commandTimeout: timeoutMs, retryStrategy: () => null };
+  const open = ({ ip }: LinkedNode): Redis => new Redis(ports.gateway, ip, options).on('error', () => undefined);
+  let current: Promise<Redis> | undefined;
+  const call = async <A>(command: (redis: Redis) => Promise<A>): Promise<A> => {
+    current ??= cluster.leader().then(open);
+    const asked = current;
+    try {
+      return await command(await asked);
+    } catch (error) {
+      if (current === asked) current = undefined;
+      (await asked).disconnect();
+      throw error;
+    }
+  };
+  return {
+    write: (batch, values) =>
+      call((redis) => redis.mset(values.flatMap((value, i) => [keyOf(batch, i), value]))).then(() => batch),
+    read: (batch, length) => call((redis) => redis.mget(Array.from({ length }, (_, i) => keyOf(batch, i)))),
+    close: async () => (await current)?.disconnect(),
+  };
+};
+
 const keyValueClient = async ({ configFile }: LinkedCluster): Promise<BatchClient> => {
   const store = await connect(configFile, { timeoutMs });
   return {
@@ -94,7 +121,12 @@ export const stores: Readonly<Record<string, Store>> = {
     valueBytes: 100,
     connect: etcdClient,
   },
-  raft: { cluster: { system: 'raft', application: 'kv' }, values: 60_000, valueBytes: 10_000, connect: keyValueClient },
+  raft: {
+    cluster: { system: 'raft', application: 'kv', gateway: 'resp' },
+    values: 60_000,
+    valueBytes: 10_000,
+    connect: redisClient,
+  },
   groups: {
     cluster: { system: 'ironkv-replicated', nodes: 6, groups: ['g1', 'g1', 'g1', 'g2', 'g2', 'g2'] },
     values: 20_000,
