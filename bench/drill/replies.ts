@@ -1,6 +1,8 @@
 /** Fills the reply cache of a key-value store, as idle clients do whose last reply was large. */
+
 import { RsmClient } from '../../src/replication/client/client.js';
 import { KvClient } from '../../src/replication/client/typed.js';
+import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import type { LinkedCluster } from '../links/cluster.js';
 import { ports } from '../links/node.js';
@@ -15,7 +17,7 @@ const orThrow = <A>(result: E.Either<unknown, A>): A => {
 
 /** `name` is the cluster's. The clients stay open until the process exits, because closing drops their replies. */
 export const fillReplyCache = async ({ nodes }: LinkedCluster, name: string): Promise<void> => {
-  const replicas = nodes.map(({ ip }) => `${ip}:${ports.peer}`);
+  const replicas = nodes.map(({ ip }) => endPoint(`${ip}:${ports.peer}`));
   const socket = orThrow(await RsmClient.open({ cluster: name, replicas }));
   const options = { timeoutMs: 60_000 };
   orThrow(await new KvClient(socket).set('page', 'x'.repeat(replyBytes), options));

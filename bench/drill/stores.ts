@@ -59,20 +59,30 @@ const etcdClient = async ({ nodes }: LinkedCluster): Promise<BatchClient> => {
   };
 };
 
-/** Like a Sentinel client, it looks for the leader again after a failure. */
-const redisClient = async (cluster: LinkedCluster): Promise<BatchClient> => {
+/** It prefers the leader's gateway. Without a leader it uses another, because IronRSM elects only on a request. */
+const redisClient = async ({ nodes }: LinkedCluster): Promise<BatchClient> => {
   const options = { commandTimeout: timeoutMs, retryStrategy: () => null };
-  const open = ({ ip }: LinkedNode): Redis => new Redis(ports.gateway, ip, options).on('error', () => undefined);
+  let isAtLeader = false;
+  const open = async (): Promise<Redis> => {
+    const leads = await Promise.all(nodes.map((node) => node.metric('ironkeel_leader')));
+    isAtLeader = leads.includes(1);
+    const { ip } = nodes[Math.max(0, leads.indexOf(Number(isAtLeader)))] as LinkedNode;
+    return new Redis(ports.gateway, ip, options).on('error', () => undefined);
+  };
   let current: Promise<Redis> | undefined;
   const call = async <A>(command: (redis: Redis) => Promise<A>): Promise<A> => {
-    current ??= cluster.leader().then(open);
+    current ??= open();
     const asked = current;
+    let staysOpen = false;
     try {
-      return await command(await asked);
-    } catch (error) {
-      if (current === asked) current = undefined;
-      (await asked).disconnect();
-      throw error;
+      const result = await command(await asked);
+      staysOpen = isAtLeader;
+      return result;
+    } finally {
+      if (!staysOpen && current === asked) {
+        current = undefined;
+        (await asked).disconnect();
+      }
     }
   };
   return {
