@@ -82,6 +82,9 @@ export const simulate = async <T extends SystemTypes>(
   return run.close();
 };
 
+/** A state transfer in tiny pieces may not keep up with the clients, so a rollout under load is cut short. */
+const rolloutStepsMax = 1000;
+
 /** Connects the nodes, clients, faults and checks of one seed, and drives them through its phases. */
 class Run<T extends SystemTypes> {
   readonly checks: RunChecks<T>;
@@ -439,7 +442,7 @@ class Run<T extends SystemTypes> {
       yield* this.#awaitProgress(this.#lifecycle.births.settled());
       if (this.checks.hasFailed || !this.#lifecycle.births.served || this.#lifecycle.births.isHopeless) return;
     }
-    if (this.#setup.start === 'full') yield* this.#rollOut();
+    const unfinished = this.#setup.start === 'full' ? yield* this.#rollOut() : undefined;
     this.#quotas.offers?.lift();
     if (this.#upgrades !== undefined) yield* this.#awaitProgress(this.#upgrades.settled());
     const progress = this.#setup.cluster.progress?.(this.#lifecycle.running);
@@ -447,16 +450,19 @@ class Run<T extends SystemTypes> {
     if (progress === undefined) return;
     yield* this.#awaitProgress(progress);
     if (this.checks.hasFailed || this.checks.hasWrongReport || simulatorVersionOf(this.#setup.options) < 3) return;
+    if (unfinished !== undefined) yield* this.#awaitProgress(unfinished, this.#liveness);
     const ready = readiness(this.#lifecycle.running.running, (host) => this.#nodes.get(host)?.health, progress);
     yield* this.#awaitProgress(ready, this.#liveness);
     const { agreement } = this.#quotas;
     if (agreement !== undefined) yield* this.#awaitProgress(agreement.settled(), this.#liveness);
   }
 
-  *#rollOut(): Generator<Pace, void> {
+  /** Returns a goal that takes too long under load. The cluster must reach that one after its clients have stopped. */
+  *#rollOut(): Generator<Pace, Progress | undefined> {
     const { control, births, storageLosses } = this.#lifecycle;
     // A switch needs every member, and a node with a damaged disk may not survive a restart.
-    if ([...this.#nodes.values()].some(({ isGone, begun, store }) => isGone || !begun || store?.isSpoiled)) return;
+    if ([...this.#nodes.values()].some(({ isGone, begun, store }) => isGone || !begun || store?.isSpoiled))
+      return undefined;
     const mayReplace = letsForgottenIn(this.#setup.system.definition) && storageLosses === undefined;
     const attempt = (fault: 'restart' | 'forget', kill: () => (() => void) | undefined): boolean => {
       const start = this.#setup.options.faults.includes(fault) ? kill() : undefined;
@@ -468,10 +474,13 @@ class Run<T extends SystemTypes> {
       replace: (host) => mayReplace && attempt('forget', () => control.forget(host)),
       settled: () => births.settled(),
     });
+    const lastStep = this.#steps + rolloutStepsMax;
     for (const goal of goals ?? []) {
-      yield* this.#awaitProgress(goal);
-      if (this.checks.hasFailed) return;
+      yield* this.#awaitProgress(births.settled());
+      yield* this.#awaitProgress({ ...goal, reached: () => goal.reached() || this.#steps > lastStep });
+      if (this.checks.hasFailed || !goal.reached()) return goal;
     }
+    return undefined;
   }
 
   *#awaitProgress(progress: Progress, before = { steps: 0, ms: 0 }): Generator<Pace, void> {
