@@ -16,15 +16,22 @@ export const startLargeDeletes = (world: World): void => {
   const gateway = pickGateway();
   const done = (): void => undefined;
   const lease = random.pick([noLease, '1000000']);
-  // No call waits for a reply, because another client would soon delete the keys. The monitor checks each command.
-  if (lease !== noLease) gateway.grant({ request: grantRequest.encode({ id: lease, ttl: 2 }), done }, lease);
-  for (let left = random.pick([3, 11]); left > 0; left--) {
-    const success = Array.from({ length: putsPerTxn }, (_, i) => ({ put: { key: `b/${left}/${i}`, lease } }));
-    gateway.operate('txn', { request: txnRequest.encode({ success }), done });
-  }
-  after(1, () => {
+  const deleteAll = (): void => {
     if (lease === noLease)
       gateway.operate('deleteRange', { done, request: deleteRequest.encode({ key: 'b/', rangeEnd: 'b0' }) });
     else gateway.changeLease('revoke', { done, request: leaseRequest.encode({ id: lease }) });
-  });
+  };
+  let unanswered = random.pick([3, 11]);
+  // The puts go out together, because another client would soon delete the first keys. The monitor checks each reply.
+  const putAll = (): void => {
+    for (let txn = unanswered; txn > 0; txn--) {
+      const success = Array.from({ length: putsPerTxn }, (_, i) => ({ put: { key: `b/${txn}/${i}`, lease } }));
+      gateway.operate('txn', {
+        request: txnRequest.encode({ success }),
+        done: () => --unanswered === 0 && deleteAll(),
+      });
+    }
+  };
+  if (lease === noLease) putAll();
+  else gateway.grant({ request: grantRequest.encode({ id: lease, ttl: 4 }), done: putAll }, lease);
 };

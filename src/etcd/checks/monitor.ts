@@ -5,6 +5,7 @@ import { E } from '../../spec/prelude.js';
 import type { KeyValue, WatchResponse } from '../api/messages.js';
 import { type EtcdSpec, eventsDue, keysAt, mayCancel, next, type SpecStep, type SpecWatch } from '../spec.js';
 import { commandKinds, commandReply } from '../store/commands.js';
+import { purge } from '../store/compaction.js';
 import { isDeleting, removeDeleted } from '../store/deletions.js';
 import { alarms, type EtcdState } from '../store/state.js';
 import { CallChecker } from './call-checker.js';
@@ -23,11 +24,12 @@ export const etcdGoals = [
   'lease revoked',
 ] as const;
 
-/** The spec deletes in one step, so a state stands for the one in which its pending deletions have finished. */
+/** The model deletes and frees in one step, so a state stands for the one in which the store has finished both. */
 const settled = (state: EtcdState): EtcdState => {
   const draft = { ...state };
-  // Each round removes a key, unless the store is faulty.
+  // The counts end these loops even if a faulty store makes no progress.
   for (let left = state.live.size; left > 0 && isDeleting(draft); left--) removeDeleted(draft);
+  for (let left = draft.changes.size; left > 0 && draft.purgeFrom !== ''; left--) purge(draft, 0);
   return draft;
 };
 
