@@ -51,6 +51,21 @@ it('fails if the node stops halfway', async () => {
   expect(await copy.download(join(directory, 'copy'))).toMatchObject({ left: { isSilent: true } });
 });
 
+it('answers a burst of reads over many turns, so that the node keeps voting, and queues only so many', async () => {
+  const { directory } = connected('127.0.0.1:9', () => false);
+  const answers: (CopyMessage | undefined)[] = [];
+  const sendAside = (_: unknown, bytes: Uint8Array): void => void answers.push(copyMessageIn(bytes));
+  const server = new CopyServer({ sendAside, keyHeardFrom: () => undefined }, () => ({ nodes: [] }), directory);
+  onTestFinished(() => server.close());
+  const ask = (message: CopyMessage): boolean => server.receive(endPoint('127.0.0.1:9'), encodeCopyMessage(message));
+  ask({ tag: 'open', nonce: 1, padding: new Uint8Array(paddingBytes) });
+  const { token } = answers.pop() as Extract<CopyMessage, { tag: 'opened' }>;
+  for (let i = 0; i < 1000; i++) ask({ tag: 'read', token, file: 0, chunk: 0 });
+  expect(answers).toHaveLength(4);
+  for (let turn = 0; turn < 300; turn++) await new Promise(setImmediate);
+  expect(answers).toHaveLength(260);
+});
+
 it('is refused to a machine that the configuration does not list', async () => {
   expect((await connected('192.0.2.1:9', () => false).copy.open())?.why).toContain('"administrators"');
 });

@@ -32,11 +32,20 @@ interface Session {
   readonly token: number;
   readonly files: FrozenFiles;
   readonly expiry: NodeJS.Timeout;
+  /** The reads that wait for a later turn, oldest first, and how many this turn has answered. */
+  readonly waiting: { readonly file: number; readonly chunk: number }[];
+  answered: number;
 }
 
 /** A session keeps deleted files on the disk, so there are few, and an abandoned one ends. */
 const sessionsMax = 4;
 const idleMsMax = 60_000;
+
+/**
+ * A reader keeps up to 128 requests in flight. Answering them in one turn of the event loop would delay the node's
+ * votes and heartbeats, and could cause an election. The reader repeats a request for which the queue had no room.
+ */
+const [readsPerTurn, waitingReadsMax] = [4, 256];
 
 /** Answers `ironkeel snapshot save --config`, and joining nodes. */
 export class CopyServer {
@@ -71,7 +80,10 @@ export class CopyServer {
     // The right is checked each time, because the address may have passed to another key.
     if (session?.source !== source || this.#objectionTo(source, session.kind) !== undefined) return true;
     if (message.tag === 'close') this.#end(session);
-    else this.#reportingErrors(source, session.nonce, () => this.#read(session, message.file, message.chunk));
+    else if (session.waiting.length < waitingReadsMax) {
+      session.waiting.push(message);
+      this.#answerReads(session);
+    }
     return true;
   }
 
@@ -123,10 +135,24 @@ export class CopyServer {
         return refusal(`${sessionsMax} other backups are running, so try again in a minute`);
       const files = new FrozenFiles(this.#directory, kind);
       const expiry = setTimeout(() => this.#end(session as Session), idleMsMax).unref();
-      session = { kind, source, nonce, token: randomInt(2 ** 47), files, expiry };
+      session = { kind, source, nonce, token: randomInt(2 ** 47), files, expiry, waiting: [], answered: 0 };
       this.#sessions.set(session.token, session);
     }
     return { tag: 'opened', nonce, token: session.token, listingBytes: session.files.listing.length };
+  }
+
+  #answerReads(session: Session): void {
+    const { source, nonce, token, waiting } = session;
+    while (session.answered < readsPerTurn && this.#sessions.has(token)) {
+      const read = waiting.shift();
+      if (read === undefined || this.#objectionTo(source, session.kind) !== undefined) return;
+      if (session.answered++ === 0)
+        setImmediate(() => {
+          session.answered = 0;
+          this.#answerReads(session);
+        });
+      this.#reportingErrors(source, nonce, () => this.#read(session, read.file, read.chunk));
+    }
   }
 
   #read({ source, nonce, files, expiry }: Session, file: number, chunk: number): void {

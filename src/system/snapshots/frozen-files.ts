@@ -64,6 +64,7 @@ export class FrozenFiles {
     if (frozen === undefined) return Buffer.alloc(0);
     const { descriptor, tail, tailAt } = frozen;
     const head = readAt(descriptor, position, Math.max(0, Math.min(length, tailAt - position)));
+    if (position + length <= tailAt) return head;
     return Buffer.concat([
       head,
       tail.subarray(Math.max(0, position - tailAt), Math.max(0, position + length - tailAt)),
