@@ -101,11 +101,21 @@ describe('a build', () => {
     const { bytes } = lagging.app.piece(lagging.value, null, 60_000);
     const joined = (peerSwitches: number) => {
       const app = serviceApplication(counter(10), { id: 2, latest: definitionOf(counter(10)), isSloppy: false });
-      Object.assign(app.serviceCode().deployment, { own: 2 }).start({ version: 1 }, false, peerSwitches);
+      Object.assign(app.serviceCode().deployment, { own: 2, peerSwitches }).start({ version: 1 }, false);
       return app.join(app.initial, bytes);
     };
     expect(joined(2)).toEqual(E.left(expect.stringContaining('no longer active')));
     expect(() => joined(0)).toThrow('needs build');
+  });
+
+  it('without version 1 can join a cluster that was restored at version 1 and has switched since', () => {
+    const origin = replica(counter(1)).value;
+    const problem = (peerSwitches: number) => {
+      const app = serviceApplication(service({ name: 'counter', version: 2, init: { n: 0 }, requests: timed }));
+      Object.assign(app.serviceCode().deployment, { firstVersion: 1, peerSwitches });
+      return controlOf(app, origin, 0).problem();
+    };
+    expect([problem(0), problem(2)]).toEqual([expect.stringContaining('the data is at version 1'), undefined]);
   });
 
   it('is kept while the log may switch to it', () => {

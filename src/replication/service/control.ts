@@ -28,9 +28,9 @@ const buildsOf = (code: ServiceCode, app: unknown): ServiceBuilds | undefined =>
 };
 
 const problemIn = (code: ServiceCode, app: unknown): string | undefined => {
-  // A node that has yet to receive the cluster's state does not need the first version.
-  if (code.hasRetired && equalValues(app, code.initial)) return undefined;
   const active = code.activeIn(app);
+  // A joining node starts from the initial state, or from a restored cluster's backup. It needs no code for either.
+  if (code.hasRetired && (code.deployment.awaitsTransfer(active) || equalValues(app, code.initial))) return undefined;
   return missingCode(() => [code.definitionFor(active, code.configured), code.definitionFor(active)]);
 };
 

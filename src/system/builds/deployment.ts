@@ -41,6 +41,8 @@ export class Deployment {
   isMajorityEnough = false;
   /** The version with which the cluster was founded, if the configured code has retired it. */
   firstVersion: number | undefined;
+  /** The number of switches that a peer reported when this process started. */
+  peerSwitches = 0;
   record: DeploymentRecord = { recent: [], standIns: {} };
   /** The builds that recovery has needed, by `switches`. The next recovery may replay the same WAL. */
   readonly #used = new Map<number, number>();
@@ -67,11 +69,13 @@ export class Deployment {
     return switches < (this.record.switches ?? 0) && !this.record.recent.includes(build);
   }
 
-  /**
-   * Call it after recovery. With `isForced`, the configured code replaces the active build at once. `peerSwitches` is
-   * the number of switches that a peer has reported.
-   */
-  start(active: ActiveCode, isForced: boolean, peerSwitches = 0): void {
+  /** Whether a transfer will replace the state, because the cluster has made its first switch since. */
+  awaitsTransfer({ build }: ActiveCode): boolean {
+    return build === undefined && Math.max(this.peerSwitches, this.record.switches ?? 0) > 0;
+  }
+
+  /** Call it after recovery. With `isForced`, the configured code replaces the active build at once. */
+  start(active: ActiveCode, isForced: boolean): void {
     const { own } = this;
     if (own === undefined) return;
     const { build, switches = 0 } = active;
@@ -82,7 +86,7 @@ export class Deployment {
     if (build === own || build === unstoredBuild) delete standIns[switches];
     else if (isForced || (build === undefined && executing === unstoredBuild)) standIns[switches] = own;
     const recent = [...this.record.recent, own].filter((id, i, all) => id !== all[i - 1]).slice(-recentMax);
-    const known = Math.max(switches, peerSwitches, this.record.switches ?? 0);
+    const known = Math.max(switches, this.peerSwitches, this.record.switches ?? 0);
     // After [X, Y, X] with X active, Y stays: the others may have switched to it while this node restarted.
     this.record = { recent: recent.slice(Math.max(0, recent.indexOf(executing))), standIns, switches: known };
     this.isLenient = false;

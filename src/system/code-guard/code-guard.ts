@@ -117,6 +117,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     // The cluster may have switched to a version while this node was down.
     if (mayHaveRunningPeers && (!this.#stored || this.#code.hasNewVersion(this.#stored))) await this.#askPeers();
     if (this.#service !== undefined && !this.#stored) await this.#awaitSwitch(this.#service);
+    if (deployment) deployment.peerSwitches = this.#peer?.active?.switches ?? 0;
     return E.right(undefined);
   }
 
@@ -150,9 +151,12 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const [service, active] = [this.#service, this.#active];
     const own = record && { record, activeVersion: this.#activeVersion, active, origin: 'wrote its data directory' };
     if (service?.hasRetired)
-      this.#code.requests = active?.earlier ? requestLayout(service.definitionFor(active), undefined) : {};
+      this.#code.requests =
+        active?.earlier && !service.deployment.awaitsTransfer(active)
+          ? requestLayout(service.definitionFor(active), undefined)
+          : {};
     const isForced = this.#parts.options.acceptChangedCode === true;
-    if (active !== undefined) service?.deployment.start(active, isForced, this.#peer?.active?.switches);
+    if (active !== undefined) service?.deployment.start(active, isForced);
     const { hasStateDigests = false, firstStep = Infinity } = this.#header ?? {};
     // A lone node has no peer to diverge from, and its data is intact if no step was replayed unchecked.
     const mayChange = isAlone && (hasStateDigests || lastStep < firstStep || this.#inherited !== undefined);

@@ -65,9 +65,9 @@ class Deployments {
     const code = application.serviceCode();
     const deployment = Object.assign(code.deployment, { own, record: machine.record, isLenient: false });
     code.stored = machine.stored;
-    const peerSwitches = machine.record.recent.length === 0 ? this.#history.length - 1 : 0;
+    deployment.peerSwitches = machine.record.recent.length === 0 ? this.#history.length - 1 : 0;
     const check: CodeCheck = {
-      admit: () => E.right(deployment.start(code.activeIn(userState()), false, peerSwitches)),
+      admit: () => E.right(deployment.start(code.activeIn(userState()), false)),
       commit: () => {
         machine.record = deployment.record;
         this.#store(machine, own);
