@@ -6,6 +6,8 @@ x-node: &node
   # "on-failure" would leave the nodes down after a restart of Docker or of the machine.
   restart: unless-stopped
   stop_grace_period: 60s
+  # The store's quota follows this limit. docs/guides/deploy.md says how to choose it.
+  # mem_limit: 2g
 
 services:
   a:

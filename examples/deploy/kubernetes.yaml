@@ -77,6 +77,8 @@ spec:
             - --resp=0.0.0.0:6379
             - --metrics=0.0.0.0:9464
             - --trust-network
+          # The store's quota follows this limit. docs/guides/deploy.md says how to choose it.
+          # resources: { limits: { memory: 2Gi } }
           env:
             - name: POD_NAME
               valueFrom:

@@ -48,6 +48,8 @@ export interface NodeName {
   readonly id: string;
   /** Whether the node loses its state when the process exits. */
   readonly inMemory: boolean;
+  /** Whether the node was started with `--join`. */
+  readonly joins?: boolean | undefined;
   readonly system: Pick<System, 'settingPlaces'>;
 }
 
@@ -232,9 +234,11 @@ export class JoinProgress {
         ? `this node is new: it becomes a voting member after you run ironkeel member add ${this.#name.id} (or member replace) and it has caught up`
         : 'this node is new, and no member of the cluster has answered yet; members that do not know its key yet answer only after ironkeel member add or member replace';
     if (this.#returning)
-      return 'this node has lost its state: it rejoins once a majority of the members with intact state is reachable. If it was removed, run ironkeel member add';
+      return 'this node has lost its state: it rejoins once a majority of the members with intact state is reachable, and it has copied their state. If it was removed, run ironkeel member add';
     if (this.#hasForgotten)
       return `this node was a member and has lost its state: it is waiting for members that still have theirs. ${beginAnew}`;
+    if (this.#name.joins === true)
+      return 'this node was started with --join, and is waiting for a member of the running cluster. The nodes of a new or restored cluster must start without --join';
     if (this.#missing.length === 0) return 'the cluster is about to bootstrap';
     return `the cluster bootstraps once all its nodes are running: waiting for ${this.#missing.join(', ')}`;
   }

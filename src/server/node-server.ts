@@ -110,8 +110,8 @@ export class NodeServer {
     const { journal, metrics, forget, join, config: file } = this.#flags;
     const inMemory = this.#flags.inMemory === true;
     const dataDir = inMemory ? undefined : dataDirOf(this.#flags, config.cluster);
-    const hasData = dataDir !== undefined && hasIdentity(systemDisk, dataDir);
-    const joinProgress = new JoinProgress({ config, file, id: node.id, inMemory, system }, this.#log, hasData);
+    const name = { config, file, id: node.id, inMemory, joins: join, system };
+    const joinProgress = new JoinProgress(name, this.#log, dataDir !== undefined && hasIdentity(systemDisk, dataDir));
     this.#joinProgress = joinProgress;
     const observer = this.#observe(loaded, node, dataDir, joinProgress);
     this.#warn(loaded, node, trusted);

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { campaignOnly } from '../campaign-size.js';
-import { Bench } from '../cli/command-line.js';
+import { Bench, lastJson } from '../cli/command-line.js';
 import { expectRefused, OperatedCluster } from './operated-cluster.js';
 
 let bench: Bench;
@@ -62,4 +62,24 @@ it('"bootstrap: false" lets a node restart, but not bootstrap after an interrupt
   await expect.poll(() => existsSync(cluster.pathOf('a', 'node.json')), { timeout: 60_000 }).toBe(true);
   await joining.kill();
   await expectRefused(cluster.start('a'), '"bootstrap: false"');
+});
+
+it('a restore with "bootstrap: false" or --join says what to change', async () => {
+  const old = await new OperatedCluster(bench, 'old', 'ironrsm').list('ab');
+  const [, b] = await Promise.all([old.ready('a'), old.ready('b')]);
+  await expect.poll(() => old.run('member', 'remove', 'b')).toMatchObject({ code: 0 });
+  await b.kill();
+  const backup = `${bench.folder}/backup`;
+  const saved = await old.run('snapshot', 'save', backup, '--timeout', '5000', '--json');
+  expect([saved.code, saved.stderr]).toEqual([0, '']);
+  expect(lastJson(saved.stdout)).toMatchObject({ skipped: [{ node: 'b', removed: true }] });
+
+  const cluster = await new OperatedCluster(bench, 'restored', 'ironrsm').list('xyz');
+  cluster.set({ bootstrap: false });
+  for (const id of 'xyz') {
+    const { stderr } = await cluster.run('snapshot', 'restore', '--node', id, '--data-dir', cluster.pathOf(id), backup);
+    expect(stderr).toContain('Remove that setting');
+  }
+  await Promise.all([...'xyz'].map((id) => cluster.start(id, ['--join']).process.printed('must start without --join')));
+  await expect.poll(async () => (await cluster.run('status')).stderr).toContain('every node runs');
 });

@@ -1,8 +1,9 @@
 /** `ironkeel snapshot`: backs up a node or a cluster, and restores a new one (docs/guides/backup-and-restore.md). */
 import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
-import { dataDirOf, loadCluster, nodeIn } from '../../registry/cluster-config.js';
+import { dataDirOf, type LoadedCluster, loadCluster, nodeIn } from '../../registry/cluster-config.js';
 import { systemHelp, systemNames, systemOf } from '../../registry/systems.js';
+import { openMonitor } from '../../registry/tool-context.js';
 import { E } from '../../spec/prelude.js';
 import type { Placement } from '../../storage/snapshot-parts.js';
 import type { System } from '../../system/define-system.js';
@@ -61,8 +62,18 @@ const printReport = (subject: string, { lacks, staleRanges = [] }: RestoreReport
   }
 };
 
+const pollTimeoutMs = 1000;
+
+/** The IDs of former members, which stay in the configuration. */
+const removedNodes = async (loaded: LoadedCluster): Promise<readonly string[]> => {
+  const monitor = await openMonitor(loaded, { userData: false, withShards: false });
+  const { nodes } = await monitor.poll(pollTimeoutMs).finally(() => monitor.close());
+  return nodes.filter(({ state }) => state === 'removed').map(({ id }) => id);
+};
+
 const saveCluster = async (path: string, flags: SaveFlags & { readonly config: string }): Promise<void> => {
-  const { config, system } = await loadAsClient(flags);
+  const loaded = await loadAsClient(flags);
+  const { config, system } = loaded;
   const made = await (await snapshotsOf(system)).backUp?.({ config, path, timeoutMs: flags.timeout, lost: flags.lose });
   if (made === undefined) throw new UsageError(`The system ${system.name} can only be saved with --data-dir.`);
   const json = flags.json === true;
@@ -76,8 +87,10 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
     return;
   }
   const { saved, lacks, staleRanges } = made.right;
-  const skipped = made.right.skipped.map(({ node, why }) => ({ node, why }));
-  for (const { node, why } of skipped) process.stderr.write(`ironkeel: node ${node} was not saved: ${why}.\n`);
+  const former = made.right.skipped.length === 0 ? [] : await removedNodes(loaded);
+  const skipped = made.right.skipped.map(({ node, why }) => ({ node, why, removed: former.includes(node) }));
+  for (const { node, why, removed } of skipped)
+    if (!removed) process.stderr.write(`ironkeel: node ${node} was not saved: ${why}.\n`);
   if (!json) {
     for (const { file, facts, bytes } of saved)
       process.stdout.write(`${file}: ${ofWhom(facts)}, ${facts.holds}, ${bytes} bytes.\n`);
@@ -164,6 +177,9 @@ const bumpMax = 10 ** 12;
 const bumpWarning =
   "the revision goes back to the snapshot's, so watchers that resume can miss events, and fencing tokens repeat. Restore every node with --bump-revision 1000000000, or restart all etcd clients";
 
+const bootstrapWarning =
+  'the restored cluster cannot start while its configuration says "bootstrap: false". Remove that setting until all nodes are ready';
+
 const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<void> => {
   const { config, system } = await loadCluster(flags.config);
   const node = nodeIn(config, flags.config, flags.node);
@@ -197,6 +213,7 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
     );
   if (config.application === 'etcd' && flags.bumpRevision === undefined)
     process.stderr.write(`ironkeel: warning: ${bumpWarning}.\n`);
+  if (config.bootstrap === false) process.stderr.write(`ironkeel: warning: ${bootstrapWarning}.\n`);
   const fields = {
     cluster: config.cluster,
     node: node.id,

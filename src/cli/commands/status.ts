@@ -156,6 +156,8 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
     process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);
   }
   for (const problem of problems) process.stderr.write(`ironkeel: ${problem}.\n`);
+  if (problems.length > 0 && rows.every(({ waitsFor }) => waitsFor !== undefined))
+    process.stderr.write('ironkeel: every node runs, but none has joined a cluster yet; their logs say why.\n');
   const listed = rows.filter(({ view }) => placeOf(view) >= 0);
   const plain = listed.map((row) => ({
     ...commonFields(row.view),

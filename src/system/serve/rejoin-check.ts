@@ -55,7 +55,7 @@ export const bootstrapProblem = (
   { me, dataDir }: Pick<ServeOptions, 'me' | 'dataDir'>,
 ): string | undefined =>
   bootstrap === false && !isNewAmong(nodes, me) && hasNeverJoined(dataDir)
-    ? `it has no state of a running cluster, and the configuration says "bootstrap: false". ${adviceFor(canRejoin)}. To start a new or restored cluster, remove that setting until its nodes are ready`
+    ? `it has no state of a running cluster, and the configuration says "bootstrap: false". ${adviceFor(canRejoin)} only if the other nodes are serving. If the cluster is new or was just restored, remove that setting until its nodes are ready`
     : undefined;
 
 /**
