@@ -9,13 +9,13 @@ const keys = 24;
 const [leader, , follower] = replicas as [EndPoint, EndPoint, EndPoint];
 
 /** A cluster whose stopped follower lacks one batch, or one piece, of the usual size for each key. */
-const lagging = async (engine: string, retainBytesMax = 2 ** 20) => {
-  const parameters = { catchUpBytesMax: 2048, pieceBytesMax: 2048, batchBytesMax: 2048, retainBytesMax };
+const lagging = async (engine: string, retainBytesMax = 2 ** 22) => {
+  const parameters = { catchUpBytesMax: 2 ** 16, pieceBytesMax: 2 ** 16, batchBytesMax: 2 ** 16, retainBytesMax };
   const cluster = await judgedCluster(engine, parameters, 4);
   const { stopped, ask, run, sent, health } = cluster;
   stopped.add(follower);
   for (let i = 0; i < keys; i++)
-    ask({ tag: 'set', key: Buffer.from(`k${i}`), value: new Uint8Array(1900), when: 'always' });
+    ask({ tag: 'set', key: Buffer.from(`k${i}`), value: new Uint8Array(60_000), when: 'always' });
   for (let round = 0; round < 400 && health(leader)?.size?.value !== keys; round++) run();
   run(500);
   sent.length = 0;
@@ -25,8 +25,8 @@ const lagging = async (engine: string, retainBytesMax = 2 ** 20) => {
 
 describe.each(['ironrsm', 'wormpaxos'])('%s', (engine) => {
   it.each([
-    ['catchUpSupply', 2 ** 20],
-    ['statePiece', 2048],
+    ['catchUpSupply', 2 ** 22],
+    ['statePiece', 2 ** 16],
   ])('makes a %s up to eight times as large on a long link', async (tag, retainBytesMax) => {
     const { stopped, run, health, count } = await lagging(engine, retainBytesMax);
     vi.spyOn(links, 'windowBytes').mockReturnValue(4e6);
@@ -52,7 +52,7 @@ describe.each(['ironrsm', 'wormpaxos'])('%s', (engine) => {
   });
 
   it('keeps asking for an unstreamed piece while it arrives, so that its supplier keeps the state', async () => {
-    const { stopped, run, count } = await lagging(engine, 2048);
+    const { stopped, run, count } = await lagging(engine, 2 ** 16);
     stopped.clear();
     for (let round = 0; round < 100 && count('statePiece') < 6; round++) run();
     vi.spyOn(links, 'isArrivingFrom').mockReturnValue(true);

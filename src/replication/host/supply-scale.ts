@@ -8,7 +8,6 @@ import type { ServiceScope } from './step-scope.js';
 
 /** The congestion window that each step of the scale needs. The window of a local link gives a scale of 1. */
 const windowBytesPerStep = 128 * 1024;
-const scaledBytesMax = 2 * 2 ** 20;
 
 /** A link that stays busy for longer may be carrying other data, and the supply may be lost. */
 const inTransitMsMax = 5000;
@@ -48,6 +47,6 @@ export class SupplyScale {
 
   #ofLink(receiver: EndPoint, bytesMax: number): number {
     const steps = Math.round((this.#scope.links?.windowBytes(receiver) ?? 0) / windowBytesPerStep);
-    return Math.max(1, Math.min(steps, supplyScaleMax, Math.floor(scaledBytesMax / bytesMax)));
+    return Math.max(1, Math.min(steps, supplyScaleMax(bytesMax)));
   }
 }

@@ -336,7 +336,9 @@ export const processTransfer = <S extends ServiceReplica>(
   witness = 1,
 ): Effect<S> => {
   const m = message as ServiceMessage;
-  const scale = witness > 1 ? Math.min(witness, supplyScaleMax) : 1;
+  const { catchUpBytesMax, pieceBytesMax } = s.constants.configuration.parameters;
+  const scaleMax = supplyScaleMax(m.tag === 'stateRequest' ? pieceBytesMax : catchUpBytesMax);
+  const scale = witness > 1 ? Math.min(Math.floor(witness), scaleMax) : 1;
   switch (m.tag) {
     case 'catchUpRequest':
       return witness === 0 ? nothing(s) : processCatchUpRequest(s, source, m, scale);

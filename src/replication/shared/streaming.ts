@@ -7,8 +7,12 @@ export const streamingVersion = 5;
 /** A sender stays at most this many times `pieceBytesMax` ahead. One step may have to build that much. */
 export const windowPieces = 8;
 
-/** On a long link, a supply of batches or an unstreamed piece may have up to this many times its usual size. */
-export const supplyScaleMax = 8;
+/**
+ * On a long link, a supply of batches or an unstreamed piece may have up to this many times `bytesMax`, within 2 MiB.
+ * A limit that an operator has lowered below 64 KiB holds on every link.
+ */
+export const supplyScaleMax = (bytesMax: number): number =>
+  bytesMax < 2 ** 16 ? 1 : Math.max(1, Math.min(8, Math.floor(2 ** 21 / bytesMax)));
 
 /** The most pieces that answer one request, so that the number in flight doubles with each round trip. */
 export const piecesPerRequest = 2;

@@ -8,6 +8,9 @@ import { type Follower, handlingMs, type Server } from './server.js';
 /** No datagram holds this much, so appends of this size arrive in order. */
 const largeBytesMin = 64 * 1024;
 
+/** After an outage, the transport reports no transfer until the follower's first ack. */
+const firstAckMsMax = 500;
+
 /** An append of the entries from `first` to `last`. */
 interface LargeAppend {
   readonly first: number;
@@ -63,8 +66,9 @@ export class LargeAppends {
 
   /** Whether a small append may overtake a large one. The follower would then reject the next large one, too. */
   #wouldWaste({ next }: Follower, { appends, sendingMs }: InFlight): boolean {
-    const { log, now, parameters } = this.#server;
-    if (sendingMs < now || appends.some(({ last }) => last + 1 === next)) return false;
+    const { links, log, now, parameters } = this.#server;
+    const isOver = sendingMs + (links === undefined ? 0 : firstAckMsMax) < now;
+    if (isOver || appends.some(({ last }) => last + 1 === next)) return false;
     return bytesOf(log.slice(next, Math.min(log.last + 1 - next, parameters.catchUpOpsMax))) >= largeBytesMin;
   }
 

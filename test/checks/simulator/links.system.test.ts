@@ -8,6 +8,7 @@ import { linkFlag, linkText } from '../../../src/cli/commands/simulate/link-flag
 import { planSimulation, type SimulateFlags } from '../../../src/cli/commands/simulate.js';
 import { Inbox } from '../../../src/network/inbox.js';
 import { systemNamed } from '../../../src/registry/systems.js';
+import { SupplyScale } from '../../../src/replication/host/supply-scale.js';
 import { E } from '../../../src/spec/prelude.js';
 import { runOnLink } from './link-runs.js';
 
@@ -16,6 +17,8 @@ afterEach(() => vi.restoreAllMocks());
 it.each([
   ['ironrsm', 'rtt=150,mbit=20,bytes=1000000', 10, { transfers: 0 }],
   ['raft', 'rtt=30,mbit=20,loss=1', 5, { transfers: 1 }],
+  ['ironrsm', 'rtt=30,bytes=600000', 10, { transfers: 0 }],
+  ['raft', 'rtt=150,bytes=1000000', 10, { transfers: 0 }],
   ['ironkv', 'rtt=150', 10, {}],
   ['ironkv-replicated', 'rtt=150,bytes=600000', 5, {}],
 ])('%s sends large values about once at %s', async (system, link, seed, more) => {
@@ -24,6 +27,13 @@ it.each([
   expect(linkCosts).toMatchObject({ elections: 0, failedCalls: 0, ...more });
   expect(linkCosts?.wirePerByte).toBeGreaterThan(1);
   expect(linkCosts?.wirePerByte).toBeLessThan(1.5);
+});
+
+it('transfers a state in larger pieces before protocol version 5', async () => {
+  const scales = vi.spyOn(SupplyScale.prototype, 'ofPiece');
+  const { found, linkCosts } = await runOnLink('ironrsm', 'rtt=70,bytes=200000', { seed: 5, holdVersion: 4 });
+  expect([found, linkCosts?.transfers]).toEqual([undefined, 1]);
+  expect(Math.max(...scales.mock.results.map(({ value }) => value))).toBeGreaterThan(2);
 });
 
 it('wormpaxos sends no more than the two copies of its protocol', async () => {

@@ -52,6 +52,7 @@ export class BulkScript {
   readonly #excesses: string[] = [];
   #phase = 'the first writes';
   #writes = 0;
+  #electionsMax = 0;
   /** The sums over all phases. */
   readonly #total = { bytes: 0, payloadBytes: 0, allowedBytes: 0 };
 
@@ -133,11 +134,14 @@ export class BulkScript {
   *#outage(leader: EndPoint, follower: EndPoint): Task {
     const { links, link, time } = this.#parts;
     links.isolated = follower;
+    // Such a follower elects itself. On its return, it may be deposed by a peer that still suspects it.
+    if (this.#store.lacksPreVote) this.#electionsMax = 3;
     yield* this.#measured('large writes without a follower', keys.length, this.#each(keys, link.valueBytes));
     // Outlast the transport's own retransmissions, so that the engine has to repair the gap.
     yield* this.#sleep(pacingDefaults.giveUpMs + 1000);
     links.isolated = undefined;
     yield* this.#measured('the return of a follower', keys.length, this.#caughtUp(leader, follower, time.nowMs));
+    this.#electionsMax = 0;
   }
 
   *#caughtUp(leader: EndPoint, follower: EndPoint, sinceMs: number): Task {
@@ -177,9 +181,8 @@ export class BulkScript {
     total.allowedBytes += allowedBytes;
     this.#costs.wirePerByte = Number((total.bytes / total.payloadBytes).toFixed(2));
     const copies = Math.min(links.smallLosses - lossesBefore, copiesAfterLossMax);
-    const isCutOff = links.isolated !== undefined && this.#store.lacksPreVote === true;
     this.#bound('bytes to one machine', bytes, allowedBytes + copies * link.valueBytes);
-    this.#bound('elections', elections() - electionsBefore, isCutOff ? 1 : 0);
+    this.#bound('elections', elections() - electionsBefore, this.#electionsMax);
     this.#bound('failed calls', this.#costs.failedCalls, 0);
     this.#bound('state transfers', this.#store.transfers?.() ?? 0, 1);
   }

@@ -8,6 +8,7 @@ import { equalBytes } from '../../../spec/bytes.js';
 import { holds, violated } from '../../../spec/check.js';
 import type { ServiceReplica } from '../../protocol/state.js';
 import type { Message, ServiceMessage } from '../../shared/messages.js';
+import { supplyScaleMax } from '../../shared/streaming.js';
 import { readName, requestName } from '../../spec.js';
 import type { ServiceHistory } from '../history/history.js';
 import { reachedBy } from './states.js';
@@ -61,7 +62,8 @@ export const suppliesAreBounded: Invariant = everyAnswer(
     const { catchUpOpsMax, catchUpBytesMax } = after.constants.configuration.parameters;
     const batches = answer.batches.length;
     const bytes = answer.batches.reduce((sum, { length }) => sum + length, 0);
-    return batches === 1 || (batches <= catchUpOpsMax && bytes <= catchUpBytesMax) ? undefined : { batches, bytes };
+    const bytesMax = catchUpBytesMax * supplyScaleMax(catchUpBytesMax);
+    return batches === 1 || (batches <= catchUpOpsMax && bytes <= bytesMax) ? undefined : { batches, bytes };
   },
 );
 

@@ -5,7 +5,8 @@ import { equalBytes } from '../../../spec/bytes.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import type { ServiceReplica } from '../../protocol/state.js';
-import { type Cursor, digestOf, type Message, type ServiceMessage } from '../../shared/messages.js';
+import { type Cursor, digestOf, type Message, type ServiceMessage, versionOf } from '../../shared/messages.js';
+import { supplyScaleMax } from '../../shared/streaming.js';
 import type { ServiceCluster, ServiceHistory } from '../history/history.js';
 
 type Invariant = ClusterInvariant<ServiceReplica, ServiceMessage, ServiceHistory>;
@@ -36,13 +37,17 @@ export const suppliedOperationsWereChosen: Invariant = everyPacket(
  * The expected piece at a cursor. It costs only as much as the piece, because the encoded sessions are cached and the
  * application splits its own state.
  */
-const foldedPiece = ({ opn, at }: Message<'statePiece'>, history: ServiceHistory): FoldedPiece | undefined => {
+const foldedPiece = (
+  { opn, at }: Message<'statePiece'>,
+  history: ServiceHistory,
+  scale = 1,
+): FoldedPiece | undefined => {
   const { app, parameters } = history.configuration;
   const fold = history.folds[opn];
   const sessions = history.sessionsAt(opn);
   if (fold === undefined || sessions === undefined) return undefined;
   if (at.tag === 'app') {
-    const piece = app.piece(fold.app, at.after, parameters.pieceBytesMax);
+    const piece = app.piece(fold.app, at.after, parameters.pieceBytesMax * scale, versionOf(fold.membership));
     return piece && { bytes: piece.bytes, next: piece.next === null ? null : { tag: 'app', after: piece.next } };
   }
   const end = Math.min(sessions.length, at.offset + parameters.pieceBytesMax);
@@ -64,7 +69,11 @@ export const piecesAreOfTheFold: Invariant = everyPacket(
     const sender = senderOf(p, c);
     if (sender === undefined) return undefined;
     const { opn, at, bytes, next, digest } = p.message;
-    const piece = foldedPiece(p.message, c.history);
+    const scaleMax =
+      p.message.offset === undefined ? supplyScaleMax(c.history.configuration.parameters.pieceBytesMax) : 1;
+    let piece = foldedPiece(p.message, c.history);
+    for (let scale = 2; scale <= scaleMax && piece !== undefined && !equalValues(piece.next, next); scale++)
+      piece = foldedPiece(p.message, c.history, scale);
     if (piece === undefined) return { sender, opn, at, chosen: c.history.folds.length - 1 };
     const same = equalBytes(piece.bytes, bytes);
     const sameNext = equalValues(piece.next, next);
