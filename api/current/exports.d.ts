@@ -212,7 +212,7 @@ interface Application<A> {
   readonly initial: A;
   apply(state: A, request: Uint8Array, timeMs: number): Applied$replication<A>;
   applyMany?(state: A, requests: readonly Uint8Array[], timeMs: number): AppliedMany<A>;
-  piece(state: A, after: Uint8Array | null, bytesMax: number): Piece | undefined;
+  piece(state: A, after: Uint8Array | null, bytesMax: number, protocolVersion?: number): Piece | undefined;
   join(state: A, bytes: Uint8Array): E.Either<string, A>;
   sizeOf?(state: A): {
     readonly value: number;
@@ -402,9 +402,13 @@ declare class Backlog {
   readonly waiting: WaitingQueue<Request$ironkeel<Command$ironkv>>;
   underWay: number;
   silentSinceMs: number;
-  constructor({ retryMs, retryMsMax }: RetryOptions, waiting?: WaitingQueue<Request$ironkeel<Command$ironkv>>);
+  quickestMs: number;
+  constructor({ retryMs, retryMsMax, allowsDistance }: BacklogOptions, waiting?: WaitingQueue<Request$ironkeel<Command$ironkv>>);
   readonly hopelessMs: ({ timeoutMs }: Request$ironkeel<Command$ironkv>) => number;
 }
+type BacklogOptions = RetryOptions & {
+  readonly allowsDistance?: boolean;
+};
 interface Backup extends RestoreReport {
   readonly saved: readonly (Saved & {
     readonly file: string;
@@ -544,15 +548,18 @@ interface BulkCall {
 interface BulkSession {
   call(key: string, value: Uint8Array | undefined, timeoutMs: number): BulkCall;
 }
-interface BulkStore {
+interface BulkStore<M = unknown> {
+  readonly resequencer: (host: EndPoint) => Resequencer<M>;
   readonly sessions: readonly BulkSession[];
   readonly move?: (firstKey: string) => BulkCall;
+  readonly extraCopies?: number;
+  readonly lacksPreVote?: boolean;
   readonly transfers?: () => number;
 }
 interface BulkWorkload {
   readonly retainBytesMax: number | undefined;
   readonly isGrouped?: boolean;
-  drive(store: BulkStore): Progress;
+  drive<M>(store: BulkStore<M>): Progress;
 }
 interface Bundle<C, H, S, M, Step, G, Spec, SpecStep> {
   readonly constants: C;
@@ -1205,6 +1212,7 @@ interface ClusterJournals {
   readonly cluster: JournalHeader;
   readonly nodes: readonly NodeJournal[];
   readonly histories: readonly string[];
+  readonly builds?: readonly string[];
 }
 declare class ClusterJudge<T extends SystemTypes> {
   #private;
@@ -1372,7 +1380,7 @@ interface Conflict {
 }
 declare class CongestionControl {
   #private;
-  constructor(slowMs: number, waitMsMax: number);
+  constructor(slowMs: number, waitMsMax: number, allowsDistance?: boolean);
   get holdsBack(): boolean;
   get expectedMs(): number;
   get waitMs(): number;
@@ -2822,6 +2830,7 @@ type HistoryVerdict = {
   readonly answer: "linearizable";
   readonly model?: string;
   readonly completed?: Readonly<Record<string, number>>;
+  readonly isEmpty?: boolean;
 } | {
   readonly answer: "not";
   readonly violation: Violation;
@@ -2878,8 +2887,10 @@ interface HostFront {
   readonly pieces: Pieces;
   life(): number;
   capture(): Image;
+  plainState?(): unknown;
   install(index: number, image: Image): boolean;
   firstEntry?(): Uint8Array;
+  mayStream?(): boolean;
 }
 type HostGuard = <A extends readonly unknown[], R>(question: (...args: A) => R, otherwise: R) => (...args: A) => R;
 declare class HostJudge<T extends HostTypes> {
@@ -2962,6 +2973,7 @@ interface HostRefinement<T extends HostTypes> {
       readonly without: (state: T["state"]) => T["state"];
       readonly droppedSince?: number;
     };
+    readonly continuesWalSince?: number;
   };
 }
 interface HostResource<S> {
@@ -3156,6 +3168,11 @@ type Inline<A> = Schema<A> & object;
 interface Inner extends InnerMessages {
   readonly protocol: ActionProtocol<unknown, unknown, InnerMessage, ActionStep<InnerMessage>>;
   readonly image: StateImage<unknown>;
+  readonly plain?: {
+    readonly strip: (state: unknown) => unknown;
+    readonly restore: (own: unknown, stored: unknown) => unknown;
+    readonly wholeImageOf: (stored: unknown) => Image;
+  };
   readonly first: readonly string[];
   readonly chosen: readonly string[];
   readonly hasLeft: (state: unknown) => boolean;
@@ -3365,6 +3382,7 @@ interface JournalIdentity {
   readonly node: string;
   readonly life?: number;
   readonly recovery?: Recovery;
+  readonly followsStep?: number;
   readonly hasStateDigests?: boolean;
   readonly protocolVersion?: number;
   readonly incarnation: number;
@@ -4088,6 +4106,7 @@ interface Links {
   isSendingTo(peer: EndPoint): boolean;
   hasBacklog(peer: EndPoint): boolean;
   isArrivingFrom(peer: EndPoint): boolean;
+  windowBytes(peer: EndPoint): number;
 }
 type Literal = string | number | boolean | null;
 interface LiveKey {
@@ -5083,6 +5102,7 @@ interface NodeHealth {
     readonly to: EndPoint;
     readonly doneBytes: number;
     readonly isOutrun: boolean;
+    readonly headBytes?: number;
   }[];
   readonly owed: number;
   readonly sessionsMissed?: number;
@@ -5093,6 +5113,11 @@ interface NodeJournal {
   readonly files: readonly string[];
   readonly version?: number;
   readonly restarts?: readonly NodeJournal[];
+}
+interface NodeOperations {
+  restart(host: EndPoint): boolean;
+  replace(host: EndPoint): boolean;
+  settled(): Progress;
 }
 interface NodeParts<M, W> extends HostParts<M, W> {
   readonly clusterName: string;
@@ -5363,6 +5388,7 @@ declare class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     Uint8Array
   ], undefined>;
   weigh(lo: string, hi: string | null): Weight;
+  copy(): OrderedTable;
   keys(): Generator<string, undefined>;
   values(): Generator<Uint8Array, undefined>;
   entries(): Generator<[
@@ -5956,6 +5982,7 @@ interface Pieces {
     readonly next: Uint8Array | null;
   } | undefined;
   join(app: unknown, bytes: Uint8Array): E.Either<string, unknown>;
+  unsplit?(state: unknown): Image;
 }
 interface Place {
   readonly address: string;
@@ -5988,6 +6015,9 @@ type PlainFields = Readonly<Record<string, Schema<unknown> & {
   readonly hasDefault?: never;
   readonly input?: never;
 }>>;
+interface PlainMachine extends Omit<SnapshotHead, "inner"> {
+  readonly inner: unknown;
+}
 interface Plan {
   readonly before: readonly LoggedAction[];
   readonly after: readonly LoggedAction[];
@@ -6272,6 +6302,10 @@ interface QuotaStatus {
     readonly node: EndPoint;
     readonly bytes: number;
   };
+  readonly smallJoiners?: readonly {
+    readonly node: EndPoint;
+    readonly bytes: number;
+  }[];
 }
 interface Raft {
   readonly term: number;
@@ -6682,8 +6716,10 @@ declare class Replica$transformer<H extends HostMachine<InnerMessage>> {
   get clockAction(): string | undefined;
   apply({ data, stamp }: Entry$raft, leads: boolean, isSettled: boolean): void;
   answer(source: EndPoint, message: InnerMessage, timeMs: number): unknown;
+  get pieces(): Pieces;
   capture(): Image;
-  install({ head, app }: Image): boolean;
+  plainState(): PlainMachine | undefined;
+  install(image: Image): boolean;
 }
 interface Replica$wormpaxos extends ServiceReplica<Parameters$wormpaxos> {
   readonly control: Control;
@@ -7025,7 +7061,7 @@ interface Retry {
 }
 declare class RetryClock {
   #private;
-  constructor(options: RetryOptions);
+  constructor(options: RetryOptions, allowsDistance?: boolean);
   get wakeAtMs(): number;
   wakeBy(timeMs: number): void;
   sleepUntil(timeMs: number): void;
@@ -7549,6 +7585,7 @@ interface ServeOptions extends NodeEvents {
   readonly acceptChangedCode?: boolean | undefined;
   readonly onCodeChanged?: (message: string) => void;
   readonly onCodeUnchecked?: (message: string) => void;
+  readonly onAwaitingSwitch?: (message: string) => void;
   readonly switchWithMajority?: boolean | undefined;
   readonly repair?: boolean | undefined;
   readonly versionMin?: number | undefined;
@@ -7762,7 +7799,7 @@ declare class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A 
   readonly transfer: Transfer;
   constructor(configuration: Configuration<P>, me: EndPoint);
   admit(source: EndPoint, message: AdmittedMessage): Request$shared | undefined;
-  onTransfer(source: EndPoint, message: TransferMessage): boolean;
+  onTransfer(source: EndPoint, message: TransferMessage, scale?: number): boolean;
   sendStatus(asker: EndPoint, nonce: number, { view, leading, truncationPoint }: Pick<Message<"status">, "view" | "leading" | "truncationPoint">): void;
   get hasAnsweredEnough(): boolean;
   answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, "round" | "opn">, isSettled?: boolean): number;
@@ -8275,6 +8312,8 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly history?: ClientHistory<T["message"], T["state"]>;
   readonly tally?: Tally<T> | undefined;
   readonly codeOf?: ((host: EndPoint) => HostCode<T["constants"]>) | undefined;
+  readonly rollOut?: ((nodes: NodeOperations) => Iterable<Progress>) | undefined;
+  onEnd?(): void;
   onProcess?(process: SimulatedProcess<T["state"]>): void;
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
   readonly selfTests?: Readonly<Record<string, () => void>> | undefined;
@@ -8423,6 +8462,12 @@ interface SnapshotFile {
   readonly facts: SnapshotFacts;
   readonly state: unknown;
   readonly digest: string;
+}
+interface SnapshotHead {
+  readonly time: number;
+  readonly started: boolean;
+  readonly directory: readonly GroupRoster[];
+  readonly inner: Uint8Array;
 }
 interface SnapshotParts<S> {
   readonly holds: (state: S) => string;
@@ -8860,6 +8905,7 @@ interface Swept {
 interface Switchover<S, M> {
   readonly message: (version: number) => M;
   readonly active: (state: S) => number;
+  readonly skipsVersions?: boolean;
   readonly quota?: {
     readonly since: number;
     readonly message: (limitBytes: number) => M;
@@ -8892,7 +8938,7 @@ interface System extends SystemShape, StoredMessages {
   readonly simulationOptions?: SimulationOptions;
   counterexamples(application?: string, steering?: Steering): Promise<Counterexamples>;
   scenario(text: string): Promise<string>;
-  audits(cluster: WrittenCluster, each?: readonly WrittenCluster[]): Promise<Audits>;
+  audits(cluster: WrittenCluster, each?: readonly WrittenCluster[], builds?: readonly string[]): Promise<Audits>;
   readonly explorations: Readonly<Record<string, ExplorationEntry>>;
 }
 interface SystemCommand<F extends CommandFlags = CommandFlags> {
@@ -9327,9 +9373,12 @@ declare class Transfer {
   readonly outbound: Map<EndPoint, Outbound$host>;
   inbound: InboundState | undefined;
   constructor(application: AnyApplication, cluster: Cluster$host, scope: ServiceScope, executor: Executor);
-  onCatchUpRequest(sender: EndPoint, { opn }: Message<"catchUpRequest">): void;
+  scaleFor(sender: EndPoint, message: {
+    readonly tag: string;
+  }): number | undefined;
+  onCatchUpRequest(sender: EndPoint, { opn }: Message<"catchUpRequest">, scale?: number): void;
   onCatchUpSupply(sender: EndPoint, { opn, batches, opsComplete }: Message<"catchUpSupply">): void;
-  onStateRequest(sender: EndPoint, { opn, at, offset }: Message<"stateRequest">): void;
+  onStateRequest(sender: EndPoint, { opn, at, offset }: Message<"stateRequest">, scale?: number): void;
   onStatePiece(sender: EndPoint, message: Message<"statePiece">): ExecutedState | undefined;
   reported(sender: EndPoint, opsComplete: number): void;
   isAhead(replica: EndPoint): void;
@@ -9465,6 +9514,7 @@ declare class Ttls {
   constructor(table: OrderedTable, versions: KeyVersions$ironkv, scope: StepScope$ironkv, { lookedAtMax }: Sizes$ironkv);
   get time(): number;
   leftMs(key: string): number | null;
+  frozen(): Pick<ReadonlyMap<string, number>, "get">;
   give(key: string, ttlMs: number | null): void;
   remove(key: string): void;
   settle(key: string): void;
@@ -9588,10 +9638,12 @@ interface UpgradeRequest extends Partial<ServiceCommand> {
 interface Usage {
   readonly limitBytes?: number;
   readonly usedBytes?: number;
+  readonly version?: number;
 }
 interface Usage$transformers {
   readonly limitBytes?: number;
   readonly usedBytes?: number;
+  readonly version?: number;
 }
 declare class UsageError extends Error {
   readonly name = "UsageError";
@@ -10247,6 +10299,7 @@ declare const busy: NetworkSemantics;
 declare const bytesOfKey: (text: string) => Uint8Array;
 declare const bytesOfRequest: (request: Request$shared) => number;
 declare const bytesOfStep: ({ events }: StepRecord<unknown>) => number;
+declare const bytesOfValue: (value: unknown, bytesMax?: number) => number;
 declare const callKey: ({ op, key, args }: Call) => string;
 declare const callOf: (command: Command) => Call;
 declare const callSchema: Schema<Call$wormspace>;
@@ -10406,7 +10459,7 @@ declare const coreParameterTable: {
   ];
 };
 declare const counter: {
-  piece: (state: number, after: Uint8Array | null, bytesMax: number) => Piece | undefined;
+  piece: (state: number, after: Uint8Array | null, bytesMax: number, protocolVersion?: number) => Piece | undefined;
   join: (state: number, bytes: Uint8Array) => E.Either<string, number>;
   name: string;
   initial: number;
@@ -13724,7 +13777,7 @@ declare const primaryBackup$transformers: <A>(given: StateMachine<A> | ServiceOv
 declare const processActions: (toSelf: boolean) => ((index: number) => ServiceAction);
 declare const processTransfer: <S extends ServiceReplica>(s: S, source: EndPoint, message: {
   readonly tag: string;
-}) => Effect<S>;
+}, witness?: number) => Effect<S>;
 declare const projectedComponent: <H, S, OH, OS>(component: Component<H, S>, hostOf: (host: OH) => H, stateOf: (state: OS) => S) => Component<OH, OS>;
 declare const protocolModel: <C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) => ActionModel<ExploredCluster<S, M, G>, HostStep<Step>>;
 declare const protocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T & Table<S>) => ActionProtocol<C, S, M, StepsIn<T, M>>;
@@ -15089,6 +15142,11 @@ declare const update: (f: Data, key: Data, change: (old: Data) => Data) => Data;
 declare const valueBytesIn: (command: KeyCommand | Read$ironkv) => number;
 declare const valueBytesLimit: number;
 declare const valueBytesMax = 1048576;
+declare const valuePieces: {
+  readonly bytesOf: typeof bytesOfValue;
+  readonly piece: typeof pieceOf;
+  readonly join: typeof joinPiece;
+};
 declare const valueTooLarge: (bytes: number) => ValueTooLarge;
 declare const vard: TypedSystem<RaftTypes<VardState>>;
 declare const vardMachine: StateMachine<VardState>;
@@ -20440,6 +20498,7 @@ declare namespace entry_ironkeel_replication_shared {
   export { stampOf };
   export { tickPeriodMs };
   export { tickSilenceMsMax };
+  export { valuePieces };
   export { versionOf };
   export { viewFields };
   export { viewOf };
