@@ -12,6 +12,7 @@ import type { Sparse } from '../api/protobuf.js';
 import type { Gateway } from '../gateway/gateway.js';
 import { type Response, WatchStream } from '../gateway/watch-stream.js';
 import { eventsDue } from '../spec.js';
+import { completeRevision } from '../store/state.js';
 import type { World } from './clients.js';
 import type { Requests } from './requests.js';
 
@@ -70,7 +71,10 @@ class CheckedStream {
       this.#fail('a progress request is answered once all watches have caught up', { revision });
     const wasFull = this.isFull;
     this.isFull &&= random.chance(0.5);
-    const due = { revision: this.#gateway.replica.state.revision, watches, wantsProgress: this.#wantsProgress };
+    // Watches wait for a large delete, whose events exist only once its keys are removed.
+    const { state } = this.#gateway.replica;
+    const complete = completeRevision(state);
+    const due = { revision: complete, watches, wantsProgress: this.#wantsProgress && complete === state.revision };
     this.#due = this.isFull ? undefined : due;
     if (wasFull) this.#stream.resume();
     if (random.chance(0.3)) this.#stream.notify();
