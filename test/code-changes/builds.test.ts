@@ -180,6 +180,18 @@ describe('an ignored write', () => {
   freeze(state);
 
   it.each([
+    ['s.n = 1', true],
+    ['delete s.n', true],
+    ['"use strict"; Reflect.set(s, "n", 1)', true],
+    ['"use strict"; s.n = 1', false],
+    ['"use strict"; delete s.n', false],
+    ['Object.assign(s, { n: 1 })', false],
+  ])('is told from a write that throws and is caught: %s', (code, isIgnored) => {
+    const write = new Function('s', code);
+    expect(writesTo([state.list[0]], (s) => E.tryCatch(() => write(s), String))).toBe(isIgnored);
+  });
+
+  it.each([
     ['an array', (s, use) => s.list.map(use)],
     ['a shallow copy', (s, use) => use({ ...s }.list[0])],
     ['a derived map', (s, use) => use(s.map.set('b', 1).get('a'))],

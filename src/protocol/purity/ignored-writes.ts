@@ -10,6 +10,25 @@ import { runsDiffer } from './runs-differ.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
+/**
+ * Whether a refusal by the running proxy `trap` throws in its caller, which may then catch it and use a copy. V8 hides
+ * the function of a stack frame in strict mode. Without a stack trace, the answer is no.
+ */
+const refusalThrows = (trap: (...args: never[]) => boolean): boolean => {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  const trace: { stack?: readonly NodeJS.CallSite[] } = {};
+  Object.assign(Error, { prepareStackTrace: (_: Error, frames: unknown) => frames, stackTraceLimit: 1 });
+  try {
+    Error.captureStackTrace(trace, trap);
+    const caller = trace.stack?.[0];
+    if (caller?.getFunction === undefined || caller.getFunction() !== undefined) return false;
+    // Built-in functions have no line, and only those of Reflect return false instead of throwing.
+    return caller.getLineNumber() !== null || !['set', 'deleteProperty'].includes(caller.getFunctionName() ?? '');
+  } finally {
+    Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+  }
+};
+
 /** Views are made on access, so their cost depends on what the code reads, and not on the size of the state. */
 class Views {
   hasWrite = false;
@@ -25,15 +44,19 @@ class Views {
   };
 
   #ofFrozen(value: object): object {
-    const refuse = (isChange: boolean): boolean => {
-      this.hasWrite ||= isChange;
+    const refuse = (isChange: boolean, trap: typeof set): boolean => {
+      this.hasWrite ||= isChange && !refusalThrows(trap);
       return !isChange;
     };
+    const set = (_: object, key: string | symbol, given: unknown): boolean =>
+      refuse(!Object.is(given, this.of(Reflect.get(value, key))), set);
+    const deleteProperty = (_: object, key: string | symbol): boolean =>
+      refuse(Object.hasOwn(value, key), deleteProperty);
     // A proxy of the frozen object itself would have to return its fields as they are.
     return new Proxy(Array.isArray(value) ? [...value] : { ...value }, {
       get: (_, key) => this.of(Reflect.get(value, key)),
-      set: (_, key, given) => refuse(!Object.is(given, this.of(Reflect.get(value, key)))),
-      deleteProperty: (_, key) => refuse(Object.hasOwn(value, key)),
+      set,
+      deleteProperty,
       // These throw in any mode. Code that freezes its own input is judged by a copy.
       defineProperty: () => false,
       preventExtensions: () => false,
@@ -60,7 +83,7 @@ class Views {
   }
 }
 
-/** Whether `run`, which has succeeded on the frozen `args`, tries to change them. */
+/** Whether `run`, which has succeeded on the frozen `args`, makes a write to them that is ignored. */
 export const writesTo = <A extends readonly unknown[]>(args: A, run: (...args: A) => unknown): boolean => {
   const views = new Views();
   const clone = structuredClone;
