@@ -144,4 +144,5 @@ it.each([['raft', 1], ...campaignOnly(['ironrsm', 2])])(
     expect(misfit(releases, load.calls)).toBeUndefined();
     expect(misfit(releases.toReversed(), load.calls)).toBeDefined();
   },
+  sized(600_000, 1_800_000),
 );
