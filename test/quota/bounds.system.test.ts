@@ -168,8 +168,9 @@ it("IronRSM's queue for a peer follows the budget, and still holds a promise wit
 it('an audit accepts nodes with different memory budgets, but not with different shared parameters', () => {
   const header = (parameters: object) =>
     ({ system: 'ironrsm', cluster: 'test', nodes: [], parameters }) as unknown as JournalHeader;
-  expect(whyNotPartOf(header({}), header({ heldBytesMax: MiB, retainBytesMax: MiB }))).toBeUndefined();
-  expect(whyNotPartOf(header({}), header({ sessionsMax: 5 }))).toContain('another cluster configuration');
+  const journals = { cluster: header({}), nodes: [], histories: [] };
+  expect(whyNotPartOf(journals, header({ heldBytesMax: MiB, retainBytesMax: MiB }))).toBeUndefined();
+  expect(whyNotPartOf(journals, header({ sessionsMax: 5 }))).toContain('another cluster configuration');
 });
 
 it('the log names the node that sets the quota, and reports a full store once', () => {
