@@ -36,6 +36,7 @@ export class NodeWatch {
   #looks = 0;
   #looksWithoutQuorum = 0;
   #looksWithoutLeader = 0;
+  #awaitsLeader = false;
   #last: NodeHealth | undefined;
   #versions: VersionStatus | undefined;
   #answering: ReadonlyMap<EndPoint, boolean> = new Map();
@@ -133,7 +134,10 @@ export class NodeWatch {
 
   #compare(before: NodeHealth, now: NodeHealth): void {
     const { leader, behind, sessionsMissed = 0 } = now;
-    if (leader !== undefined && leader.view !== before.leader?.view) {
+    // A poll during an election sees the new view before it has a leader.
+    const isElected = this.#awaitsLeader && leader?.address !== undefined;
+    if (leader !== undefined && (isElected || leader.view !== before.leader?.view)) {
+      this.#awaitsLeader = leader.address === undefined;
       const name = leader.address === undefined ? undefined : this.#nameOf(leader.address);
       this.#log('info', 'leader', { leader: name, view: leader.view });
     }

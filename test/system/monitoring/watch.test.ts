@@ -45,6 +45,14 @@ describe('the log of a node has one line', () => {
     ]);
   });
 
+  it('for the winner of an election that it saw in progress', () => {
+    const inView = (view: string, address?: never) => ({ health: { leader: { view, address } } });
+    expect(told(inView('1', a), inView('2'), inView('2'), inView('2', b), inView('2'), inView('2', b))).toEqual([
+      ['leader', { leader: undefined, view: '2' }],
+      ['leader', { leader: 'b', view: '2' }],
+    ]);
+  });
+
   it('for a peer that is lost, and one when it is back', () => {
     expect(
       told({}, { peers: [peer(true)] }, { peers: [peer(false)] }, { peers: [peer(false)] }, { peers: [peer(true)] }),
