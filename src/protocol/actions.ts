@@ -32,6 +32,8 @@ export interface Action<S, M, W = unknown, Fields = unknown> {
   readonly timed: boolean;
   /** Set by `onBoot`. */
   readonly boots?: true;
+  /** Accepts a step without a witness, such as one in a WAL from before the action had a choice. */
+  readonly isWitnessOptional?: true;
   /** For an action without a packet, the earliest clock time at which it is enabled, in milliseconds. */
   readonly dueMs: (state: S) => number;
   /** Witnesses worth trying, the best one first; a host may choose others. */
@@ -206,7 +208,8 @@ class ActionTable<S, M extends Tagged> {
     if (consumes !== (packet !== undefined)) return undefined;
     const timed = action === undefined ? this.#ignoresByTime(packet as Packet<M>) : action.timed;
     if (timed && timeMs === undefined) return undefined;
-    if (witness === undefined && action !== undefined && action.witnesses !== settled) return undefined;
+    const needsWitness = action !== undefined && action.witnesses !== settled && action.isWitnessOptional !== true;
+    if (witness === undefined && needsWitness) return undefined;
     return stepWith(tag, packet, timed ? timeMs : undefined, witness);
   }
 

@@ -69,6 +69,15 @@ describe.each([
     expect(machines().map((machine) => equalValues(machine, machines()[0]))).toEqual([true, true, true]);
   });
 
+  it('is also split by a leader without host code, while an earlier WAL replays as it was written', async () => {
+    const { transitions, definition } = await lagging();
+    const { protocol } = definition.refinement;
+    const { before } = transitions.find(({ step }) => step.tag === 'takeSnapshot');
+    const headBytes = (step) => protocol.step(before, step).value.state.raft.outbound.head.length;
+    expect(protocol.stepsFor('takeSnapshot', before, undefined, 0).map(headBytes)).toEqual([0]);
+    expect(headBytes(protocol.stepOf('takeSnapshot'))).toBeGreaterThan(100_000);
+  });
+
   it('reaches a follower of release 0.4.0, which pulls every cursor as it is, as one text', async () => {
     const { run, deliver, stopped, leader, receiver, server, pieces } = await lagging();
     const whole = server.front.capture().head;

@@ -144,6 +144,17 @@ describe.each(['ironrsm', 'raft', 'wormpaxos'])('a state transfer of %s', (engin
   });
 });
 
+it('Raft retains the log for a receiver that takes a minute to install its snapshot', async () => {
+  const { until, hasKeys, stopped, receiver, sent, run, put, pieces } = await transferring('raft');
+  until(() => pieces().at(-1)?.message.next === null);
+  // The last pieces wait in its inbox.
+  stopped.add(receiver);
+  for (let i = 0; i < 30; i++, run(2000)) put(keys + i);
+  stopped.clear();
+  until(hasKeys(keys + 30));
+  expect(new Set(sent.flatMap(({ message }) => (message.tag === 'snapshot' ? [message.index] : []))).size).toBe(1);
+});
+
 describe('a sender that never releases a stalled transfer is reported', () => {
   type Step = Transition<HostTypes>;
 

@@ -42,6 +42,10 @@ export class SnapshotStream {
     this.isOutrun = isOutrun;
   }
 
+  get isAllSent(): boolean {
+    return this.#next === null;
+  }
+
   /** A pull acknowledges the pieces before `at`. Returns whether any of them was in flight. */
   acknowledge(at: Cursor, nowMs: number): boolean {
     const all = this.#inFlight;

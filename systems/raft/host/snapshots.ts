@@ -17,6 +17,9 @@ import type { Replication } from './replication.js';
 import type { Follower, ReceivedSnapshot, SentSnapshot, Server } from './server.js';
 import { isExpected, type Piece, SnapshotStream } from './snapshot-stream.js';
 
+/** A group's member is silent while it installs a snapshot, for a time that grows with the number of keys. */
+const installTimeouts = 10 * snapshotIdleTimeouts;
+
 /** Both sides of a snapshot transfer, and the compaction that makes one necessary. */
 export class Snapshots {
   readonly #server: Server;
@@ -146,9 +149,9 @@ export class Snapshots {
     return piece && { at, bytes: piece.bytes, next: piece.next === null ? null : { tag: 'app', after: piece.next } };
   }
 
-  #isLive({ receivedBytesMax, progressMs }: SnapshotStream): boolean {
+  #isLive({ receivedBytesMax, progressMs }: SnapshotStream, timeouts = snapshotIdleTimeouts): boolean {
     const { now, parameters } = this.#server;
-    return receivedBytesMax > 0 && now - progressMs < snapshotIdleTimeouts * parameters.electionTimeoutMs;
+    return receivedBytesMax > 0 && now - progressMs < timeouts * parameters.electionTimeoutMs;
   }
 
   /** Follows a peer through the log after its snapshot, until it has caught up. */
@@ -168,7 +171,8 @@ export class Snapshots {
     const { lead, applied, parameters } = this.#server;
     for (const peer of lead?.peers ?? []) {
       const stream = this.#streams.get(peer);
-      if (stream?.needed !== base || !this.#isLive(stream)) continue;
+      if (stream?.needed !== base) continue;
+      if (!this.#isLive(stream, stream.isAllSent ? installTimeouts : snapshotIdleTimeouts)) continue;
       const fits = bytes <= catchUpFactor * parameters.retainBytesMax + stream.receivedBytesMax / 2;
       if (fits && applied - base <= catchUpFactor * parameters.retainOpsMax + stream.receivedBytesMax / 4096)
         return true;

@@ -13,7 +13,7 @@ import {
 } from '../../../src/protocol/index.js';
 import type { Image, Pieces } from '../shared/core.js';
 import { type Cursor, type Peered, type PeerMessage, peerTags } from '../shared/messages.js';
-import { splitImage } from '../shared/split-image.js';
+import { isWorthSplitting, splitImage } from '../shared/split-image.js';
 import {
   campaignBegun,
   campaigning,
@@ -143,6 +143,22 @@ const installing = <S extends WithRaft>(front: Front<S>, s: S): Next<S, PeerMess
   return { state: front.withRaft(taken, state), sends };
 };
 
+/** Its witness says that the state is sent as a split image. */
+const takingSnapshot = <S extends WithRaft>(front: Front<S>): Action<S, PeerMessage, boolean | undefined> => ({
+  isWitnessOptional: true,
+  ...actionsOf<S, PeerMessage>()
+    .choosing<boolean | undefined>((s) => [
+      needsSnapshot(s.raft) && isWorthSplitting(front.plainState?.(s)) ? true : undefined,
+    ])
+    .when((s, splits) => {
+      if (!needsSnapshot(s.raft)) return undefined;
+      const plain = splits === true ? front.plainState?.(s) : undefined;
+      const image = plain === undefined ? front.capture(s) : splitImage(plain);
+      const { state, sends } = snapshotTaken(front.contextOf(s), s.raft, image);
+      return { state: front.withRaft(s, state), sends };
+    }),
+});
+
 /** The core's actions for `front`. `M` are all messages of the system, which include Raft's and `boot`. */
 export const coreActions = <S extends WithRaft, M>(front: Front<S>): CoreActions<S, M> => {
   const { contextOf, withRaft, piecesOf } = front;
@@ -189,11 +205,7 @@ export const coreActions = <S extends WithRaft, M>(front: Front<S>): CoreActions
     compact: choosing((s) => compactionTargets(contextOf(s), s.raft, front.baseMin?.(s))).when((s, base) =>
       lifted(s, compacted(s.raft, base)),
     ),
-    takeSnapshot: when((s, splits?: boolean) => {
-      if (!needsSnapshot(s.raft)) return undefined;
-      const state = splits === true ? front.plainState?.(s) : undefined;
-      return lifted(s, snapshotTaken(contextOf(s), s.raft, state === undefined ? front.capture(s) : splitImage(state)));
-    }),
+    takeSnapshot: takingSnapshot(front),
   };
   // The compiler cannot see that a type parameter includes Raft's messages.
   return { deciding, sending } as unknown as CoreActions<S, M>;
