@@ -1,13 +1,14 @@
 /**
  * The operations drill: fills a store behind emulated links, and upgrades, kills, replaces, backs up and restores its
- * nodes while a client writes. It fails if an acknowledged write is lost (docs/performance.md, "The drill").
- * `npm run bench -- drill --store raft --values 5000`.
+ * nodes while a client writes. It fails if an acknowledged write is lost, or if a healthy leader is replaced
+ * (docs/performance.md, "The drill"): `npm run bench -- drill --store raft --values 5000`.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { electionsIn } from './drill/elections.js';
+import { electionsIn, needlessElections } from './drill/elections.js';
 import { probed, startMeter } from './drill/meter.js';
 import { fillReplyCache } from './drill/replies.js';
 import { allReady, backUp, killLeader, replace, restore, rollBack, timeoutMs, upgrade } from './drill/steps.js';
@@ -33,6 +34,8 @@ const { values: flags } = parseArgs({
     memory: { type: 'string', default: 'Infinity' },
     // A regular expression for the names of steps to leave out.
     skip: { type: 'string', default: '^$' },
+    // For a machine so busy that nodes miss their heartbeats.
+    'allow-elections': { type: 'boolean', default: false },
     // A directory for the nodes' logs.
     logs: { type: 'string' },
     'node-options': { type: 'string', default: '' },
@@ -56,7 +59,7 @@ const cluster = await LinkedCluster.create({
   wrap: () => probed(limitMiB, flags['node-options']),
 });
 const isSkipped = (name: string): boolean => new RegExp(flags.skip).test(name);
-const stepsAboveLimit: string[] = [];
+const failures: string[] = [];
 
 const saveLogs = (): void => {
   if (flags.logs === undefined) return;
@@ -71,19 +74,23 @@ const print = (name: string, ...cells: readonly (string | number)[]): void =>
 
 const step = async (name: string, work: () => Promise<unknown>, load?: Writes): Promise<void> => {
   if (isSkipped(name)) return;
-  const [sinceMs, elections, stop] = [performance.now(), electionsIn(cluster), startMeter(cluster)];
+  const [sinceMs, electionsBefore, stop] = [performance.now(), electionsIn(cluster), startMeter(cluster)];
   const working = work();
   const pauseMs = await load?.during(() => working);
   const remark = await working;
   const { cpuMs, peakMiB, stallMs } = stop();
-  if (peakMiB >= limitMiB) stepsAboveLimit.push(name);
+  if (peakMiB >= limitMiB) failures.push(`a node reached ${limitMiB} MiB in the step "${name}"`);
   const seconds = [performance.now() - sinceMs, cpuMs].map((ms) => (ms / 1000).toFixed(1));
+  // A node logs a new leader at its next poll.
+  await sleep(400);
+  const elections = electionsIn(cluster) - electionsBefore;
+  if (!flags['allow-elections']) failures.push(...needlessElections(name, elections));
   print(
     name,
     ...seconds,
     pauseMs?.toFixed(0) ?? '',
     stallMs,
-    electionsIn(cluster) - elections,
+    elections,
     peakMiB,
     ...(typeof remark === 'string' ? [remark] : []),
   );
@@ -143,8 +150,8 @@ try {
   await step('replace again', () => replace(cluster), writes);
   await step('verify again', () => writes.verify());
   await writes.client.close();
-  if (stepsAboveLimit.length > 0) throw new Error(`a node reached ${limitMiB} MiB in: ${stepsAboveLimit.join(', ')}`);
   if (!isSkipped('verify')) console.log('Every acknowledged write was read back.');
+  if (failures.length > 0) throw new Error(failures.join('\n'));
 } finally {
   await cluster.close();
 }

@@ -19,3 +19,12 @@ export const electionsIn = ({ nodes, options }: LinkedCluster): number => {
     }
   return views.size - configurations.size;
 };
+
+/** These steps start a cluster, or may stop its leader. */
+const electingSteps = ['fill', 'roll back', 'upgrade', 'kill the leader', 'kill the sender', 'restore'];
+
+/** The drill's failure if a step had elections although its leader kept running; otherwise nothing. */
+export const needlessElections = (step: string, elections: number): readonly string[] =>
+  elections > 0 && !electingSteps.includes(step)
+    ? [`the step "${step}" had an election although the leader kept running; on a busy machine, pass --allow-elections`]
+    : [];

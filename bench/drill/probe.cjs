@@ -13,10 +13,15 @@ if (isMainThread) {
   const file = openSync('/proc/thread-self/schedstat', 'r');
   const text = Buffer.alloc(80);
   const cpuMs = () => Number.parseInt(text.toString('latin1', 0, readSync(file, text, 0, text.length, 0)), 10) / 1e6;
-  let lastMs = cpuMs();
+  const log = (event, ms) => console.error(JSON.stringify({ time: new Date(), event, ms: Math.round(ms) }));
+  let [lastMs, lastWallMs] = [cpuMs(), performance.now()];
   setInterval(() => {
     const ms = cpuMs() - lastMs;
     lastMs += ms;
-    if (ms > 30) console.error(JSON.stringify({ time: new Date(), event: 'stall', ms: Math.round(ms) }));
+    if (ms > 30) log('stall', ms);
+    // Time without the CPU explains an election that no stall does.
+    const waitedMs = performance.now() - lastWallMs - ms;
+    lastWallMs = performance.now();
+    if (waitedMs > 250) log('blocked', waitedMs);
   }, 10).unref();
 }
