@@ -1,4 +1,5 @@
 /** How the costs of one durable node grow with its keys, beside Redis. */
+import { entryBytes } from '../../src/key-value/quota.js';
 import { type LargeStore, measureLargeStore } from './large-store.js';
 import { ironkeelServer, type RespServer, redisServer, using } from './resp-servers.js';
 import { markdownTable, rounded } from './table.js';
@@ -24,12 +25,17 @@ export const measureSize = async (keys: number): Promise<Size> => {
   return { keys, ours, peer: await using(redisServer(true), costsOf) };
 };
 
+/** The smallest container whose quota holds these keys (docs/guides/deploy.md, "Size the memory"). */
+const containerMiB = (keys: number): number =>
+  10 * Math.ceil((keys * entryBytes('k'.repeat(16), new Uint8Array(128))) / 2 ** 20) + 100;
+
 /** One row for each size. */
 export const growthTable = (sizes: readonly Size[]): string =>
   markdownTable([
-    ['Keys', ...quantities.map(({ title }) => `${title} (Redis)`)],
+    ['Keys', ...quantities.map(({ title }) => `${title} (Redis)`), 'Container'],
     ...sizes.map(({ keys, ours, peer }) => [
       keys.toLocaleString('en-US'),
       ...quantities.map(({ unit, of }) => `${rounded(of(ours))} ${unit} (${rounded(of(peer))})`),
+      `${containerMiB(keys).toLocaleString('en-US')} MiB`,
     ]),
   ]);
