@@ -1,6 +1,7 @@
 /** The stores of the drill, and clients that can read back what they wrote. */
 
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { rangeRequest, rangeResponse, txnRequest } from '../../src/etcd/api/messages.js';
 import { packageRoot } from '../../src/harness/package-root.js';
@@ -64,7 +65,8 @@ const redisClient = async ({ nodes }: LinkedCluster): Promise<BatchClient> => {
   const options = { commandTimeout: timeoutMs, retryStrategy: () => null };
   let isAtLeader = false;
   const open = async (): Promise<Redis> => {
-    const leads = await Promise.all(nodes.map((node) => node.metric('ironkeel_leader')));
+    // A node that reads its data directory answers late, which must not count as a pause of the cluster.
+    const leads = await Promise.all(nodes.map((node) => Promise.race([node.metric('ironkeel_leader'), sleep(300)])));
     isAtLeader = leads.includes(1);
     const { ip } = nodes[Math.max(0, leads.indexOf(Number(isAtLeader)))] as LinkedNode;
     return new Redis(ports.gateway, ip, options).on('error', () => undefined);
