@@ -68,6 +68,22 @@ const removeFile = (path: string): void => {
   }
 };
 
+const isLargeAndDeleted = (file: number): boolean => {
+  try {
+    const { nlink, size } = fstatSync(file);
+    return nlink === 0 && size >= largeFileBytes;
+  } catch {
+    // The file must be closed anyway, and that call reports a bad descriptor.
+    return false;
+  }
+};
+
+/** A backup may hold the last descriptor of a checkpoint that the node has replaced since. */
+const closeFile = (file: number): void => {
+  if (isLargeAndDeleted(file)) close(file, () => undefined);
+  else closeSync(file);
+};
+
 /** `existsSync` would answer false after an I/O error, and recovery would take an intact file for a lost one. */
 const exists = (path: string): boolean => {
   try {
@@ -91,7 +107,7 @@ export const systemDisk: Disk = {
   preallocate: (file, written, length) => writeSync(file, Buffer.alloc(length), 0, length, written),
   sync: fdatasyncSync,
   syncLater: fdatasync,
-  close: closeSync,
+  close: closeFile,
   rename: renameSync,
   remove: removeFile,
 };

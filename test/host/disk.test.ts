@@ -27,6 +27,17 @@ it.skipIf(process.platform === 'win32')('unlinks a large file at once, and frees
   fs.closeSync(file);
 });
 
+it.skipIf(process.platform === 'win32')('closes a large file in the background only if it has been deleted', () => {
+  fs.writeFileSync(path, Buffer.alloc(2 << 20));
+  const [first, last] = [systemDisk.open(path, 'r'), systemDisk.open(path, 'r')];
+  systemDisk.close(first);
+  expect(() => fs.fstatSync(first)).toThrow('EBADF');
+  fs.rmSync(path);
+  systemDisk.close(last);
+  expect(vi.mocked(fs.close).mock.calls.map(([file]) => file)).toEqual([last]);
+  fs.closeSync(last);
+});
+
 it('removes a small file directly, and reports a missing one', () => {
   fs.writeFileSync(path, 'x');
   systemDisk.remove(path);
