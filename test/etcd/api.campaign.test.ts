@@ -8,7 +8,7 @@ import { begin, post } from './json-client.js';
 import { connect, gatewaysForTest, leaderOf, portOf } from './processes.js';
 
 test.runIf(process.platform === 'linux')(
-  "many clients read a page above the clients' memory, and a stalled one cannot keep it after a compaction",
+  "many clients read a page above the clients' memory, and two stalled ones cannot both keep it after a compaction",
   async ({ annotate }) => {
     const node = (await gatewaysForTest({ nodes: 1, execArgv: asIn512MiB, memoryBytesMax: 80 * 2 ** 20 })).node('r1');
     const port = portOf(node);
@@ -22,7 +22,8 @@ test.runIf(process.platform === 'linux')(
       return length;
     };
     const events = (): unknown[] => node.log().map(({ event }) => event);
-    await start();
+    // A single stalled reader may borrow spare memory.
+    await Promise.all([start(), start()]);
     const [{ kvs }, ...lengths] = await Promise.all([
       client.call('KV/Range', { key: 'k', rangeEnd: 'l' }),
       ...Array.from({ length: 8 }, lengthOfPage),
@@ -30,7 +31,7 @@ test.runIf(process.platform === 'linux')(
     expect(kvs).toHaveLength(70);
     expect(Math.min(...lengths)).toBeGreaterThan((70_000_000 * 4) / 3);
 
-    // This compaction frees nothing that the stalled reader holds.
+    // This compaction frees nothing that the stalled readers hold.
     await client.call('KV/Compact', { revision: 71 });
     await lengthOfPage();
     expect(events()).not.toContain('clientClosed');
