@@ -54,8 +54,10 @@ export const replyAdmission = (
   // Large replies have their own bucket, so that one of them does not block medium-sized ones while it drains.
   const [medium, large] = [leakyBucket(queueBytes, drained), leakyBucket(queueBytes / 2, drained)];
   return (message) => {
-    if (message.tag !== 'request' || queueBytes >= ampleQueueBytes) return true;
+    if ((message.tag !== 'request' && message.tag !== 'read') || queueBytes >= ampleQueueBytes) return true;
     const bytes = replyBytesOf(executed().app as KvState, message.value);
-    return bytes <= smallBytesMax || (4 * bytes > queueBytes ? large : medium)(bytes);
+    if (4 * bytes > queueBytes) return large(bytes);
+    // A host spreads smaller reads over its steps, and a dropped one would return through the log.
+    return message.tag === 'read' || bytes <= smallBytesMax || medium(bytes);
   };
 };

@@ -150,6 +150,18 @@ it('requests with large replies are admitted a few at a time, and others always'
   await expect.poll(() => admits('get', 8), { timeout: 60_000 }).toBe(true);
 });
 
+it('reads that bypass the log are admitted a few at a time only if their replies are large', () => {
+  const key = Buffer.from('page');
+  const set = operationCodec.encode({ tag: 'set', key, value: new Uint8Array(MiB), when: 'always' });
+  const { state: app } = kv.apply(kv.initial, set, 0);
+  const admission = replyAdmission(() => ({ app, replyBytes: 0 }), 8 * MiB);
+  const admits = (count: number): boolean => {
+    const value = joined(Array(count).fill(operationCodec.encode({ tag: 'get', key })));
+    return admission({ tag: 'read', reader: 1, number: 1, value });
+  };
+  expect([admits(8), admits(8), Array(20).fill(1).every(admits)]).toEqual([true, false, true]);
+});
+
 it("an engine's queues shrink only under a small budget", () => {
   const within = (containerBytes: number) =>
     queueDefaults(serviceParameterTable, memoryBudget({ heapLimitBytes: 4288 * MiB, nodeOptions: '', containerBytes }));
