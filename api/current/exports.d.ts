@@ -93,6 +93,7 @@ interface Action<S, M, W = unknown, Fields = unknown> {
   readonly on: Kinds | undefined;
   readonly timed: boolean;
   readonly boots?: true;
+  readonly isWitnessOptional?: true;
   readonly dueMs: (state: S) => number;
   witnesses(state: S, packet: Packet<M> | undefined, nowMs: number): readonly W[];
   act(state: S, packet: Packet<M>, nowMs: number, witness: W): Next<S, M>;
