@@ -11,9 +11,10 @@ export const releases = {
   '0.2.0': '56eb85f8a40637872276b657f796e62176ce5283',
   '0.3.0': '517e31a1fb648155b97fe1ea0bb37a23b144d74f',
   '0.4.0': 'ecf99352b4acdb78f77d0ee489f39c4521d1685d',
+  '0.5.0': '4541907b079d6970fc71ad567cb14e47fc8f6ca9',
 } as const;
 
-/** The commit of the latest of them. */
+/** The commit of the latest release before this package's version. */
 export const lastRelease = releases['0.4.0'];
 
 /** A build in a directory of its own. */

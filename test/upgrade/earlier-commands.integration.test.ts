@@ -69,7 +69,7 @@ describe('a counterexample', () => {
   );
 
   const inCi = replayed.filter(
-    ({ release, file }) => !['0.3.0', '0.4.0'].includes(release) || /lockserv|raft/.test(file),
+    ({ release, file }) => !['0.3.0', '0.4.0', '0.5.0'].includes(release) || /lockserv|raft/.test(file),
   );
 
   it.each(sized(inCi, replayed))('is replayed by the same steps: $release, $file', async (row) => {
