@@ -1,6 +1,6 @@
 /**
  * The evaluation of PGo (Hackett et al., ASPLOS 2023), repeated for examples/mpcal/raftkvs. It prints each result, and
- * writes the plots of examples/mpcal/raftkvs/README.md to `--out`.
+ * writes plots to `--out`.
  *
  * `--only` selects parts: workloads (`--workloads`, and workload A on `--nodes`), latency (`--clients`), failover and
  * growth (`--records`). `--seconds` is the length of a run or a failover phase. `--etcd` also runs workload A on three
@@ -28,7 +28,7 @@ const { values: flags } = parseArgs({
     nodes: { type: 'string', default: '5,7' },
     clients: { type: 'string', default: '1,4,16,64,256' },
     records: { type: 'string', default: '1000,10000,100000' },
-    out: { type: 'string', default: 'docs/figures' },
+    out: { type: 'string', default: '.ironkeel/figures' },
   },
 });
 
