@@ -9,6 +9,9 @@ import { type SavedVersions, simulatorVersionOf } from '../simulator/simulator-v
  */
 export type Hints = readonly string[];
 
+/** Among a step's hints, it says that the host was asked to hand over its leadership before the step. */
+export const handOverHint = 'handOver';
+
 const answering = (answer: (question: keyof Links, peer: EndPoint) => number): Links => ({
   isSendingTo: (peer) => answer('isSendingTo', peer) > 0,
   hasBacklog: (peer) => answer('hasBacklog', peer) > 0,

@@ -4,7 +4,7 @@ import type { Codec } from '../../network/codec/codec.js';
 import type { HostOf, SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ClientIo, ClientProgram, SimulatedSystem } from '../simulator/simulated-system.js';
-import type { Hints } from './hints.js';
+import { type Hints, handOverHint } from './hints.js';
 import type { Received, Schedule, ScheduledStep } from './schedule.js';
 import { ScheduleHash } from './schedule-hash.js';
 import { clientStep, type WatchedStep, watched } from './watched-host.js';
@@ -33,6 +33,8 @@ export class Recorder<T extends SystemTypes> {
   readonly #hints = new Map<number, Hints>();
   /** Restored hosts that have not stepped yet. Most never do, because they only test a recovery. */
   readonly #restored = new WeakMap<object, Restart<T['state']>>();
+  /** Hosts that were asked to hand over since their last step. */
+  readonly #handingOver = new WeakSet<object>();
   #libraries: readonly EndPoint[] = [];
   readonly #lastMs = new Map<EndPoint, number>();
   /** The new incarnation IDs of rejoined hosts that have not stepped yet. */
@@ -80,7 +82,7 @@ export class Recorder<T extends SystemTypes> {
     return this.#restarts;
   }
 
-  /** The transport's hints, by the ID of each step that got any. A schedule does not hold them. */
+  /** The transport's hints and the requests to hand over, by step ID. A schedule does not hold them. */
   get hints(): ReadonlyMap<number, Hints> {
     return this.#hints;
   }
@@ -114,7 +116,7 @@ export class Recorder<T extends SystemTypes> {
   /** Wraps `system` so that this recorder observes its hosts and clients. Use the result for one run only. */
   watch(system: SimulatedSystem<T>): SimulatedSystem<T> {
     const { definition } = system;
-    const { returning, refinement, understudy, restore } = definition;
+    const { returning, refinement, understudy, restore, handOver } = definition;
     const { codec } = refinement;
     const keepsSettled = (): boolean => {
       this.#hasSettledSends = true;
@@ -126,7 +128,7 @@ export class Recorder<T extends SystemTypes> {
         if (restart !== undefined) this.#restarts.set(this.#steps.length, restart);
         this.#restored.delete(host);
         if (isInEarlierHash) this.#earlierHash.add(step);
-        this.#add(step);
+        this.#add(this.#handingOver.delete(host) ? { ...step, hints: [...(step.hints ?? []), handOverHint] } : step);
       };
       return watched(host, me, codec, onStep, keepsSettled);
     };
@@ -145,6 +147,12 @@ export class Recorder<T extends SystemTypes> {
           restore: (host, state) => {
             this.#restored.set(host as HostOf<T>, { state, byProtocol: false });
             restore(host, state);
+          },
+        }),
+        ...(handOver && {
+          handOver: (host) => {
+            this.#handingOver.add(host as HostOf<T>);
+            return handOver(host);
           },
         }),
         // Without `restore`, the protocol runs after a restart.

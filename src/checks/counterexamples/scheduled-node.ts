@@ -13,7 +13,7 @@ import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import type { Check, Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { type Hints, replayingLinks } from './hints.js';
+import { type Hints, handOverHint, replayingLinks } from './hints.js';
 import { type Sides, sidesOf } from './sides.js';
 import { type WatchedStep, watched } from './watched-host.js';
 
@@ -116,6 +116,7 @@ export class ScheduledNode<T extends HostTypes> {
   step(timeMs: number, packets: readonly Delivery[], hints?: Hints): void {
     this.#hints = hints;
     const { me, definition } = this.#parts;
+    if (hints?.includes(handOverHint)) definition.handOver?.(this.#host);
     this.#nowMs = Math.max(this.#nowMs, timeMs);
     for (const { source, bytes } of packets) {
       // Decode a copy, as a real node does, so that the host cannot change the bytes that the judge reads.

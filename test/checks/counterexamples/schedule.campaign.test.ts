@@ -17,7 +17,7 @@ describe('a schedule', () => {
         const recorder = new Recorder<RsmTypes>();
         const watched = await simulate(recorder.watch(ironrsmSimulation), run(seed));
         expect(watched.traceHash).toBe((await simulate(ironrsmSimulation, run(seed))).traceHash);
-        const again = execute(ironrsmSimulation, recorder.cluster, recorder.schedule);
+        const again = execute(ironrsmSimulation, recorder.cluster, recorder.schedule, { hints: recorder.hints });
         expect(again.traceHash).toBe(recorder.traceHash);
         expect(again.happened.length).toBe(watched.steps);
         expect(again.found).toBeUndefined();

@@ -182,3 +182,11 @@ describe('a counterexample', () => {
     );
   });
 });
+
+it('a schedule with its hints repeats a run in which a leader was asked to hand over', async () => {
+  const recorder = new Recorder<RsmTypes>();
+  await simulate(recorder.watch(ironrsmSimulation), run(25_496_879));
+  const { cluster, schedule, hints, traceHash } = recorder;
+  expect([...hints.values()].flat()).toContain('handOver');
+  expect(execute(ironrsmSimulation, cluster, schedule, { hints }).traceHash).toBe(traceHash);
+});
