@@ -10,7 +10,7 @@ const ofHistory = {
   plant: 'R38',
   seed: '166',
   check: 'LIN',
-  args: '--runs 5 --steps 400 --nodes 3 --faults partition --simulator-version 1 --hold-version 4'.split(' '),
+  args: '--runs 5 --steps 400 --nodes 3 --faults partition --simulator-version 1 --hold-version 3'.split(' '),
 };
 
 describeSaved(ofHistory);
