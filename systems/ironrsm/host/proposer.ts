@@ -193,7 +193,7 @@ export class Proposer {
   }
 
   #newBatch(count: number): Uint8Array {
-    const stamp = add(this.#scope.now, this.ahead);
+    const stamp = Math.max(0, add(this.#scope.now, this.ahead));
     return batchCodec.encode({ stamp, measured: this.#acceptor.measure(stamp), requests: this.#takeFromQueue(count) });
   }
 

@@ -171,7 +171,8 @@ const batchOf = (s: Replica, count: number, now: number): Uint8Array | undefined
   const requests: Request[] = [];
   for (let i = q.first; i < q.first + count; i++) requests.push(q.items.get(i) as Request);
   const measured = measuresTime(s) ? measuredSince(s.acceptor.clock.lastBatch, now) : undefined;
-  const batch = batchCodec.encode({ stamp: add(now, s.proposer.ahead), measured, requests });
+  // A faulty promise can make the sum negative, which a batch cannot hold.
+  const batch = batchCodec.encode({ stamp: Math.max(0, add(now, s.proposer.ahead)), measured, requests });
   return count > 1 && batch.length > batchBytesMax + (measured ? measurementBytes : 0) ? undefined : batch;
 };
 
