@@ -140,9 +140,17 @@ describe('a pending timer', () => {
       (hasBuild ? node.switch() : node).send(`later ${Math.floor(n)}`);
       return [0, 700].map((slots) => withLessStack(slots, () => node.app.expiry.sweep(node.value, 9)).state.n).join('');
     };
-    const doubtful = Array.from({ length: 20 }, (_, i) => stackSlots() + 1000 - 250 * i).find(
-      (n) => outcomes(n, false) === '10',
-    );
+    // Without a build, the stack is not fixed. Within a few words of its end, even the two runs of one step can differ.
+    const dependsOnDepth = (n: number): boolean => {
+      try {
+        return outcomes(n, false) === '10';
+      } catch (error) {
+        if (error.name !== 'ImpureStep') throw error;
+        return false;
+      }
+    };
+    const doubtful = Array.from({ length: 20 }, (_, i) => stackSlots() + 1000 - 250 * i).find(dependsOnDepth);
+    expect(doubtful).toBeDefined();
     expect([outcomes(doubtful), outcomes(0.96 * stackSlots())]).toEqual(['00', '11']);
   });
 
