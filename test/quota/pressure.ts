@@ -42,12 +42,25 @@ const stalled =
     await Promise.race([Promise.all([...sent, sleep(1500)]), sleep(4000)]);
   };
 
-/** One client sends batches, and reads their replies. */
+/**
+ * One client sends batches, and reads their replies. Pipelines and transactions are closed first when memory is short,
+ * so it repeats a batch of several commands on a new connection, up to `count` times in all.
+ */
 const batches =
   (count: number, batch: (i: number) => readonly Words[]) =>
   async ({ port }: Target): Promise<void> => {
-    const client = new PipelinedClient(port);
-    for (let i = 0; i < count; i++) await client.send(batch(i));
+    let client = new PipelinedClient(port);
+    for (let answered = 0, closed = 0; answered < count; ) {
+      const commands = batch(answered);
+      try {
+        await client.send(commands);
+        answered++;
+      } catch (error) {
+        if (commands.length === 1 || ++closed > count) throw error;
+        await sleep(200);
+        client = new PipelinedClient(port);
+      }
+    }
     client.close();
   };
 
