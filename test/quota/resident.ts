@@ -20,6 +20,19 @@ export const asIn512MiB = [
   '--import=data:text/javascript,process.constrainedMemory=()=>2**29',
 ];
 
+/** Imitates a memory limit on a parent cgroup, which Node does not see. */
+export const asUnderParentLimit = (bytes: number): string[] => {
+  const files = { '/proc/self/cgroup': '0::/parent/node', '/sys/fs/cgroup/parent/memory.max': String(bytes) };
+  const preload = `
+    import fs from 'node:fs';
+    import { syncBuiltinESMExports } from 'node:module';
+    const read = fs.readFileSync;
+    fs.readFileSync = (path, ...rest) => (${JSON.stringify(files)})[path] ?? read(path, ...rest);
+    syncBuiltinESMExports();
+    process.constrainedMemory = () => 0;`;
+  return [`--import=data:text/javascript,${encodeURIComponent(preload)}`];
+};
+
 /** The highest resident memory of a node so far. Linux only. */
 export const peakMebibytes = ({ pid }: NodeProcess): number =>
   Math.ceil(Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]) / 1024);
@@ -48,16 +61,18 @@ export interface Mix {
   readonly nodes: number;
   readonly seed: number;
   readonly isFull: boolean;
+  readonly execArgv?: string[];
   readonly kinds: readonly (keyof typeof pressures)[];
 }
 
 /** Applies the kinds in a random order, two at a time. Stalled clients stay. Returns the highest peak in MiB. */
-export const expectWithin512MiB = async ({ system, nodes, seed, isFull, kinds }: Mix): Promise<number> => {
+export const expectWithin512MiB = async (mix: Mix): Promise<number> => {
+  const { system, nodes, seed, isFull, kinds, execArgv = asIn512MiB } = mix;
   const cluster = await startStore({
     system,
     nodes,
     ...(system !== 'ironkv' && { application: 'kv' }),
-    execArgv: asIn512MiB,
+    execArgv,
     serveFlags: () => ['--resp-timeout', String(patiently.timeout)],
   });
   const random = new Random(seed);

@@ -14,7 +14,7 @@ import { memoryBudget } from '../../system/serve/memory-limit.js';
 import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { reportStarted } from '../bundle/started.js';
 import { onInterrupt } from '../output/interrupt.js';
-import { collectGarbageNear } from './serve/garbage.js';
+import { collectGarbageNear, limitYoungGeneration } from './serve/garbage.js';
 import { maxMemoryOption } from './serve/max-memory.js';
 import { onTerminate } from './serve/node-process.js';
 import { reloadOnHangUp } from './serve/reload.js';
@@ -55,6 +55,7 @@ const resourceFaultAtStart = (error: unknown): ExitCode => {
 };
 
 const serve = async (flags: ServeFlags): Promise<void> => {
+  limitYoungGeneration();
   startLog(flags.node, logLevelOf(flags.logLevel));
   const { run } = await prepareNode(flags);
   process.exitCode = await run(processOwner(flags)).catch(resourceFaultAtStart);

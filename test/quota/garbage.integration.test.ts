@@ -1,0 +1,29 @@
+/** The V8 flags that keep a node within its memory limit, in real processes. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { expect, it } from 'vitest';
+import { asUnderParentLimit } from './resident.js';
+
+const garbage = new URL('../../dist/src/cli/commands/serve/garbage.js', import.meta.url).href;
+
+const youngGenerationGrows = async (flags: readonly string[]): Promise<boolean> => {
+  const program = `
+    import { getHeapSpaceStatistics } from 'node:v8';
+    import { limitYoungGeneration } from '${garbage}';
+    limitYoungGeneration();
+    const size = () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size;
+    // The first collection commits the second of its two halves.
+    const [bytesMax, kept] = [2 * size(), []];
+    for (let i = 0; i < 100 && size() <= bytesMax; i++) kept.push(Array.from({ length: 10_000 }, (_, n) => ({ n })));
+    console.log(size() > bytesMax);`;
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--input-type=module', '-e', program]);
+  return stdout.includes('true');
+};
+
+it.for([
+  ['stays small under a small limit on a parent cgroup', asUnderParentLimit(2 ** 29), false],
+  ['grows under a large one', asUnderParentLimit(2 ** 32), true],
+  ["grows to the operator's size", [...asUnderParentLimit(2 ** 29), '--max-semi-space-size=32'], true],
+] as const)('the young generation %s', async ([, flags, grows]) => {
+  expect(await youngGenerationGrows(flags)).toBe(grows);
+});
