@@ -15,6 +15,8 @@ import {
 } from '../../src/harness/index.js';
 import { LogClient, type LogReply } from './client.js';
 
+export { service } from './tools/service.js';
+
 const positionIn = ({ args: [word = ''] }: OperationContext): number => {
   if (!/^\d{1,15}$/.test(word)) throw new UsageError(`POSITION is "${word}": give a whole number from 0 on.`);
   return Number(word);

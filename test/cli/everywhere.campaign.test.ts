@@ -59,3 +59,13 @@ it('reports wrong replies if no judge stops the host', () => {
   expect(json).toMatchObject({ ok: false, broken: 1 });
   expect(json.rows).toMatchObject([{ understudies: 0, history: 'not' }]);
 });
+
+it('reports a log whose appends return wrong positions', () => {
+  const bin = changedPackage(bench.folder, 'systems/wormlog/client.js', (source) =>
+    source.replace('=> ({ position, index })', '=> ({ position: 0, index })'),
+  );
+  const { status, json } = run(bin, 'WL3');
+  expect(status).toBe(1);
+  expect(json.rows).toMatchObject([{ history: 'not' }]);
+  expect(json.rows[0].lost).toBeGreaterThan(0);
+});

@@ -25,8 +25,8 @@ for (const { model, id } of explored) it(`${id} is found in the model ${model}`,
 
 for (const { system, plant } of corpus.filter((located) => isOfHostAlone(located.plant)))
   it(`${system}/${plant.id} in every node of a real cluster does not harm its clients`, async ({ skip }) => {
-    const { code, stdout } = await run('plants', system, '--everywhere', '--only', plant.id);
+    const { code, stdout, stderr } = await run('plants', system, '--everywhere', '--only', plant.id);
     // Real time decides whether the load triggers the bug, and a run that did not has shown nothing.
     if (code === 4) skip('the load did not trigger the bug');
-    expect(code, stdout).toBe(0);
+    expect(code, `${stderr}${stdout}`).toBe(0);
   });
