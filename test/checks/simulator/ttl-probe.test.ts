@@ -6,8 +6,8 @@ import { Random } from '../../../src/checks/simulator/random.js';
 import { holds } from '../../../src/spec/check.js';
 
 /** Probes a store whose clock is `clockAt` the simulated time. The faults heal after 2 s, and the run ends after 30. */
-const probed = (clockAt: (nowMs: number) => number) => {
-  const probe = new TtlProbe();
+const probed = (clockAt: (nowMs: number) => number, acknowledged?: AcknowledgedKeys) => {
+  const probe = new TtlProbe(acknowledged);
   const random = new Random(1);
   const ends = new Map<string, number>();
   for (let nowMs = 0; nowMs < 30_000 && !probe.rests; nowMs += 20) {
@@ -35,6 +35,18 @@ describe('the TTL probe', () => {
   it.each([5000, 3_600_000, -5000])('reports a clock that moves by %i ms', (stepMs) => {
     const { probe } = probed((nowMs) => (nowMs < 1000 ? nowMs : nowMs + stepMs));
     expect(probe.judge(100)).toMatchObject({ left: { code: 'TTL_WRONG' } });
+  });
+
+  it.each([
+    [5000, false, 'Right'],
+    [5000, true, 'Left'],
+    [7000, false, 'Left'],
+    [-5000, false, 'Left'],
+  ])('adds a bounded tolerance only before TTLs are exact (%i ms, exact: %s)', (stepMs, isExact, verdict) => {
+    const acknowledged = new AcknowledgedKeys();
+    acknowledged.setExact(isExact, 0);
+    const { probe } = probed((nowMs) => (nowMs < 1000 ? nowMs : nowMs + stepMs), acknowledged);
+    expect(probe.judge(100, 6000)._tag).toBe(verdict);
   });
 
   it('never rests if the clock stops', () => {

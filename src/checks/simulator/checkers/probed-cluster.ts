@@ -16,6 +16,8 @@ export interface ProbedStore<T extends HostTypes, A, O, C extends UsedClient<T['
   readonly replyOf: (outcome: O) => ProbeReply;
   /** How far the store's TTLs may run ahead in a run of `runMs`, with perfect clocks. */
   readonly toleranceMs: (runMs: number) => number;
+  /** The additional tolerance for a TTL that was set before `exactTtlVersion` was active. */
+  readonly inexactMs?: number;
   /** Whether a host stores the key, and would have to remove it in the background once it has expired. */
   readonly stores: (state: T['state'], key: string) => boolean;
   readonly checked: Omit<StoreUnderTest, 'acknowledged'>;
@@ -85,7 +87,7 @@ export const withTtlProbe = <T extends HostTypes, A, O, C extends UsedClient<T['
     ...cluster,
     clients: [...cluster.clients, machine],
     store: acknowledged && { ...store.checked, acknowledged },
-    judgeTiming: (clockGainMs, runMs) => probe.judge(clockGainMs + store.toleranceMs(runMs)),
+    judgeTiming: (clockGainMs, runMs) => probe.judge(clockGainMs + store.toleranceMs(runMs), store.inexactMs),
     progress: (healed) => {
       const expiry = followedBy(answersTo([machine, probe]), () => removal(healed, store.stores));
       return cluster.progress === undefined ? expiry : followedBy(cluster.progress(healed), () => expiry);

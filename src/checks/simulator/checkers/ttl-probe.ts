@@ -33,6 +33,8 @@ interface ProbedKey {
   /** The key's current TTL cannot have started before this time. */
   sinceMs: number;
   isSet: boolean;
+  /** Whether a request to set it was sent before TTLs were exact. */
+  isInexact?: boolean;
 }
 
 interface Reading {
@@ -41,6 +43,7 @@ interface Reading {
   readonly leftMs: number;
   /** An upper bound of the time since the key was set. */
   readonly elapsedMs: number;
+  readonly isInexact: boolean;
 }
 
 /** The probe's last request sets this key and abandons it, so only background removal can free it. */
@@ -71,7 +74,9 @@ export class TtlProbe {
     if (mayMark && (this.#markersSent === 0 || random.chance(0.3)))
       return { key: markers[this.#markersSent++] as string, ttlMs: this.#long.ttlMs };
     const isLong = this.#phase === 'last reading' || (this.#phase === 'probing' && random.chance(0.5));
-    const { key, ttlMs, isSet } = isLong ? this.#long : this.#short;
+    const probed = isLong ? this.#long : this.#short;
+    const { key, ttlMs, isSet } = probed;
+    if (!isSet && !this.#acknowledged?.isExact) probed.isInexact = true;
     return isSet ? { key } : { key, ttlMs };
   }
 
@@ -90,12 +95,13 @@ export class TtlProbe {
   }
 
   #read(probed: ProbedKey, leftMs: number | null, askedMs: number, nowMs: number): void {
-    const { key, ttlMs, sinceMs } = probed;
+    const { key, ttlMs, sinceMs, isInexact = false } = probed;
     this.#acknowledged?.saw(key, leftMs, askedMs, nowMs);
-    this.#readings.push({ key, ttlMs, leftMs: leftMs ?? 0, elapsedMs: nowMs - sinceMs });
+    this.#readings.push({ key, ttlMs, leftMs: leftMs ?? 0, elapsedMs: nowMs - sinceMs, isInexact });
     if (this.#phase === 'last reading' && probed === this.#long) this.#phase = 'abandoning';
     if (leftMs !== null) return;
     probed.isSet = false;
+    probed.isInexact = false;
     probed.sinceMs = askedMs;
     if (this.#phase === 'awaiting expiry' && probed === this.#short) this.#phase = 'last reading';
   }
@@ -113,12 +119,17 @@ export class TtlProbe {
     return this.#phase === 'awaiting expiry' ? `a TTL of ${this.#short.ttlMs} ms to end` : 'a reply to the TTL probe';
   }
 
-  /** Checks that no TTL exceeded its initial value, or ran more than `toleranceMs` ahead of simulated time. */
-  judge(toleranceMs: number): Check {
-    const wrong = this.#readings.find(
-      ({ ttlMs, leftMs, elapsedMs }) => leftMs > ttlMs || leftMs < ttlMs - elapsedMs - toleranceMs,
-    );
-    if (wrong === undefined) return holds;
-    return violated('TTL_WRONG', 'a TTL neither ends early nor grows', { ...wrong, toleranceMs });
+  /**
+   * Checks that no TTL exceeded its initial value, or ran more than `baseMs` ahead of simulated time. One that was set
+   * before TTLs were exact may lose another `inexactMs`.
+   */
+  judge(baseMs: number, inexactMs = 0): Check {
+    for (const { isInexact, ...reading } of this.#readings) {
+      const { ttlMs, leftMs, elapsedMs } = reading;
+      const toleranceMs = baseMs + (isInexact ? inexactMs : 0);
+      if (leftMs > ttlMs || leftMs < ttlMs - elapsedMs - toleranceMs)
+        return violated('TTL_WRONG', 'a TTL neither ends early nor grows', { ...reading, toleranceMs });
+    }
+    return holds;
   }
 }

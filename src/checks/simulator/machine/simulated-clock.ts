@@ -7,6 +7,9 @@ interface Timer {
   cancel: () => void;
 }
 
+/** The highest reading with which a node's clock starts. */
+export const clockOffsetMsMax = 10_000;
+
 /** Absorbs floating-point error, so that the clock never reads less than the time of a timer that has fired. */
 const roundingMs = 1e-6;
 

@@ -28,7 +28,7 @@ import { SimulatedStore } from '../storage/simulated-store.js';
 import { HostGate } from './host-gate.js';
 import type { NodeParts } from './node-parts.js';
 import { ProcessTime, timersOf } from './process-time.js';
-import { SimulatedClock } from './simulated-clock.js';
+import { clockOffsetMsMax, SimulatedClock } from './simulated-clock.js';
 import { SimulatedMachine } from './simulated-machine.js';
 
 /** Limits that keep a simulated node small. */
@@ -59,7 +59,7 @@ type Loop<T extends HostTypes> = LoopParts<T['message'], T['action']>;
 const newMachine = <T extends HostTypes>(parts: NodeParts<T>, isReplacement: boolean): Past<T> => {
   const { me, time, random, steering, guarded, onReturn } = parts;
   // Clocks of different machines do not agree: each has its own offset.
-  const clock = new SimulatedClock(time, random.int(0, 10_000));
+  const clock = new SimulatedClock(time, random.int(0, clockOffsetMsMax));
   const store = parts.durable
     ? new SimulatedStore<T>({
         ...parts,

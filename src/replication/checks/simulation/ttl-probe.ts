@@ -1,6 +1,7 @@
 /** The TTL probe as a client of the key-value application. */
 import { withTtlProbe } from '../../../checks/simulator/checkers/probed-cluster.js';
 import { type ProbeReply, type ProbeRequest, probeHabits } from '../../../checks/simulator/checkers/ttl-probe.js';
+import { clockOffsetMsMax } from '../../../checks/simulator/machine/simulated-clock.js';
 import type { DrawOptions, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
 import { E } from '../../../spec/prelude.js';
 import type { Outcome } from '../../client/outcome.js';
@@ -51,6 +52,8 @@ export const probed = (
       // Before version 3, a new leader counts the time from its 1a to each 1b twice, and elections may fill the whole
       // run.
       toleranceMs: (runMs) => runMs,
+      // It also adopts the highest clock of its quorum, which no earlier quorum need have included.
+      inexactMs: clockOffsetMsMax,
       stores: (s, key) =>
         versionOf(membershipOf(s)) >= 2 && isMember(s) && (s.executor.machine.app as KvState).values.has(key),
       checked: {
