@@ -117,6 +117,8 @@ describe.runIf(isCampaign)('an IronKV cluster restored from snapshots', () => {
       found.set(key, E.isRight(value) ? Number(Buffer.from(value.right ?? []).toString()) : 0);
       expect(found.get(key)).toBeGreaterThanOrEqual(count);
     }
+    // The restore has kept b's range, which starts at key-030.
+    await move('new', 'key-030', 'key-050', 'a');
     await move('new', 'key-050', '', 'b');
     await end(nodes, 'SIGKILL');
     nodes = await clusters.serve('new', 'ab');

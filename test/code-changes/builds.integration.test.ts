@@ -197,8 +197,9 @@ it.each(sized<readonly Form[]>(['raft'], ['raft', 'ironrsm', 'raft(api)']))(
 );
 
 it.runIf(isCampaign).each(['ironrsm', 'raft'])('%s without a majority is restored from one replica', async (engine) => {
-  const module = counter('Number(process.argv[process.argv.indexOf("--node") + 1] === "b") + n');
+  const module = counter('Number(n === 10 && process.argv[process.argv.indexOf("--node") + 1] === "b") + n');
   const cluster = await running(engine, 'ab', module);
+  expect(await cluster.add(5000)).toBe(5000);
   const stopped = Promise.race([...'ab'].map((id) => cluster.nodes[id].ended));
   await eventually(async () => {
     await bench.run('client', '--config', cluster.config(module), '--timeout=2000', 'add', '10');
@@ -208,9 +209,11 @@ it.runIf(isCampaign).each(['ironrsm', 'raft'])('%s without a majority is restore
   const [snapshot, fixed] = [join(bench.folder, 'a.snapshot'), counter('n')];
   expect(await bench.run('snapshot', 'save', '--data-dir', cluster.data('a'), snapshot)).toMatchObject({ code: 0 });
   const fresh = await serviceCluster(bench, engine, 'fresh', 'a');
-  expect(await bench.run('snapshot', 'restore', ...fresh.place('a', module), snapshot)).toMatchObject({ code: 0 });
+  const { code, stdout, stderr } = await bench.run('snapshot', 'restore', ...fresh.place('a', module), snapshot);
+  // If b executed the request first, a stopped in the step that would have executed it.
+  expect([code, stdout + stderr]).toEqual([0, expect.stringContaining('whatever replica a had not yet executed')]);
   await fresh.serve('a', fixed);
   expect((await bench.run('client', '--config', fresh.config(fixed), '--timeout=60000', 'add', '1')).stdout).toMatch(
-    /^\d+1$/m,
+    /^5\d\d1$/m,
   );
 });
