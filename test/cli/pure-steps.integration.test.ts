@@ -35,7 +35,7 @@ it.each<Case>([
   ...campaignOnly<Case>(
     ['handlers', 'depends on Date.now()', 'const { now } = Date;', 'now()'],
     ['handlers', 'depends on crypto.randomInt()', "import { randomInt } from 'node:crypto';", 'randomInt(2)'],
-    ['raft', 'state.extra[0] is a Map', '', '[new Map()]'],
+    ['handlers', 'state.extra[0] is a Map', '', '[new Map()]'],
   ),
 ])('%s: a node and the simulator say "%s", and the fixed code recovers', async (system, words, prelude, value) => {
   const module = bench.file('system.mjs', moduleOf(system, prelude, value));
@@ -75,6 +75,19 @@ it.each<Case>([
     bench.file('system.mjs', moduleOf(system, prelude, '0'));
     serve();
     expect(await second).toBe(2);
+  } finally {
+    await client.close();
+  }
+});
+
+it('a service under raft fails a request whose state cannot be stored, and keeps serving', async () => {
+  const config = await bench.cluster(1, `system: ${bench.file('system.mjs', moduleOf('raft', '', '[new Map()]'))}\n`);
+  const node = bench.start('serve', '--config', config, '--node', 'a', '--data-dir', `${bench.folder}/data`);
+  await node.printed('"event":"quota"');
+  const client = await connect(config, { timeoutMs: 120_000 });
+  try {
+    expect(await client.call('inc')).toBe(1);
+    for (let i = 0; i < 2; i++) await expect(client.call('inc')).rejects.toThrow('state.extra[0] is a Map');
   } finally {
     await client.close();
   }

@@ -82,7 +82,7 @@ test('the scenario passes without a bug, until another history replaces the reve
 
 test.each(
   campaignOnly<[Rule, string, number, FaultName[], Partial<RunOptions>]>(
-    ['no power loss undoes', 'ironrsm', 1, ['power'], {}],
+    ['no power loss undoes', 'ironrsm', 1, ['power'], { strengths: { power: 1 }, drawChecks: true }],
     ['a restarted node serves nothing', 'raft', 3, ['restart'], {}],
     ['after an outage, a client has time', 'raft', 3, ['restart', 'partition'], {}],
     [

@@ -1,4 +1,5 @@
 /** Versions, timers and failing requests of a service on real nodes. */
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/index.js';
@@ -100,6 +101,15 @@ it.each([['raft', []], ...campaignOnly(['ironrsm', ['--check', 'off']])])(
   },
 );
 
+/** How deep a plain recursion gets without optimization. It depends on the version of Node.js. */
+const plainDepth = (): number => {
+  const program = `const depth = (n) => (n === 0 ? 0 : 1 + depth(n - 1));
+    let low = 0;
+    for (let step = 2 ** 17; step >= 1; step /= 2) try { low = depth(low + step); } catch {}
+    String(low);`;
+  return Number(execFileSync(process.execPath, ['--jitless', '-p', program], { stdio: 'pipe' }));
+};
+
 it('requests on both sides of the stack limit leave the replicas equal, also in a replay', async () => {
   const module = bench.file(
     'deep.mjs',
@@ -126,7 +136,7 @@ export default service({ name: 'deep', init: 0, requests: {
       expect(outcome).toMatch(/^ok$|overflowed the call stack/);
       [low, high, succeeded] = outcome === 'ok' ? [n, high, succeeded + 1] : [low, n, succeeded];
     }
-    expect(low).toBeGreaterThan(9000);
+    expect(low).toBeGreaterThan(0.9 * plainDepth());
   }
   expect(
     Object.values(cluster.nodes)
