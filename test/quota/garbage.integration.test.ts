@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { patiently, startStore } from './processes.js';
 import { asUnderParentLimit } from './resident.js';
 
 const garbage = new URL('../../dist/src/cli/commands/serve/garbage.js', import.meta.url).href;
@@ -26,4 +27,21 @@ it.for([
   ["grows to the operator's size", [...asUnderParentLimit(2 ** 29), '--max-semi-space-size=32'], true],
 ] as const)('the young generation %s', async ([, flags, grows]) => {
   expect(await youngGenerationGrows(flags)).toBe(grows);
+});
+
+it('serve limits the young generation under such a limit', async () => {
+  const logFlags = `
+    import v8 from 'node:v8';
+    import { syncBuiltinESMExports } from 'node:module';
+    const set = v8.setFlagsFromString;
+    v8.setFlagsFromString = (flag) => {
+      set(flag);
+      console.error(JSON.stringify({ time: new Date(), level: 'info', node: '', event: flag }));
+    };
+    syncBuiltinESMExports();`;
+  const execArgv = [...asUnderParentLimit(2 ** 29), `--import=data:text/javascript,${encodeURIComponent(logFlags)}`];
+  const { nodes } = await startStore({ system: 'ironkv', nodes: 1, execArgv });
+  await expect
+    .poll(() => nodes[0].log().map(({ event }) => event), patiently)
+    .toContain('--semi-space-growth-factor=1');
 });
