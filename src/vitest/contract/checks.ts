@@ -2,19 +2,18 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { NodeProcess } from '../../harness/processes/node-process.js';
 import type { ActionTypes } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { loadCluster } from '../../registry/cluster-config.js';
-import { contextOf } from '../../registry/tool-context.js';
 import { E } from '../../spec/prelude.js';
 import type { Capability } from '../../system/capabilities.js';
 import { surveyNodes } from '../../system/clients/ask-conditions.js';
 import type { TypedSystem } from '../../system/define-system.js';
-import { type ContractCluster, patienceMs, quotaBytes } from './cluster.js';
+import { type ContractCluster, eventually, quotaBytes } from './cluster.js';
 import { command } from './command.js';
+import { deadlines } from './deadlines.js';
 import { redis } from './redis.js';
 
 /** A test of a running cluster. */
@@ -22,14 +21,6 @@ export interface ContractCheck {
   readonly title: string;
   run(cluster: ContractCluster): Promise<void>;
 }
-
-const eventually = async (what: string, holds: () => boolean | Promise<boolean>): Promise<void> => {
-  const deadlineMs = performance.now() + patienceMs;
-  while (!(await holds())) {
-    if (performance.now() > deadlineMs) throw new Error(`timed out waiting until ${what}`);
-    await sleep(50);
-  }
-};
 
 /** A node's cluster ID and incarnation ID. A node that recovers from its data directory keeps both. */
 const identityOf = (node: NodeProcess): readonly unknown[] => {
@@ -130,36 +121,6 @@ const quota = async (cluster: ContractCluster): Promise<void> => {
     ':1',
   ]);
   await cluster.expectIntact();
-};
-
-const requestTimeoutMs = 1000;
-
-const deadlines = async (cluster: ContractCluster): Promise<void> => {
-  const { store } = cluster.subject;
-  if (store === undefined) throw new Error('the test of deadlines needs a `store` among the tools of the system');
-  const opened = await store.open(contextOf(await loadCluster(cluster.processes.configFile)), requestTimeoutMs);
-  if (E.isLeft(opened)) throw new Error(opened.left);
-  let lastError: unknown;
-  const write = async (value: string): Promise<boolean> => {
-    const outcome = await opened.right.set(Buffer.from('deadline'), Buffer.from(value));
-    if (E.isLeft(outcome)) lastError = outcome.left;
-    return E.isRight(outcome);
-  };
-  try {
-    await eventually('a write succeeds', () => write('in time')).catch((cause: unknown) => {
-      throw new Error(`${cluster.subject.configured} accepted no write: ${JSON.stringify(lastError)}`, { cause });
-    });
-    // The request waits in the socket of a paused node until its client has given up.
-    for (const node of cluster.running) node.pause();
-    await sleep(100);
-    expect(await write('too late'), 'a paused cluster acknowledged a write').toBe(false);
-    for (const node of cluster.running) node.resume();
-    await cluster.expectIntact();
-    expect((await cluster.run('client', 'get', 'deadline')).value, 'the value after a timeout').toBe('in time');
-  } finally {
-    for (const node of cluster.running) node.resume();
-    await opened.right.close();
-  }
 };
 
 const snapshots = async (cluster: ContractCluster): Promise<void> => {

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { NodeProcess } from '../../harness/processes/node-process.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../harness/processes/process-cluster.js';
@@ -11,6 +12,15 @@ import type { Subject } from './subject.js';
 
 /** How long a command or a condition may take. It only ends a test that hangs. */
 export const patienceMs = 60_000;
+
+/** Waits until `holds` is true. Throws after `patienceMs`. */
+export const eventually = async (what: string, holds: () => boolean | Promise<boolean>): Promise<void> => {
+  const deadlineMs = performance.now() + patienceMs;
+  while (!(await holds())) {
+    if (performance.now() > deadlineMs) throw new Error(`timed out waiting until ${what}`);
+    await sleep(50);
+  }
+};
 
 /** The memory quota of a store. */
 export const quotaBytes = 256 * 1024;
