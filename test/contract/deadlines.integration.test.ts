@@ -1,50 +1,50 @@
 /** Each scenario of the deadline check passes a store with deadlines, and fails if its client gives up too early. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { loadCluster } from '../../src/registry/cluster-config.js';
+import { contextOf } from '../../src/registry/tool-context.js';
 import { E } from '../../src/spec/prelude.js';
+import type { StoreTool } from '../../src/system/tools/store.js';
 import { ContractCluster, patienceMs } from '../../src/vitest/contract/cluster.js';
-import { deadlines, delayedRequest, pausedNodes } from '../../src/vitest/contract/deadlines.js';
+import { deadlines } from '../../src/vitest/contract/deadlines.js';
 import { subjectOf } from '../../src/vitest/contract/subject.js';
 
 let cluster: ContractCluster;
+let open: StoreTool['open'];
 beforeAll(async () => {
   // A single host has no elections, so it cannot drop the late write by chance.
   cluster = await ContractCluster.start(await subjectOf('ironkv', { nodes: 1 }));
   await cluster.expectIntact();
+  open = cluster.subject.store.open.bind(cluster.subject.store);
 });
 afterAll(() => cluster.stop());
 
-/** Runs `check` with clients that report a timeout long before the deadline that they send. */
-const withHastyClients = async (check, { ignoresDgram = false } = {}) => {
-  const { store } = cluster.subject;
-  const open = store.open.bind(store);
-  const spy = vi.spyOn(store, 'open').mockImplementation(async (context, timeoutMs) => {
-    const socket = { ...context.socket, ...(ignoresDgram && { dgram: undefined }) };
-    const { right: client } = await open({ ...context, socket }, 2 * patienceMs);
-    return E.right({
-      get: (key) => client.get(key),
-      set: (key, value) => Promise.race([client.set(key, value), sleep(timeoutMs, E.left({ tag: 'Timeout' }))]),
-      close: () => client.close(),
-    });
+/** Opens a client that reports a timeout long before the deadline that it sends. It ignores the check's context. */
+const hastyClient = async () => {
+  const { right: client } = await open(contextOf(await loadCluster(cluster.processes.configFile)), 2 * patienceMs);
+  return E.right({
+    set: (key, value) => Promise.race([client.set(key, value), sleep(1000, E.left({ tag: 'Timeout' }))]),
+    close: () => client.close(),
   });
-  try {
-    await check(cluster);
-  } finally {
-    spy.mockRestore();
-  }
+};
+
+/** Replaces the check's own clients. Commands, which wait for `patienceMs`, keep the real one. */
+const useClients = (openClient) => {
+  const spy = vi
+    .spyOn(cluster.subject.store, 'open')
+    .mockImplementation((context, timeoutMs) => (timeoutMs < patienceMs ? openClient() : open(context, timeoutMs)));
+  onTestFinished(() => spy.mockRestore());
 };
 
 it('passes a store with deadlines', () => expect(deadlines(cluster)).resolves.toBeUndefined());
 
-it.each([
-  ['a delayed request', delayedRequest],
-  ['paused nodes', pausedNodes],
-])('fails if a write takes effect after a timeout caused by %s', async (cause, scenario) => {
-  await expect(withHastyClients(scenario)).rejects.toThrow(`${cause}: expected 'too late' to be 'in time'`);
+it('fails if a request that the network delayed takes effect after its timeout', async () => {
+  useClients(hastyClient);
+  await expect(deadlines(cluster)).rejects.toThrow("a delayed request: expected 'too late' to be 'in time'");
 });
 
-it('relies on the pause for a store that opens its own sockets', async () => {
-  await expect(withHastyClients(deadlines, { ignoresDgram: true })).rejects.toThrow(
-    "paused nodes: expected 'too late'",
-  );
+it("fails after the pause if the network cannot delay the client's socket", async () => {
+  const openedEarlier = [await hastyClient(), await hastyClient()];
+  useClients(async () => openedEarlier.pop());
+  await expect(deadlines(cluster)).rejects.toThrow("paused nodes: expected 'too late' to be 'in time'");
 });

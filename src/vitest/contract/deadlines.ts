@@ -4,7 +4,6 @@ import { expect } from 'vitest';
 import { loadCluster } from '../../registry/cluster-config.js';
 import { contextOf } from '../../registry/tool-context.js';
 import { E } from '../../spec/prelude.js';
-import type { ToolContext } from '../../system/tools/context.js';
 import { type ContractCluster, eventually } from './cluster.js';
 import { DelayingNetwork } from './delaying-network.js';
 
@@ -16,13 +15,11 @@ type Write = (value: string) => Promise<boolean>;
 /** Runs `scenario` with a new client of the store, once that client has written `in time`. */
 const withClient = async (
   { subject, processes }: ContractCluster,
-  socket: Pick<ToolContext['socket'], 'dgram'>,
   scenario: (write: Write) => Promise<void>,
 ): Promise<void> => {
   const { store, configured } = subject;
   if (store === undefined) throw new Error('the test of deadlines needs a `store` among the tools of the system');
-  const context = contextOf(await loadCluster(processes.configFile));
-  const opened = await store.open({ ...context, socket: { ...context.socket, ...socket } }, requestTimeoutMs);
+  const opened = await store.open(contextOf(await loadCluster(processes.configFile)), requestTimeoutMs);
   if (E.isLeft(opened)) throw new Error(opened.left);
   let lastError: unknown;
   const write: Write = async (value) => {
@@ -47,21 +44,21 @@ const expectNoLateWrite = async (cluster: ContractCluster, cause: string): Promi
 };
 
 /** The request waits in the network until its client has given up, and then reaches a healthy cluster. */
-export const delayedRequest = (cluster: ContractCluster): Promise<void> => {
+const delayedRequest = (cluster: ContractCluster): Promise<void> => {
   const network = new DelayingNetwork();
-  return withClient(cluster, { dgram: network.dgram }, async (write) => {
-    // A user's store may open its sockets without the options of its context. Only a pause can delay its requests.
+  return withClient(cluster, async (write) => {
+    // A user's client may use TCP or an older socket. Only a pause can delay its requests.
     if (!network.isUsed) return;
     network.hold();
     expect(await write('too late'), 'a write was acknowledged before it was delivered').toBe(false);
     network.release();
     await expectNoLateWrite(cluster, 'a delayed request');
-  });
+  }).finally(() => network.release());
 };
 
 /** The request waits in the socket of a paused node until its client has given up. */
-export const pausedNodes = (cluster: ContractCluster): Promise<void> =>
-  withClient(cluster, {}, async (write) => {
+const pausedNodes = (cluster: ContractCluster): Promise<void> =>
+  withClient(cluster, async (write) => {
     for (const node of cluster.running) node.pause();
     try {
       await sleep(100);

@@ -1,17 +1,31 @@
 /** Real UDP sockets whose outgoing datagrams can be held back, as a congested link would hold them. */
 import * as dgram from 'node:dgram';
+import { DgramAsPromised } from 'dgram-as-promised';
+import { type MockInstance, vi } from 'vitest';
+import { machineDgram } from '../../network/direct/direct.js';
 
 type SendCallback = (error: Error | null, bytes: number) => void;
 
-/** The sockets of one client. They send at once, except between `hold` and `release`. */
+/**
+ * Provides the socket of every transport that this process opens before `release`, so a client needs no option for it.
+ * The sockets send at once, except between `hold` and `release`.
+ */
 export class DelayingNetwork {
-  /** Whether the client has opened a socket through `dgram`. */
+  /** Whether a transport has opened one of these sockets. */
   isUsed = false;
   #held: (() => void)[] | undefined;
+  readonly #spy: MockInstance;
 
-  /** A replacement for a transport's `dgram` module. It implements only `createSocket`. */
-  get dgram(): typeof dgram {
-    return { createSocket: (options: dgram.SocketOptions) => this.#createSocket(options) } as unknown as typeof dgram;
+  constructor() {
+    const open = DgramAsPromised.createSocket.bind(DgramAsPromised);
+    const delaying = { createSocket: this.#createSocket.bind(this) } as unknown as typeof dgram;
+    this.#spy = vi
+      .spyOn(DgramAsPromised, 'createSocket')
+      .mockImplementation((options) =>
+        open(
+          typeof options === 'object' && options.dgram === machineDgram() ? { ...options, dgram: delaying } : options,
+        ),
+      );
   }
 
   /** Keeps every datagram that is sent from now on. The sender sees no error. */
@@ -19,8 +33,9 @@ export class DelayingNetwork {
     this.#held ??= [];
   }
 
-  /** Sends the held datagrams in their order, each from its own socket unless that has closed. */
+  /** Sends the held datagrams in their order, each from its own socket unless that has closed. Idempotent. */
   release(): void {
+    this.#spy.mockRestore();
     const held = this.#held ?? [];
     this.#held = undefined;
     for (const send of held) send();
