@@ -11,7 +11,7 @@ export const releases = {
   '0.2.0': '56eb85f8a40637872276b657f796e62176ce5283',
   '0.3.0': '517e31a1fb648155b97fe1ea0bb37a23b144d74f',
   '0.4.0': 'ecf99352b4acdb78f77d0ee489f39c4521d1685d',
-  '0.5.0': 'ba79b0834d3673ac125ea553fe5c69d20c103931',
+  '0.5.0': 'c7075bf3778780ae4616b32fdce996ead0163e03',
 } as const;
 
 /** The commit of the latest release before this package's version. */
